@@ -69,7 +69,6 @@ test: export DOTNET_EnableWriteXorExecute := 0
 test: export GOGC := 400
 test: ## Run every test on real containerd and a real registry, set-up included
 	@$(MAKE) --no-print-directory --jobs=2 setup check-format build # one waits for the network while the other compiles
-	@scripts/build-programs --native
 	@scripts/run-tests
 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
@@ -78,13 +77,13 @@ demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or 
 bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
-bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1")
+bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench herd $(ARGS)
 
 bench-worst: setup native ## Try to prove wrong that no pull is worse for having an agent: one with and one without, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)
 
-bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, and on eight nodes that want them at once; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
+bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, and unpacking; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench large $(ARGS)
 
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json

@@ -18,7 +18,7 @@ public sealed class PackedImageTests : ClusterTest
     {
         await using var cluster = await StartAsync();
         var archive = await PackAsync(Path.Combine(cluster.Directory, "first"));
-        var again = await PackAsync(Path.Combine(cluster.Directory, "again"));
+        var again = await PackAsync(Path.Combine(cluster.Directory, "again"), layerCache: cluster.Directory);
         var containerd = cluster.Nodes[0].Containerd;
 
         new FileInfo(archive).Length.ShouldBeLessThan(MostBytes);
@@ -42,7 +42,7 @@ public sealed class PackedImageTests : ClusterTest
             .ShouldBe(["title", "description", "version", "licenses", "source"], ignoreOrder: true);
     }
 
-    private static async Task<string> PackAsync(string directory)
+    private static async Task<string> PackAsync(string directory, string layerCache = "")
     {
         var program = new FileInfo(Checkout.PathOf("artifacts", "bin", "peili-agent"));
         Assert.SkipUnless(program is { Exists: true, LinkTarget: null }, $"{program.FullName} is no native program (make programs)");
@@ -51,6 +51,7 @@ public sealed class PackedImageTests : ClusterTest
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            Environment = { ["LAYER_CACHE"] = layerCache },
         })!;
         var output = packing.StandardOutput.ReadToEndAsync(Cancellation);
         var error = await packing.StandardError.ReadToEndAsync(Cancellation);

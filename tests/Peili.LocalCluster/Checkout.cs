@@ -3,6 +3,9 @@ namespace Peili.LocalCluster;
 /// <summary>The source tree that this assembly was built in.</summary>
 public static class Checkout
 {
+    /// <summary>The folder of the three programs: native, as users get them, after <c>make programs</c> and in <c>make test</c>.</summary>
+    public static string Programs => PathOf("artifacts", "bin");
+
     /// <summary>A path below the directory of Operator.sln.</summary>
     /// <exception cref="DirectoryNotFoundException">The assembly does not run from within a checkout.</exception>
     public static string PathOf(params ReadOnlySpan<string> parts)

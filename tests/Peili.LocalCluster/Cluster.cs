@@ -238,10 +238,10 @@ public sealed class Cluster : IAsyncDisposable
         bound.CancelAfter(patience);
         try
         {
-            while ((missing = await findMissing()).Length > 0)
+            for (var round = 1; (missing = await findMissing()).Length > 0; round++)
             {
-                // Asking is work too, for as many agents as there are.
-                await Task.Delay(TimeSpan.FromMilliseconds(50 + (20 * Nodes.Count)), bound.Token);
+                // Asking is work too, for as many agents as there are; and those that start together take ten seconds.
+                await Task.Delay(TimeSpan.FromMilliseconds((50 * Math.Min(round, 12)) + (20 * Nodes.Count)), bound.Token);
             }
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)

@@ -21,6 +21,10 @@ internal sealed class ClusterSwitch : IAsyncDisposable
         """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>The keeper deletes gigabytes, on a disk that other clusters write to.</summary>
+    private static readonly TimeSpan RemovalPatience = TimeSpan.FromMinutes(10);
+
     private readonly Process _keeper;
     private int _links;
 
@@ -37,7 +41,7 @@ internal sealed class ClusterSwitch : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _keeper.StandardInput.Close();
-        await _keeper.WaitForExitAsync().WaitAsync(Patience);
+        await _keeper.WaitForExitAsync().WaitAsync(RemovalPatience);
         _keeper.Dispose();
     }
 

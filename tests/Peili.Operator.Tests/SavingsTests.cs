@@ -21,9 +21,16 @@ public sealed class SavingsTests(SharedControlPlane shared)
         var start = saved.Read().Buckets[^1].Start;
         saved.Restore([new SavingsBucket(start - TimeSpan.FromMinutes(10), 7_000_000, 0), new SavingsBucket(start, 5_000_000, 1000)]);
         await scene.Services.GetRequiredService<SavingsStore>().CountAsync(Cancellation);
-        var writes = scene.Writes;
-        await scene.Services.GetRequiredService<SavingsStore>().CountAsync(Cancellation);
-        scene.Writes.ShouldBe(writes);
+
+        // The count is the whole operator's, which makes its Secrets at this time. A store that wrote would do so each time.
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                var writes = scene.Writes;
+                await scene.Services.GetRequiredService<SavingsStore>().CountAsync(Cancellation);
+                return scene.Writes == writes;
+            },
+            "counting writes nothing");
         (await scene.KubectlAsync("get", "configmap", "-n", OperatorScene.Namespace, SavingsStore.Name, "-o", "jsonpath={.data.buckets}")).ShouldContain(" 5000000 1000");
 
         await scene.StopOperatorAsync();

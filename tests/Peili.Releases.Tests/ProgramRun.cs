@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster;
 
 namespace Peili.Releases.Tests;
 
@@ -21,7 +22,7 @@ internal sealed class ProgramRun : IAsyncDisposable
     /// <param name="environment">Variables to add.</param>
     public static ProgramRun Start(string program, IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null)
     {
-        var folder = Recording.Release is null ? AppContext.BaseDirectory : Environment.GetEnvironmentVariable("PEILI_RELEASE").ShouldNotBeNull();
+        var folder = Recording.Release is null ? Checkout.Programs : Environment.GetEnvironmentVariable("PEILI_RELEASE").ShouldNotBeNull();
         var start = new ProcessStartInfo(Path.Combine(folder, program), arguments)
         {
             UseShellExecute = false,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Peili.Containerd.Cri;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Systemd;
@@ -76,12 +77,12 @@ internal sealed class ContainerdHost : IAsyncDisposable
 
     /// <summary>Runs the agent's command on this host.</summary>
     public Task<CommandResult> RunAgentAsync(params string[] arguments) => _host.RunAsync(
-        Path.Combine(AppContext.BaseDirectory, "peili-agent"), [.. arguments, "--host-root", _host.Root], Cancellation);
+        Path.Combine(Checkout.Programs, "peili-agent"), [.. arguments, "--host-root", _host.Root], Cancellation);
 
     /// <summary>Sends SIGTERM to the agent's command that runs on this host.</summary>
     public async Task TerminateAgentAsync()
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "peili-agent");
+        var program = Path.Combine(Checkout.Programs, "peili-agent");
         var agent = Directory.EnumerateDirectories("/proc").Where(process => char.IsAsciiDigit(Path.GetFileName(process)[0])).Single(process =>
             CommandLine(process) is [var first, .. var arguments] && first == program && arguments.Contains(_host.Root, StringComparer.Ordinal));
         using var kill = Process.Start("kill", ["-TERM", Path.GetFileName(agent)]);

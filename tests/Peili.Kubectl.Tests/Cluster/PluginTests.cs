@@ -239,7 +239,7 @@ public sealed class PluginTests : IClassFixture<Scene>
     private async Task<string[]> CompleteAsync(params string[] words)
     {
         var answer = await Command.RunAsync(
-            "env", [$"KUBECONFIG={_scene.KubeConfig}", $"PATH={AppContext.BaseDirectory}:/usr/bin:/bin", "kubectl_complete-peili", .. words], "", Cancellation);
+            "env", [$"KUBECONFIG={_scene.KubeConfig}", $"PATH={Checkout.Programs}:/usr/bin:/bin", "kubectl_complete-peili", .. words], "", Cancellation);
         var lines = answer.OutputOrThrow("kubectl_complete-peili").Split('\n', StringSplitOptions.RemoveEmptyEntries);
         lines[^1].ShouldBe(":4");
         return [.. lines[..^1].Select(line => line.Split('\t')[0]).Where(word => !word.StartsWith('-') || words[^1].StartsWith('-')).Order(StringComparer.Ordinal)];

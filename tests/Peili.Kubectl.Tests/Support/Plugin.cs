@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 
@@ -22,5 +23,5 @@ internal static class Plugin
         Process.Start(new ProcessStartInfo("env", [.. Variables(kubeConfig, null), s_kubectl, .. arguments]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
 
     private static IEnumerable<string> Variables(string kubeConfig, string? firstOnPath) =>
-        [$"KUBECONFIG={kubeConfig}", $"PATH={(firstOnPath is null ? "" : firstOnPath + ":")}{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}"];
+        [$"KUBECONFIG={kubeConfig}", $"PATH={(firstOnPath is null ? "" : firstOnPath + ":")}{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}"];
 }

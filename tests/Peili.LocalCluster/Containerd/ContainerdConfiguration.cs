@@ -50,6 +50,7 @@ internal static class ContainerdConfiguration
 
          [plugins."io.containerd.transfer.v1.local"]
            concurrent_layer_fetch_buffer = {settings.ConcurrentLayerFetchBuffer}
+           {(settings.ConcurrentUnpacks > 1 ? $"max_concurrent_unpacks = {settings.ConcurrentUnpacks}" : "")}
          """;
 
     private static string Boolean(bool value) => value ? "true" : "false";

@@ -3,6 +3,9 @@ namespace Peili.LocalCluster.Containerd;
 /// <summary>What a node's containerd configuration can differ in, besides its version.</summary>
 public sealed record ContainerdSettings
 {
+    /// <summary>Layers are fetched in pieces of 8 MiB side by side, as Bottlerocket does by default.</summary>
+    public static ContainerdSettings InPieces { get; } = new() { ConcurrentLayerFetchBuffer = 8 * 1024 * 1024 };
+
     /// <summary>Whether a namespace sees only the content it fetched itself (content_sharing_policy = "isolated").</summary>
     public bool IsolatedContent { get; init; }
 
@@ -14,6 +17,9 @@ public sealed record ContainerdSettings
     /// Containerd 2.1 alone knows it.
     /// </summary>
     public int ConcurrentLayerFetchBuffer { get; init; }
+
+    /// <summary>How many layers are unpacked at once (max_concurrent_unpacks). Containerd 2.2 and newer know it.</summary>
+    public int ConcurrentUnpacks { get; init; } = 1;
 
     /// <summary>Environment variables of the daemon, such as HTTP_PROXY.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();

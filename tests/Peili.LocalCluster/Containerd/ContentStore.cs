@@ -45,6 +45,15 @@ public sealed class ContentStore(string root)
         file.WriteByte((byte)~value);
     }
 
+    /// <summary>The same in every half megabyte: whichever part a node is asked for is wrong.</summary>
+    public void CorruptThroughout(BlobDescriptor blob)
+    {
+        for (var offset = 250_000L; offset < blob.Size; offset += 500_000)
+        {
+            Corrupt(blob, offset);
+        }
+    }
+
     /// <summary>Removes a blob's file behind containerd's back.</summary>
     public void Remove(BlobDescriptor blob) => File.Delete(PathOf(blob));
 

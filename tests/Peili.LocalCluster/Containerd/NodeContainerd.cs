@@ -113,7 +113,7 @@ public sealed class NodeContainerd : IAsyncDisposable
         _process = await _machine.StartProcessAsync(
             _installation.Program,
             ["--config", Paths.Configuration],
-            new Dictionary<string, string>(_settings.Environment, StringComparer.Ordinal) { ["PATH"] = _installation.SearchPath },
+            new Dictionary<string, string>(_settings.Environment, StringComparer.Ordinal) { ["PATH"] = _settings.Environment.GetValueOrDefault("PATH", _installation.SearchPath) },
             cancellationToken: cancellationToken);
         var deadline = Environment.TickCount64 + (long)StartPatience.TotalMilliseconds;
         while (!await answers(cancellationToken))

@@ -43,19 +43,21 @@ internal sealed class ImageBuilder
         var uncompressedDigests = new List<string>();
         if (recipe.Files.Count > 0)
         {
-            await AddAsync(gzip: false, [.. recipe.Files.Select(TarEntryOf)]);
+            await AddAsync(gzip: null, [.. recipe.Files.Select(TarEntryOf)]);
         }
 
         foreach (var layer in recipe.Layers)
         {
-            await AddAsync(layer.Gzip, TarEntryOf(layer, SeedOf(recipe.Seed, platform, layers.Count)));
+            await (layer.Files.Count > 0
+                ? AddAsync(layer.Gzip ? CompressionLevel.Optimal : null, [.. layer.Files.Select(TarEntryOf)])
+                : AddAsync(layer.Gzip ? CompressionLevel.Fastest : null, TarEntryOf(layer, SeedOf(recipe.Seed, platform, layers.Count))));
         }
 
         var config = await WriteJsonAsync(OciJson.ConfigType, OciJson.Config(platform, recipe.Command, uncompressedDigests), cancellationToken);
         var manifest = await WriteJsonAsync(OciJson.ManifestType, OciJson.Manifest(config, layers), cancellationToken);
         return new BuiltPlatform(platform, manifest, config, layers);
 
-        async Task AddAsync(bool gzip, params TarEntry[] entries)
+        async Task AddAsync(CompressionLevel? gzip, params TarEntry[] entries)
         {
             var (blob, uncompressed) = await BuildLayerAsync(gzip, entries, cancellationToken);
             layers.Add(blob);
@@ -64,7 +66,7 @@ internal sealed class ImageBuilder
     }
 
     private async Task<(BlobDescriptor Blob, string UncompressedDigest)> BuildLayerAsync(
-        bool gzip, IReadOnlyList<TarEntry> entries, CancellationToken cancellationToken)
+        CompressionLevel? gzip, IReadOnlyList<TarEntry> entries, CancellationToken cancellationToken)
     {
         var temporary = Path.Combine(_directory, Path.GetRandomFileName());
         BlobDescriptor descriptor;
@@ -72,10 +74,10 @@ internal sealed class ImageBuilder
         await using (var file = File.Create(temporary))
         await using (var blob = new HashingStream(file))
         {
-            uncompressedDigest = gzip
-                ? await WriteCompressedTarAsync(blob, entries, cancellationToken)
+            uncompressedDigest = gzip is { } level
+                ? await WriteCompressedTarAsync(blob, level, entries, cancellationToken)
                 : await WriteTarAsync(blob, entries, cancellationToken);
-            descriptor = new BlobDescriptor(gzip ? $"{OciJson.LayerType}+gzip" : OciJson.LayerType, blob.Digest(), blob.Length);
+            descriptor = new BlobDescriptor(gzip is not null ? $"{OciJson.LayerType}+gzip" : OciJson.LayerType, blob.Digest(), blob.Length);
         }
 
         File.Move(temporary, Path.Combine(_blobs, descriptor.Hex), overwrite: true);
@@ -83,9 +85,9 @@ internal sealed class ImageBuilder
     }
 
     private static async Task<string> WriteCompressedTarAsync(
-        HashingStream blob, IReadOnlyList<TarEntry> entries, CancellationToken cancellationToken)
+        HashingStream blob, CompressionLevel level, IReadOnlyList<TarEntry> entries, CancellationToken cancellationToken)
     {
-        await using var compressed = new GZipStream(blob, CompressionLevel.Fastest, leaveOpen: true);
+        await using var compressed = new GZipStream(blob, level, leaveOpen: true);
         await using var uncompressed = new HashingStream(compressed);
         return await WriteTarAsync(uncompressed, entries, cancellationToken);
     }

@@ -9,4 +9,7 @@ public sealed record LayerRecipe(long Size)
 
     /// <summary>Whether the blob is compressed (tar+gzip) or a plain tar.</summary>
     public bool Gzip { get; init; }
+
+    /// <summary>Files of this machine, in place of the one that is made up. They are compressed as image builders do.</summary>
+    public IReadOnlyList<ImageFile> Files { get; init; } = [];
 }

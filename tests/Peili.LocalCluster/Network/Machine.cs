@@ -60,7 +60,7 @@ public sealed class Machine : IAsyncDisposable
         // nsenter would stop itself when its child is stopped, and then never see it end; unshare only waits.
         var start = Tools.Prepare(
             "nsenter",
-            [.. EnterArguments, "--pid", "--no-fork", "--", "unshare", "--fork", "--kill-child", "--", program, .. arguments]);
+            [.. EnterArguments, "--pid", "--no-fork", "--", Tools.Find("unshare"), "--fork", "--kill-child", "--", program, .. arguments]);
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;

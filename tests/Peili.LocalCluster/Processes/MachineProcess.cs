@@ -72,7 +72,9 @@ public sealed class MachineProcess : IAsyncDisposable
     public async Task KillAsync()
     {
         Send(Signal.Kill);
-        await Exited.WaitAsync(TimeSpan.FromSeconds(30));
+
+        // A process that waits for a busy disk dies only after that.
+        await Exited.WaitAsync(TimeSpan.FromMinutes(5));
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Commands;
@@ -64,7 +65,7 @@ public sealed class CompletionTests
     {
         Assert.SkipUnless(File.Exists("/usr/bin/fish"), "fish is not installed (scripts/install-packages)");
         var start = new ProcessStartInfo("fish", ["--no-config", "-c", $"peili-agent completion fish | source; complete -C '{line}'"]) { UseShellExecute = false, RedirectStandardOutput = true };
-        start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PATH"] = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
         using var fish = Process.Start(start)!;
 
         (await fish.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldBe(completed + "\n");

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
+using Peili.LocalCluster;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Tests.Support;
 
@@ -127,7 +128,7 @@ public sealed class WatchTests
     public async Task It_ends_when_nobody_reads_any_more()
     {
         await using var agent = Answering(s_status);
-        using var shell = Process.Start(new ProcessStartInfo("bash", ["-c", $"\"$0\" {string.Join(' ', Watch(agent))} | head -1; echo ${{PIPESTATUS[0]}}", Path.Combine(AppContext.BaseDirectory, "peili-agent")])
+        using var shell = Process.Start(new ProcessStartInfo("bash", ["-c", $"\"$0\" {string.Join(' ', Watch(agent))} | head -1; echo ${{PIPESTATUS[0]}}", Path.Combine(Checkout.Programs, "peili-agent")])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,

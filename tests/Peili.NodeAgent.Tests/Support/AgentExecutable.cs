@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -23,7 +24,7 @@ internal sealed class AgentExecutable : IAsyncDisposable
     public static AgentExecutable Start(
         IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null, string? program = null)
     {
-        var start = new ProcessStartInfo(program ?? Path.Combine(AppContext.BaseDirectory, "peili-agent"), arguments)
+        var start = new ProcessStartInfo(program ?? Path.Combine(Checkout.Programs, "peili-agent"), arguments)
         {
             UseShellExecute = false,
             RedirectStandardInput = true,

@@ -43,6 +43,7 @@ internal sealed class FakePeer : IAsyncDisposable
     /// <summary>A peer that has <paramref name="blob"/> only once <paramref name="condition"/> holds, and is honest.</summary>
     public static FakePeer HoldingOnce(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet = null) => new(exchange =>
         exchange.Request.IsProbe ? exchange.SendEmptyAsync(200)
+            : exchange.Request.Method == "POST" ? exchange.SendEmptyAsync(405)
             : !condition() ? exchange.SendEmptyAsync(404)
             : exchange.Request.Method == "HEAD" ? exchange.SendHeadAsync(200, ("Content-Length", $"{blob.Length}"), ("Docker-Content-Digest", $"{blob.Digest}"))
             : onGet?.Invoke(exchange) ?? exchange.SendBlobAsync(blob));

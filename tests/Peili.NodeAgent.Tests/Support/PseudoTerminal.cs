@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Peili.LocalCluster;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -23,7 +24,7 @@ internal sealed class PseudoTerminal : IAsyncDisposable
         };
         start.Environment["TERM"] = "xterm";
         start.Environment["SHELL"] = "/bin/bash";
-        start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PATH"] = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment.Remove("NO_COLOR");
         foreach (var (name, value) in environment)
         {
