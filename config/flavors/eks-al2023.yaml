@@ -80,6 +80,30 @@ steps:
               config_path = "/etc/containerd/certs.d"
 - finding: LazySnapshotter
   text: 'Disable the feature gate FastImagePull. The SOCI snapshotter keeps no layers in the content store.'
+# remediate writes this snippet, with its own number, to a file beside bootFile.
+- finding: UnpackingInTurn
+  text: 'Add this to the user data or to /etc/eks/nodeadm.d, with the number of spare processors.{remediate-unpacks}'
+  snippets:
+  - config: 2
+    text: |
+      apiVersion: node.eks.aws/v1alpha1
+      kind: NodeConfig
+      spec:
+        containerd:
+          config: |
+            version = 2
+            [plugins."io.containerd.transfer.v1.local"]
+              max_concurrent_unpacks = 4
+  - config: 3
+    text: |
+      apiVersion: node.eks.aws/v1alpha1
+      kind: NodeConfig
+      spec:
+        containerd:
+          config: |
+            version = 3
+            [plugins."io.containerd.transfer.v1.local"]
+              max_concurrent_unpacks = 4
 confidence: SourceRead
 sources:
 - https://github.com/awslabs/amazon-eks-ami

@@ -13,7 +13,7 @@ verdict: Unknown
 why: 'The node matches no known flavor. The verdict depends on the configuration of its containerd.'
 registryAuth: header
 podSecurity: 'The namespace needs the level privileged.'
-# These steps apply to every flavor that has no step of its own for the finding. {config}, {hosts}, {restart} and {remediate} are replaced by the values of the flavor.
+# These steps apply to every flavor that has no step of its own for the finding. Names in braces are replaced by the values of the flavor; {source} is where a setting lasts.
 steps:
 - findings: [ConfigPathUnset, ConfigPathList, LayersDiscarded]
   text: 'Change both settings in the existing tables of {config}. Then, one node at a time: {restart}.{remediate}'
@@ -70,10 +70,14 @@ steps:
     [plugins."io.containerd.metadata.v1.bolt"]
       content_sharing_policy = "shared"
 - finding: UnpackingInTurn
-  text: 'Set max_concurrent_unpacks in {config} to the number of spare processors. Then: {restart}. This requires the snapshotter overlayfs.'
+  text: 'Set max_concurrent_unpacks to the number of spare processors, in {source}. Then: {restart}.{remediate-unpacks}'
   snippet: |
     [plugins."io.containerd.transfer.v1.local"]
       max_concurrent_unpacks = 4
+- finding: UnpackingUnsafe
+  text: 'Update containerd, or set max_concurrent_unpacks to 1 in {source}. Then: {restart}.{remediate-unpacks} Images that 2.2.0 to 2.2.2 unpacked with it stay wrong until you remove them from the node.'
+- finding: SlowGzip
+  text: 'Install the first program that the finding names, or remove the variable that disables it. igzip is in the package isal or isa-l-tools, unpigz in pigz. containerd looks for it only once, so then: {restart}.'
 - finding: CriDisabled
   text: 'Remove the CRI plugin from disabled_plugins. Then: {restart}.{remediate}'
 - finding: CriNotLoaded

@@ -60,6 +60,12 @@ public enum Finding
     /// <summary><c>max_concurrent_unpacks</c> is 1: containerd 2.2 and newer could unpack several layers at once.</summary>
     UnpackingInTurn,
 
+    /// <summary><c>max_concurrent_unpacks</c> is above 1 in a release of containerd that unpacks wrongly then.</summary>
+    UnpackingUnsafe,
+
+    /// <summary>containerd finds neither igzip nor unpigz, and decompresses gzip layers by its own slower code.</summary>
+    SlowGzip,
+
     /// <summary><c>disabled_plugins</c> lists the CRI plugin.</summary>
     CriDisabled,
 

@@ -13,11 +13,20 @@ public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<Flav
     /// <summary>The same step with a flavor's own paths in it.</summary>
     internal FlavorStep For(Flavor flavor)
     {
+        var source = flavor.Remediation.Edits switch
+        {
+            RemediationKind.None => $"the template or settings from which {flavor.Title} generates {{config}}",
+            RemediationKind.DropIn => flavor.Remediation.Path,
+            _ => "{config}",
+        };
+        string Remediate(string options) => flavor.Remediation.Edits == RemediationKind.None ? "" : $" Or run peili-agent remediate{options}.";
         string Fill(string text) => text
+            .Replace("{source}", source, StringComparison.Ordinal)
             .Replace("{config}", flavor.Paths.Config ?? "containerd's configuration", StringComparison.Ordinal)
             .Replace("{hosts}", flavor.Paths.Hosts ?? "certs.d", StringComparison.Ordinal)
             .Replace("{restart}", flavor.Restart ?? "restart containerd", StringComparison.Ordinal)
-            .Replace("{remediate}", flavor.Remediation.Edits == RemediationKind.None ? "" : " Or run peili-agent remediate.", StringComparison.Ordinal);
+            .Replace("{remediate}", Remediate(""), StringComparison.Ordinal)
+            .Replace("{remediate-unpacks}", Remediate(" --concurrent-unpacks NUMBER"), StringComparison.Ordinal);
 
         return this with { Text = Fill(Text), Snippets = [.. Snippets.Select(snippet => snippet with { Text = Fill(snippet.Text) })] };
     }

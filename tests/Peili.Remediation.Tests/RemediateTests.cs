@@ -1,4 +1,6 @@
+using Peili.Containerd.Configuration;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Remediation.Tests;
 
@@ -43,6 +45,24 @@ public sealed class RemediateTests
 
         host.Read(ContainerdHost.ConfigFile).ShouldContain("discard_unpacked_layers = false # the disk is small");
         (await host.AsksMirrorAsync()).ShouldBeTrue();
+    }
+
+    /// <summary>Which half counts depends on the release at hand: PEILI_CONTAINERD names a newer one.</summary>
+    [Fact]
+    public async Task Concurrent_unpacks_are_set_if_the_release_can_do_them_and_else_nothing_is_touched()
+    {
+        await using var host = await ContainerdHost.StartAsync(ContainerdRelease.V2_1, Version3);
+        var containerd = ContainerdInstallation.Find(ContainerdRelease.V2_1);
+        ReleaseNumber.TryParse(containerd.Version, out var release).ShouldBeTrue();
+        var isAble = release >= new ReleaseNumber(2, 2, 4) && release != new ReleaseNumber(2, 3, 0);
+        (await host.RemediateAsync("--concurrent-unpacks", "0")).Error.ShouldContain("must be an integer from 1 to 64");
+
+        var result = await host.RemediateAsync("--concurrent-unpacks", "3");
+
+        result.ExitCode.ShouldBe(isAble ? 0 : 2, result.Output + result.Error);
+        var dump = await Command.RunAsync(containerd.Program, ["--config", host.At(ContainerdHost.ConfigFile), "config", "dump"], "", TestContext.Current.CancellationToken);
+        dump.OutputOrThrow("config dump").Contains("max_concurrent_unpacks = 3", StringComparison.Ordinal).ShouldBe(isAble);
+        (host.Read(ContainerdHost.ConfigFile) != Version3).ShouldBe(isAble);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public static class ConfigurationReader
             IgnoredConfigPaths = [.. files.SelectMany(ConfigPathsIn).Where(found => found.Source != images.ConfigPath.Source)],
             DisabledPlugins = [.. files.SelectMany(file => file.Strings("disabled_plugins"))],
             SharingPolicy = metadata?.Text("content_sharing_policy") is { Value: { Length: > 0 } policy, Source: var source } ? new(policy, source) : new("shared", null),
-            ConcurrentUnpacks = plugins[PluginNames.Transfer]?.Number("max_concurrent_unpacks", 1) ?? new(1, null),
+            ConcurrentUnpacks = plugins[PluginNames.Transfer]?.Number(ParallelUnpacking.Key, 1) ?? new(1, null),
             Refusal = Refusals.OfDaemon(files, plugins.Version, release) ?? images.WrongType,
             CriRefusal = Refusals.OfCri(images, release),
         };

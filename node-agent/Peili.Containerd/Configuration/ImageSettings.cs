@@ -43,10 +43,21 @@ public sealed record ImageSettings
     public IReadOnlyList<string> HostsDirectories => ConfigPath.Value.Split(':', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Whether a release pulls images through its transfer service with these settings.</summary>
-    public bool PullsByTransfer(ReleaseNumber release) =>
-        release.PullsByTransfer && !UseLocalImagePull.Value && !DiscardUnpackedLayers.Value && DisableSnapshotAnnotations.Value
-        && MaxConcurrentDownloads.Value == DefaultConcurrentDownloads && !ImagePullWithSyncFs.Value
-        && Mirrors.Count == 0 && Configs.Count == 0 && Auths.Count == 0;
+    public bool PullsByTransfer(ReleaseNumber release) => release.PullsByTransfer && LocalPullCause is null;
+
+    /// <summary>The first setting that keeps pulls from the transfer service; null when none does.</summary>
+    public string? LocalPullCause => this switch
+    {
+        { UseLocalImagePull.Value: true } => "use_local_image_pull",
+        { DiscardUnpackedLayers.Value: true } => "discard_unpacked_layers",
+        { DisableSnapshotAnnotations.Value: false } => "disable_snapshot_annotations = false",
+        { MaxConcurrentDownloads.Value: not DefaultConcurrentDownloads } => "max_concurrent_downloads",
+        { ImagePullWithSyncFs.Value: true } => "image_pull_with_sync_fs",
+        { Mirrors.Count: > 0 } => "registry.mirrors",
+        { Configs.Count: > 0 } => "registry.configs",
+        { Auths.Count: > 0 } => "registry.auths",
+        _ => null,
+    };
 
     /// <summary>Whether there is a colon in <see cref="ConfigPath"/>.</summary>
     public bool IsList => ConfigPath.Value.Contains(':');

@@ -6,7 +6,7 @@ public sealed record DaemonStartup
     /// <summary>The configuration file that containerd reads when it is told of none.</summary>
     public const string DefaultConfigFile = "/etc/containerd/config.toml";
 
-    private const string OwnUnit = "containerd.service";
+    internal const string OwnUnit = "containerd.service";
 
     /// <summary>The configuration file that it reads, by the host's path; it need not exist. Null when nothing shows which.</summary>
     public string? ConfigFile { get; init; }

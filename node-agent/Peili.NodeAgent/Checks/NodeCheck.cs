@@ -98,9 +98,7 @@ internal static class NodeCheck
     private static List<NodeFinding> Sorted(IEnumerable<NodeFinding> findings) => [.. findings.OrderBy(finding => finding.Severity)];
 
     private static NodeFinding WithRemedy(NodeUnderCheck node, NodeFinding finding, int configVersion) =>
-        finding is { Severity: not FindingSeverity.Information, Remedy: null } or { Reason: Finding.UnpackingInTurn } && node.StepFor(finding.Reason) is { } step
-            ? finding with { Remedy = step.Text, Snippet = step.SnippetFor(configVersion) }
-            : finding;
+        finding is { Severity: not FindingSeverity.Information, Remedy: null } ? node.WithStep(finding, configVersion) : finding;
 
     private static FlavorVerdict Verdict(NodeUnderCheck node, IReadOnlyList<NodeFinding> findings) =>
         node.Flavor.Verdict == FlavorVerdict.Unsupported || findings.Any(finding => Unsupported.Contains(finding.Reason)) ? FlavorVerdict.Unsupported

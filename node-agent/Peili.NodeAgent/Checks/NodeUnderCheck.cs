@@ -66,6 +66,10 @@ internal sealed record NodeUnderCheck
         return (Flavor with { Paths = here }).StepFor(finding);
     }
 
+    /// <summary>A finding with what to do about it here, and what to paste into a configuration of this version.</summary>
+    public NodeFinding WithStep(NodeFinding finding, int configVersion) =>
+        StepFor(finding.Reason) is { } step ? finding with { Remedy = step.Text, Snippet = step.SnippetFor(configVersion) } : finding;
+
     /// <summary>The same with what its containerd answers, or why it does not.</summary>
     public async Task<NodeUnderCheck> AskedAsync(CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
@@ -12,10 +13,27 @@ namespace Peili.NodeAgent.Commands;
 internal static class RemediateCommand
 {
     private const int NotHere = 2;
+    private const int MaxUnpacks = 64;
 
     private static readonly Option<bool> DryRun = new("--dry-run")
     {
         Description = "Print the changes as a unified diff and the units to restart, without applying them. Credentials are masked as ***.",
+    };
+
+    private static readonly Option<int?> ConcurrentUnpacks = new("--concurrent-unpacks")
+    {
+        Description = $"Also set max_concurrent_unpacks, the number of layers that containerd unpacks at once, from 1 to {MaxUnpacks}. Refused where it has no effect or does harm (default: unchanged).",
+        HelpName = "NUMBER",
+        CustomParser = result =>
+        {
+            if (int.TryParse(result.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number is >= 1 and <= MaxUnpacks)
+            {
+                return number;
+            }
+
+            result.AddError($"{CommonOptions.NameOf(result)} must be an integer from 1 to {MaxUnpacks}, not \"{result.Tokens[0].Value}\"");
+            return null;
+        },
     };
 
     public static Command Create()
@@ -34,6 +52,7 @@ internal static class RemediateCommand
             CommonOptions.Config,
         };
         NodeLook.AddTo(command);
+        command.Options.Add(ConcurrentUnpacks);
         command.Options.Add(DryRun);
         command.SetAction(RunAsync);
         return command;
@@ -60,7 +79,10 @@ internal static class RemediateCommand
 
         try
         {
-            var planner = new Planner(node.Host, node.Flavor, node.ConfigFile, node.HostsDirectory, release, node.StatePath!, node.WritesHosts);
+            var planner = new Planner(node.Host, node.Flavor, node.ConfigFile, node.HostsDirectory, release, node.StatePath!, node.WritesHosts)
+            {
+                ConcurrentUnpacks = parsed.GetValue(ConcurrentUnpacks),
+            };
             var plan = planner.Make();
             return plan.Refusal is { } refusal ? Refuse(report, refusal)
                 : plan.Edits.Count > 0 ? await CarryOutAsync(parsed, node, planner, plan, cancellationToken)

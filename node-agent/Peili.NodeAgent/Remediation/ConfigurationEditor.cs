@@ -38,6 +38,7 @@ internal sealed class ConfigurationEditor : IDisposable
         var done = (!wish.EnablesCri || EnableCri())
             && (wish.ConfigPath is not { } folder || Set(placement => placement.ConfigPath, folder, configuration => configuration.Images.ConfigPath))
             && (!wish.KeepsLayers || Set(placement => placement.DiscardUnpackedLayers, false, configuration => configuration.Images.DiscardUnpackedLayers))
+            && (wish.ConcurrentUnpacks is not { } unpacks || Set(_ => Placement.ConcurrentUnpacks, unpacks, configuration => configuration.ConcurrentUnpacks))
             && _now is { Refusal: null, CriRefusal: null, CriDisabled: null };
         return done
             ? [.. _documents.Where(file => _texts.GetValueOrDefault(file.Key) != file.Value.ToString()).Select(file => (file.Key, file.Value.ToUtf8()))]
@@ -50,7 +51,7 @@ internal sealed class ConfigurationEditor : IDisposable
     private bool Set<T>(Func<Placement, TomlStep[]> place, T value, Func<EffectiveConfiguration, Setting<T>> read)
         where T : notnull
     {
-        var toml = value is bool flag ? (TomlValue)flag : value.ToString()!;
+        var toml = value switch { bool flag => (TomlValue)flag, long count => count, _ => value.ToString()! };
         foreach (var path in FilesFor(read(_now).Source))
         {
             var version = (int)(_documents[path].Find("version") is TomlScalar { Value: long number } ? number : 0);

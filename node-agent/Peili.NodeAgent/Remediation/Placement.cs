@@ -14,6 +14,9 @@ internal sealed record Placement(string Plugin, string? Storage)
 
     private const int ImagesVersion = 3;
 
+    /// <summary>Where <c>max_concurrent_unpacks</c> is, in every version.</summary>
+    public static TomlStep[] ConcurrentUnpacks => ["plugins", ParallelUnpacking.Plugin, ParallelUnpacking.Key];
+
     /// <summary>Where <c>config_path</c> is.</summary>
     public TomlStep[] ConfigPath => ["plugins", Plugin, "registry", "config_path"];
 

@@ -20,12 +20,20 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
     private const int ImagesVersion = 3;
     private const int CriVersion = 2;
 
+    /// <summary>How many layers are to be unpacked at once; null to leave that as it is.</summary>
+    public int? ConcurrentUnpacks { get; init; }
+
     /// <summary>Makes the plan.</summary>
     /// <exception cref="ConfigurationException">A file of the configuration cannot be read, or is not TOML.</exception>
     public Plan Make()
     {
         var configuration = Read();
-        var wish = Wish.Of(configuration, hostsDirectory, isWritten);
+        var wish = Wish.Of(configuration, hostsDirectory, isWritten, ConcurrentUnpacks);
+        if (ConcurrentUnpacks > 1 && (ParallelUnpacking.WhyIgnored(release, configuration.Images) ?? ParallelUnpacking.Defect(release, configuration.Images)) is { } reason)
+        {
+            return new Plan(wish, [], reason);
+        }
+
         if (wish.IsFulfilled && configuration is { Refusal: null, CriRefusal: null })
         {
             return new Plan(wish, []);
@@ -63,7 +71,7 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
 
     /// <summary>What the configuration lacks now.</summary>
     /// <exception cref="ConfigurationException">A file of it cannot be read, or is not TOML.</exception>
-    public Wish Left() => Wish.Of(Read(), hostsDirectory, isWritten);
+    public Wish Left() => Wish.Of(Read(), hostsDirectory, isWritten, ConcurrentUnpacks);
 
     /// <summary>What the configuration says now.</summary>
     /// <exception cref="ConfigurationException">A file of it cannot be read, or is not TOML.</exception>
@@ -77,38 +85,68 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             return new Plan(wish, [], $"cannot set {wish} in {Names(configuration)} without changing other settings");
         }
 
-        List<FileEdit> edits = [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content))];
-        if (flavor.Remediation is { BootFile: { } boot } remediation && remediation.BootTextFor(configuration.RootVersion) is { } text)
+        return new Plan(wish, [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content)), .. BootFiles(wish, configuration.RootVersion)]);
+    }
+
+    /// <summary>What a platform needs that writes the configuration anew at each boot. Unpacking has a file of its own, which a later plan without it leaves alone.</summary>
+    private IEnumerable<FileEdit> BootFiles(Wish wish, int version)
+    {
+        if (flavor.Remediation.BootFile is not { } boot)
         {
-            var own = flavor.Paths.Hosts is { } usual ? text.Replace(usual, hostsDirectory, StringComparison.Ordinal) : text;
-            edits.Add(FileEdit.Of(host, boot, Encoding.UTF8.GetBytes(own)));
+            yield break;
         }
 
-        return new Plan(wish, edits);
+        if (!wish.CanMirror && flavor.Remediation.BootTextFor(version) is { } text)
+        {
+            var own = flavor.Paths.Hosts is { } usual ? text.Replace(usual, hostsDirectory, StringComparison.Ordinal) : text;
+            yield return FileEdit.Of(host, boot, Encoding.UTF8.GetBytes(own));
+        }
+
+        if (wish.ConcurrentUnpacks is { } unpacks && flavor.StepFor(Finding.UnpackingInTurn)?.SnippetFor(version) is { } snippet)
+        {
+            var own = $"{snippet[..snippet.LastIndexOf('=')]}= {unpacks}\n";
+            yield return FileEdit.Of(host, $"{Path.ChangeExtension(boot, null)}-unpacking{Path.GetExtension(boot)}", Encoding.UTF8.GetBytes(own));
+        }
     }
 
     /// <summary>The flavor merges the file into a configuration of its own making, which only it can say; so nothing but this file is looked at here.</summary>
     private Plan DropIn(EffectiveConfiguration configuration, Wish wish)
     {
-        if (wish is not { ConfigPath: { } folder, KeepsLayers: false, EnablesCri: false })
+        if (wish is not { IsFulfilled: false, KeepsLayers: false, EnablesCri: false })
         {
             var source = wish.KeepsLayers ? configuration.Images.DiscardUnpackedLayers.Source : configuration.CriDisabled?.Source;
             return new Plan(wish, [], $"{source} is not {flavor.Title}'s own doing");
         }
 
-        // A drop-in of the administrator's that has the setting may be read after ours.
-        var path = configuration.Images.ConfigPath.Source?.File is { } winner && Path.GetDirectoryName(winner) == flavor.Paths.DropIns ? winner : flavor.Remediation.Path!;
-        var real = host.At(path);
-        var isVersion3 = release.MaxConfigVersion >= ImagesVersion;
-        try
+        var version = release.MaxConfigVersion >= ImagesVersion ? ImagesVersion : CriVersion;
+        var documents = new Dictionary<string, TomlDocument>(StringComparer.Ordinal);
+        if (wish.ConfigPath is { } folder)
         {
-            var document = TomlDocument.Parse(File.Exists(real) ? File.ReadAllBytes(real) : Encoding.UTF8.GetBytes($"version = {(isVersion3 ? ImagesVersion : CriVersion)}\n"), path);
-            document.Set(Placement.In(document, isVersion3 ? ImagesVersion : CriVersion, release, placement => placement.ConfigPath).First().ConfigPath, folder);
-            return new Plan(wish, [FileEdit.Of(host, path, document.ToUtf8())]);
+            Set(configuration.Images.ConfigPath.Source, placement => placement.ConfigPath, folder);
         }
-        catch (Exception exception) when (exception is TomlException or InvalidOperationException)
+
+        if (wish.ConcurrentUnpacks is { } unpacks)
         {
-            throw new ConfigurationException($"{path}: {exception.Message}", exception);
+            Set(configuration.ConcurrentUnpacks.Source, _ => Placement.ConcurrentUnpacks, unpacks);
+        }
+
+        return new Plan(wish, [.. documents.Select(file => FileEdit.Of(host, file.Key, file.Value.ToUtf8()))]);
+
+        void Set(SettingSource? now, Func<Placement, TomlStep[]> place, TomlValue value)
+        {
+            // A drop-in of the administrator's that has the setting may be read after ours.
+            var path = now?.File is { } winner && Path.GetDirectoryName(winner) == flavor.Paths.DropIns ? winner : flavor.Remediation.Path!;
+            var real = host.At(path);
+            try
+            {
+                var document = documents[path] = documents.GetValueOrDefault(path)
+                    ?? TomlDocument.Parse(File.Exists(real) ? File.ReadAllBytes(real) : Encoding.UTF8.GetBytes($"version = {version}\n"), path);
+                document.Set(place(Placement.In(document, version, release, place).First()), value);
+            }
+            catch (Exception exception) when (exception is TomlException or InvalidOperationException)
+            {
+                throw new ConfigurationException($"{path}: {exception.Message}", exception);
+            }
         }
     }
 

@@ -9,7 +9,7 @@ using Peili.Reporting;
 namespace Peili.Bench.Large;
 
 /// <summary>
-/// Large blobs: from several nodes that have them, to several that want them, and through two agents against two nginx. Exit status 0: it measured;
+/// Large blobs: from several nodes that have them, to several that want them, through two agents against two nginx, and unpacked. Exit status 0: it measured;
 /// 1: it could not; 64: it was told nonsense.
 /// </summary>
 internal static class LargeCommand
@@ -19,6 +19,7 @@ internal static class LargeCommand
     private const string Sources = "sources";
     private const string Herd = "herd";
     private const string Pair = "pair";
+    private const string Unpack = "unpack";
     private const int Failure = 1;
     private const int Usage = 64;
     private const int HerdNodes = 8;
@@ -38,12 +39,12 @@ internal static class LargeCommand
                 "--containerd" => value is "1.6" or "1.7" or "2.1" && Enum.TryParse($"V{value.Replace('.', '_')}", out release),
                 "--megabytes" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out megabytes) && megabytes is >= 100 and <= 20_000,
                 "--link" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out link) && link is >= 10 and <= 10_000,
-                "--only" => (only = value ?? "") is Sources or Herd or Pair,
+                "--only" => (only = value ?? "") is Sources or Herd or Pair or Unpack,
                 _ => false,
             };
             if (!isKnown)
             {
-                return Refuse("usage: large [--containerd 1.6|1.7|2.1] [--megabytes 100-20000] [--link 10-10000] [--only sources|herd|pair]", Usage);
+                return Refuse("usage: large [--containerd 1.6|1.7|2.1] [--megabytes 100-20000] [--link 10-10000] [--only sources|herd|pair|unpack]", Usage);
             }
         }
 
@@ -85,6 +86,11 @@ internal static class LargeCommand
         {
             await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
             figures.AddRange(await PairMeasurement.RunAsync(bench, screen, cancellationToken));
+        }
+
+        if (only is "" or Unpack)
+        {
+            figures.AddRange(await UnpackMeasurement.RunAsync(release, screen, cancellationToken));
         }
 
         FigureTable.Show(screen, figures);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
+using Peili.Containerd.Daemon;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Hosting;
@@ -25,6 +26,7 @@ internal sealed class GoldenHost : IDisposable
         yaml.Load(new StringReader(File.ReadAllText(Path.Combine(source, "expected.yaml"))));
         _expected = (YamlMappingNode)yaml.Documents[0].RootNode;
         Root = new HostRoot(Path.Combine(_folder.FullName, "root"));
+        Release = ReleaseNumber.TryParse(Text("containerd"), out var release) ? release : null;
         var named = Text("named") == "true";
         Flavor = named ? Catalog.Get(Text("flavor")!) : Catalog.Detect(new HostFacts(Root));
     }
@@ -36,7 +38,7 @@ internal sealed class GoldenHost : IDisposable
     /// <summary>As the host's files tell it.</summary>
     public Flavor Flavor { get; }
 
-    public ReleaseNumber? Release => ReleaseNumber.TryParse(Text("containerd"), out var release) ? release : null;
+    public ReleaseNumber? Release { get; init; }
 
     public string ExpectedFlavor => Text("flavor")!;
 
@@ -49,11 +51,12 @@ internal sealed class GoldenHost : IDisposable
 
     public string StatePath => Path.Combine(_folder.FullName, "state");
 
-    public CheckReport Check() => NodeCheck.Run(new NodeUnderCheck
+    public CheckReport Check(DaemonStartup? startup = null) => NodeCheck.Run(new NodeUnderCheck
     {
         Host = Root,
         Flavor = Flavor,
         Release = Release,
+        Startup = startup,
         SocketPath = Flavor.Paths.Socket ?? "",
         HostsDirectory = Flavor.Paths.Hosts ?? "",
         Agent = new Uri("http://127.0.0.1:29950"),

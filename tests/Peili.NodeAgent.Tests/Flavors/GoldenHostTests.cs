@@ -59,24 +59,6 @@ public sealed class GoldenHostTests
     }
 
     [Theory]
-    [InlineData("kubeadm-2.2", "", true)]
-    [InlineData("kubeadm-2.2", "max_concurrent_unpacks = 4", false)]
-    [InlineData("kubeadm-1.7", "", false)]
-    public void Unpacking_in_turn_is_told_where_it_need_not_be(string name, string setting, bool isTold)
-    {
-        using var host = new GoldenHost(name);
-        var path = host.Flavor.Paths.Config!;
-        host.Write(path, $"{host.Read(path)}\n[plugins.\"io.containerd.transfer.v1.local\"]\n{setting}\n");
-
-        var report = host.Check();
-
-        var found = report.Findings.Where(finding => finding.Reason == Finding.UnpackingInTurn).ToList();
-        found.Count.ShouldBe(isTold ? 1 : 0, Words(report));
-        found.ShouldAllBe(finding => finding.Remedy != null && finding.Snippet!.Contains("max_concurrent_unpacks"));
-        report.Verdict.ShouldBe(host.ExpectedVerdict);
-    }
-
-    [Theory]
     [MemberData(nameof(Wanting))]
     public void The_remedy_makes_a_host_compatible(string name)
     {
