@@ -144,6 +144,9 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
+    /// <summary>The names of the peers that failed and have not answered a probe since.</summary>
+    public IReadOnlyList<string> GetAvoided() => Read(core => core.Avoided.Names());
+
     /// <summary>Asks a member over TCP whether it is there, and whether it is still the same process.</summary>
     /// <param name="name">Its node name.</param>
     /// <param name="patience">How long to wait for its answer.</param>

@@ -28,6 +28,9 @@ internal sealed class Lease(Digest digest, string registry, string repository)
         set => _path = value;
     }
 
+    /// <summary>When it became an origin, in <see cref="TimeProvider.GetTimestamp"/>'s unit.</summary>
+    public long OriginAt { get; set; }
+
     /// <summary>When it became an origin, or anything of its registry came after that, in <see cref="TimeProvider.GetTimestamp"/>'s unit.</summary>
     public long FlowedAt { get; set; }
 

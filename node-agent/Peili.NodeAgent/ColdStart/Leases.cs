@@ -109,7 +109,7 @@ internal sealed partial class Leases
     public void BecomeOrigin(Lease lease, long mark)
     {
         lease.IsOrigin = true;
-        lease.FlowedAt = _time.GetTimestamp();
+        lease.FlowedAt = lease.OriginAt = _time.GetTimestamp();
         lease.Path = [];
         lease.Mark = mark;
         LogOrigin(lease.Digest, mark);
@@ -224,7 +224,10 @@ internal sealed partial class Leases
         if (mark > lease.Mark)
         {
             _policy.Rates.AddDirect(lease.Registry, mark - lease.Mark);
-            _policy.ClockOf(lease.Registry, lease.Repository).SeeUpstream(elapsed);
+
+            // What the blob waited before it went upstream stays lost.
+            var flowed = _time.GetElapsedTime(lease.OriginAt);
+            _policy.ClockOf(lease.Registry, lease.Repository).SeeUpstream(flowed < elapsed ? flowed : elapsed);
         }
 
         lease.Mark = mark;

@@ -149,10 +149,12 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
 
     private async ValueTask<Grant> AskAsync(long offset, GrantReason reason, TimeSpan patience, CancellationToken cancellationToken)
     {
+        // A tracker would name a holder that failed for another blob again and again. Without upstream that is right: it may be back in a moment.
+        var failed = services.Peers.Policy.IsUp(content.Registry) ? [.. _search.Failed.Union(overlay.GetAvoided(), StringComparer.Ordinal)] : _search.Failed;
         try
         {
             var grant = await overlay.AskRoleAsync(
-                new GrantRequest(AnnouncedKeys.Of(lease.Digest), _number, offset, ingest.Total, reason, services.Leases.Load, _search.Failed), patience, cancellationToken);
+                new GrantRequest(AnnouncedKeys.Of(lease.Digest), _number, offset, ingest.Total, reason, services.Leases.Load, failed), patience, cancellationToken);
             services.Counters.CountGrant(grant.Kind);
             lease.Ordinal = grant.Ordinal > 0 ? grant.Ordinal : lease.Ordinal;
             return grant;
@@ -188,7 +190,9 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
         // In the middle of a transfer those that are ahead have the byte already.
         var wait = isFirst || left < TransferLimits.OpenTimeout ? left : TransferLimits.OpenTimeout;
         using var cut = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        cut.CancelAfter(wait + AnswerDelay);
+
+        // The last questions get a fifth of what the pull has left, and must not take more than the rest.
+        cut.CancelAfter(wait + (left * 4 < AnswerDelay ? left * 4 : AnswerDelay));
         var question = new RelayQuestion(services.Options.NodeName, lease.Ordinal, wait);
         var answer = await services.Client.SendAsync(
             HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question);

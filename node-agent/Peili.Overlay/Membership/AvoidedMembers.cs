@@ -9,6 +9,9 @@ internal sealed class AvoidedMembers(MemberView view, TcpProbe tcp)
 {
     private int count;
 
+    /// <summary>Their names.</summary>
+    public IReadOnlyList<string> Names() => count == 0 ? [] : [.. Enumerable.Range(0, view.End).Where(IsAvoided).Select(member => view[member].Record.Name)];
+
     /// <summary>Avoids a live member; false when it is avoided already, or is none.</summary>
     public bool TryAdd(string name)
     {

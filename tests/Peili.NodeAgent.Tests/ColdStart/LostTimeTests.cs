@@ -1,0 +1,76 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd;
+using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Tests.ColdStart;
+
+/// <summary>Ways in which the blobs of one image each lost time anew.</summary>
+public sealed class LostTimeTests(Nodes nodes)
+{
+    [Fact]
+    public async Task A_holder_that_failed_for_another_blob_is_not_waited_for_while_upstream_answers()
+    {
+        var outage = new Outage();
+        await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(401));
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var first = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "first", [], replace: services => services.AddSingleton<IStartupFilter>(outage));
+        await using var second = await TestAgent.StartInOverlayAsync(containerd, "second", [first.Peer]);
+        var path = $"/v2/team/app/blobs/{nodes.Layer}?ns={upstream.Address}";
+        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(second.Registry, path)).Status == 200, "the first is found");
+        await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<UpstreamProbe>().IsUpAsync($"{upstream.Address}", null, CancellationToken.None), "upstream answers");
+        outage.HasBegun = true;
+        second.Services.GetRequiredService<ClusterOverlay>().Node!.ReportFailure("first");
+        using var ingest = new ImitatedIngest(StoreOf(second), nodes.Image.Blobs[nodes.Layer]);
+        ingest.Open();
+
+        (await RawClient.GetAsync(second.Registry, path)).Status.ShouldBe(404);
+
+        second.Services.GetRequiredService<Leases>().IsHerd.ShouldBeFalse("a tracker made it the child of a node that it avoids");
+    }
+
+    [Fact]
+    public async Task A_blob_from_upstream_does_not_pay_back_what_it_waited_before()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
+        var leases = agent.Services.GetRequiredService<Leases>();
+        var clock = agent.Services.GetRequiredService<PullPolicy>().ClockOf("registry.test", "team/app");
+        for (var blob = 0; blob < 3; blob++)
+        {
+            using var ingest = ImitatedIngest.Open(StoreOf(agent), 1000 + blob);
+            await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
+            var lease = leases.Begin(ingest.Digest, "registry.test", "team/app");
+            clock.Begin();
+            await Task.Delay(300, TestContext.Current.CancellationToken);
+            var (lost, start) = (clock.End(TimeSpan.Zero), TimeProvider.System.GetTimestamp());
+
+            leases.BecomeOrigin(lease, 0);
+            ingest.Write(ingest.Content.Length);
+            ingest.Commit();
+
+            await Eventually.IsTrueAsync(() => leases.Find(ingest.Digest) is null, "it is complete");
+            clock.Behind.ShouldBeGreaterThanOrEqualTo(lost - TimeProvider.System.GetElapsedTime(start));
+        }
+    }
+
+    private static ContentStore StoreOf(TestAgent agent) => agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+
+    /// <summary>Fault injection: an agent that lives in the overlay, and resets every request.</summary>
+    private sealed class Outage : IStartupFilter
+    {
+        public bool HasBegun { get; set; }
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => agent =>
+        {
+            agent.MapWhen(_ => HasBegun, broken => broken.Run(http => Task.Run(http.Abort, CancellationToken.None)));
+            next(agent);
+        };
+    }
+}
