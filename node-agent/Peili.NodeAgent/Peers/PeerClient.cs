@@ -14,6 +14,8 @@ internal sealed class PeerClient : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
 
+    private static readonly HttpRequestOptionsKey<TimeSpan> HandshakeTimeout = new(nameof(HandshakeTimeout));
+
     /// <summary>A handshake costs milliseconds of processor on both sides; the listener of the other side waits longer still.</summary>
     private static readonly TimeSpan IdleConnectionTimeout = TimeSpan.FromSeconds(90);
 
@@ -39,10 +41,12 @@ internal sealed class PeerClient : IDisposable
     /// <param name="range">Part of it; null for all.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="relay">What this node says of itself where a content that is still on its way will do; null where it will not.</param>
+    /// <param name="handshake">How long a new connection under TLS may take, which needs both nodes' processors; null for half a second.</param>
     public async ValueTask<PeerAnswer> SendAsync(
-        HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken, RelayQuestion? relay = null)
+        HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken, RelayQuestion? relay = null, TimeSpan? handshake = null)
     {
         using var request = new HttpRequestMessage(method, UriOf(peer.Address, content.PathAndQuery)) { Version = HttpVersion.Version11 };
+        request.Options.Set(HandshakeTimeout, handshake ?? ConnectTimeout);
         if (range is { } bytes)
         {
             request.Headers.Range = bytes.First is null ? new RangeHeaderValue(null, bytes.Last) : new RangeHeaderValue(bytes.First, bytes.Last);
@@ -146,7 +150,7 @@ internal sealed class PeerClient : IDisposable
         var credentials = _tls?.Credentials;
         var handler = new SocketsHttpHandler
         {
-            ConnectTimeout = ConnectTimeout,
+            ConnectTimeout = _tls is null ? ConnectTimeout : Timeout.InfiniteTimeSpan,
             PooledConnectionIdleTimeout = IdleConnectionTimeout,
             PooledConnectionLifetime = ConnectionLifetime,
             AllowAutoRedirect = false,
@@ -159,10 +163,25 @@ internal sealed class PeerClient : IDisposable
         };
         if (_tls is { } tls)
         {
-            handler.ConnectCallback = (context, cancellationToken) => TlsClientStream.ConnectAsync(context.DnsEndPoint, tls, cancellationToken);
+            handler.ConnectCallback = (context, cancellationToken) => ShakeHandsAsync(context, tls, cancellationToken);
         }
 
         return new Connections(credentials, new HttpMessageInvoker(handler));
+    }
+
+    private static async ValueTask<Stream> ShakeHandsAsync(SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
+    {
+        var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
+        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        bound.CancelAfter(timeout);
+        try
+        {
+            return await TlsClientStream.ConnectAsync(context.DnsEndPoint, tls, bound.Token);
+        }
+        catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new IOException($"no connection within {timeout.TotalMilliseconds:0} ms", exception);
+        }
     }
 
     /// <summary>TLS lies below what the HTTP client knows of.</summary>

@@ -13,7 +13,7 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>How often a slow source is thought about.</summary>
     private static readonly TimeSpan Thought = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Connections to the last resort, each with half a second to stand.</summary>
+    /// <summary>Connections to the last resort.</summary>
     private const int LastAttempts = 4;
 
     private readonly HashSet<Peer> _contributors = [];

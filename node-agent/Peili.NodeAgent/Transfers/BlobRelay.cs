@@ -83,7 +83,8 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
 
         clock.Begin();
         var holders = await peers.LocateAsync(request.Content, request.Http.RequestAborted);
-        var opening = holders.Count == 0 ? default : await peers.Opener.OpenAsync(method, request.Content, range, holders, request.Http.RequestAborted);
+        var opening = holders.Count == 0 ? default
+            : await peers.Opener.OpenAsync(method, request.Content, range, holders, request.Http.RequestAborted, timeout: peers.Policy.OpeningOf(request.Content.Registry));
         clock.End(opening.Body is null ? TimeSpan.Zero : paid);
         return opening;
     }

@@ -16,10 +16,12 @@ internal sealed class PeerOpener(PeerClient client, PeerHealth health, TransferS
     /// <param name="holders">Candidates, best first.</param>
     /// <param name="cancellationToken">Fires when the client left.</param>
     /// <param name="total">Length of the whole blob; null if it is not known. A holder of another length has a damaged copy, and the next one is asked.</param>
+    /// <param name="timeout">How long they may take together, half of it to connect; null for <see cref="TransferLimits.OpenTimeout"/>.</param>
     public async ValueTask<Opening> OpenAsync(
-        HttpMethod method, ContentRequest request, ByteRange? range, IReadOnlyList<Peer> holders, CancellationToken cancellationToken, long? total = null)
+        HttpMethod method, ContentRequest request, ByteRange? range, IReadOnlyList<Peer> holders, CancellationToken cancellationToken, long? total = null, TimeSpan? timeout = null)
     {
-        using var patience = new CancellationTokenSource(TransferLimits.OpenTimeout, time);
+        var most = timeout ?? TransferLimits.OpenTimeout;
+        using var patience = new CancellationTokenSource(most, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
         var attempts = new List<OpenAttempt>(holders.Count);
         var next = 0;
@@ -34,7 +36,7 @@ internal sealed class PeerOpener(PeerClient client, PeerHealth health, TransferS
                         statistics.CountHedge();
                     }
 
-                    attempts.Add(Start(method, request, range, holders[next++]));
+                    attempts.Add(Start(method, request, range, holders[next++], most / 2));
                 }
 
                 var ended = await FirstToEndAsync(attempts, hedge: next < holders.Count, either.Token);
@@ -45,7 +47,7 @@ internal sealed class PeerOpener(PeerClient client, PeerHealth health, TransferS
 
                 if (ended is not null && attempts.Remove(ended) && Take(await ended.Answer, request, range, total) is { } opening)
                 {
-                    attempts.ForEach(slower => slower.Overtake(health, TransferLimits.OpenTimeout));
+                    attempts.ForEach(slower => slower.Overtake(health, most));
                     attempts.Clear();
                     return opening;
                 }
@@ -53,7 +55,7 @@ internal sealed class PeerOpener(PeerClient client, PeerHealth health, TransferS
 
             if (patience.IsCancellationRequested)
             {
-                attempts.ForEach(silent => health.ReportFailure(silent.Peer, $"no answer within {TransferLimits.OpenTimeout.TotalSeconds:0} s"));
+                attempts.ForEach(silent => health.ReportFailure(silent.Peer, $"no answer within {most.TotalSeconds:0} s"));
             }
 
             return default;
@@ -64,21 +66,21 @@ internal sealed class PeerOpener(PeerClient client, PeerHealth health, TransferS
         }
     }
 
-    private OpenAttempt Start(HttpMethod method, ContentRequest request, ByteRange? range, Peer peer)
+    private OpenAttempt Start(HttpMethod method, ContentRequest request, ByteRange? range, Peer peer, TimeSpan handshake)
     {
         var cut = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        return new OpenAttempt(peer, SendAsync(method, peer, request, range, cut.Token), cut);
+        return new OpenAttempt(peer, SendAsync(method, peer, request, range, handshake, cut.Token), cut);
     }
 
-    private async Task<PeerAnswer> SendAsync(HttpMethod method, Peer peer, ContentRequest request, ByteRange? range, CancellationToken cancellationToken)
+    private async Task<PeerAnswer> SendAsync(HttpMethod method, Peer peer, ContentRequest request, ByteRange? range, TimeSpan handshake, CancellationToken cancellationToken)
     {
         if (request.Digest is not { } digest)
         {
-            return await client.SendAsync(method, peer, request, range, cancellationToken);
+            return await client.SendAsync(method, peer, request, range, cancellationToken, handshake: handshake);
         }
 
         Streams.Begin(digest, peer);
-        var answer = await client.SendAsync(method, peer, request, range, cancellationToken);
+        var answer = await client.SendAsync(method, peer, request, range, cancellationToken, handshake: handshake);
         answer.OnEnd(() => Streams.End(digest, peer));
         return answer;
     }

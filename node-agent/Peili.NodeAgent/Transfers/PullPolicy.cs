@@ -106,6 +106,9 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
     /// <summary>Whether an image has lost so much that nobody is asked for it any more.</summary>
     public bool IsSpent(PullClock clock, string? registry) => clock.Behind > MostBehind && IsUp(registry);
 
+    /// <summary>How long holders may take to begin an answer. A busy one is better than a registry that is down, where the pull would fail or hang.</summary>
+    public TimeSpan OpeningOf(string? registry) => registry is not null && upstream.IsDown(registry) ? WithoutUpstream : TransferLimits.OpenTimeout;
+
     /// <summary>Silence of a source after which another one is asked.</summary>
     public TimeSpan SilenceOf(PullClock clock, string? registry, bool isGrowing)
     {

@@ -54,6 +54,9 @@ internal sealed partial class UpstreamProbe(UpstreamRoutes routes, KnownRegistri
         return last is { IsUp: true } && age <= Remembered;
     }
 
+    /// <summary>Returns true if a recent probe of a registry failed. One that nobody has asked is neither up nor down.</summary>
+    public bool IsDown(string registry) => StateOf(registry).Last is { IsUp: false } last && AgeOf(last) <= Remembered;
+
     /// <summary>Probes a registry in the background, so that the next pull finds out whether it is silent.</summary>
     public void Look(string registry) => _ = IsUpAsync(registry, null, CancellationToken.None);
 

@@ -1,6 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Faults;
 
@@ -78,6 +81,23 @@ public sealed class SlowPeerTests(Nodes nodes)
         await scenario.StartAsync();
 
         ShouldBeWhole(await scenario.FetchAsync(PathAt($"{await FakePeer.RefusingAsync()}")));
+    });
+
+    [Fact]
+    public Task While_upstream_is_known_to_be_down_a_busy_holder_may_answer_late() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
+        scenario.Add(FakePeer.Holding(_blob, async exchange =>
+        {
+            await Task.Delay(TransferLimits.OpenTimeout * 1.2);
+            await exchange.SendBlobHeadAsync(_blob);
+            await exchange.SendAsync(_blob.Bytes);
+        }));
+        await scenario.StartAsync();
+        scenario.Know(upstream);
+        (await scenario.Agent.Services.GetRequiredService<UpstreamProbe>().IsUpAsync($"{upstream.Address}", null, TestContext.Current.CancellationToken)).ShouldBeFalse();
+
+        ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
     });
 
     [Fact]

@@ -10,6 +10,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Peili.AgentApi.Security;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Tls;
@@ -48,6 +50,20 @@ public sealed class TlsStreamTests : IDisposable
         _listener.Dispose();
         _authority.Dispose();
         _directory.Dispose();
+    }
+
+    [Theory]
+    [InlineData(null, "no connection within 500 ms")]
+    [InlineData(900, "no connection within 900 ms")]
+    public async Task A_peer_that_does_not_shake_hands_has_as_long_as_the_request_says(int? milliseconds, string reason)
+    {
+        using var client = new PeerClient(_tls);
+        RegistryPath.TryParse("/v2/team/app/manifests/v1", out var path, out _).ShouldBeTrue();
+
+        using var answer = await client.SendAsync(
+            HttpMethod.Head, new Peer("busy", Address), new ContentRequest(path, null), null, Cancellation, handshake: milliseconds * TimeSpan.FromMilliseconds(1));
+
+        (answer.Outcome, answer.Reason).ShouldBe((PeerOutcome.Failed, reason));
     }
 
     [Theory]
