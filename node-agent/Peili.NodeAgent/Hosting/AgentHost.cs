@@ -101,6 +101,7 @@ internal static class AgentHost
         services.AddSingleton<AgentMeters>();
         services.AddSingleton<TransferStatistics>();
         services.AddSingleton<RequestCounters>();
+        services.AddSingleton<OwnCopies>();
         services.AddSingleton<LocalContent>();
         services.AddSingleton<BlobSender>();
         services.AddSingleton<LocalSender>();

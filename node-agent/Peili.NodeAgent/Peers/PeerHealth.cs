@@ -42,6 +42,9 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
         LogDoubt(digest, string.Join(" and ", senders));
     }
 
+    /// <summary>The node that was to blame is known: the others are asked again.</summary>
+    public void EndDoubt(Digest digest) => _doubtful.TryRemove(digest, out _);
+
     /// <summary>Has a peer asked last for a minute.</summary>
     public void ReportSlow(Peer peer)
     {
@@ -84,7 +87,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
         LogWrongBlob(peer, digest);
     }
 
-    [LoggerMessage(EventId = 314, Level = LogLevel.Warning, Message = "One of {Senders} sent corrupt data for {Digest}. Check their disks. The blob is now pulled from upstream, or from one of them at a time while upstream does not respond")]
+    [LoggerMessage(EventId = 314, Level = LogLevel.Warning, Message = "One of {Senders} sent corrupt data for {Digest}. They verify their copies. Until one finds damage, the blob is pulled from upstream, or from one of them at a time while upstream does not respond")]
     private partial void LogDoubt(Digest digest, string senders);
 
     [LoggerMessage(EventId = 310, Level = LogLevel.Warning, Message = "Avoiding peer {Peer} until a probe succeeds: {Reason}")]

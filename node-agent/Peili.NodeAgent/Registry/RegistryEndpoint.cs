@@ -20,6 +20,7 @@ internal sealed partial class RegistryEndpoint(
     LocalSender sender,
     BlobRelay relay,
     RelayServer relayServer,
+    RefusalCheck refusals,
     Leases leases,
     TransferStatistics statistics,
     RequestCounters requests,
@@ -189,6 +190,12 @@ internal sealed partial class RegistryEndpoint(
             {
                 return await relayServer.AnswerAsync(request, digest, question);
             }
+        }
+
+        if (request is { Listener: Listener.Registry, IsHead: true, Content.Path.Kind: ContentKind.Manifest })
+        {
+            // Each pull begins with this request.
+            await refusals.WaitForRefusedAsync(request.Http.RequestAborted);
         }
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);

@@ -5,9 +5,9 @@ using Peili.NodeAgent.Registry;
 namespace Peili.NodeAgent.Transfers;
 
 /// <summary>What this node's containerd holds in the configured namespace.</summary>
-internal sealed partial class LocalContent(ImageStoreWatcher watcher, Leases leases, RegistryPolicy policy, ILogger<LocalContent> logger)
+internal sealed partial class LocalContent(ImageStoreWatcher watcher, Leases leases, RegistryPolicy policy, OwnCopies copies, ILogger<LocalContent> logger)
 {
-    /// <summary>Opens what <paramref name="request"/> names; null when it is not here, or not to be mirrored.</summary>
+    /// <summary>Opens what <paramref name="request"/> names; null when it is not here, damaged, or not to be mirrored.</summary>
     public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken)
     {
         var snapshot = watcher.Current;
@@ -18,6 +18,7 @@ internal sealed partial class LocalContent(ImageStoreWatcher watcher, Leases lea
 
         // The store is shared by containerd's namespaces: a file there need not be ours.
         var contentType = await watcher.ContainsAsync(digest, cancellationToken)
+            && !copies.IsDamaged(digest, file)
             && policy.Check(request, digest, NamesOf(digest, snapshot)) is null
             ? ContentTypeOf(request, file, digest)
             : null;

@@ -29,6 +29,9 @@ internal sealed class RefusalCheck(WrongContent wrong)
     /// <summary>Timeout for the commit if inotify does not report the close. Usually longer than the disk needs to sync a blob.</summary>
     private static readonly TimeSpan LongestCommit = TimeSpan.FromSeconds(15);
 
+    /// <summary>What a new pull waits at most for a refused ingest to go: enough to hash a gigabyte.</summary>
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<GrowingBlob, ConcurrentDictionary<Peer, byte>> _senders = new();
 
     /// <summary>Ingests that containerd has neither committed nor refused yet.</summary>
@@ -58,6 +61,17 @@ internal sealed class RefusalCheck(WrongContent wrong)
             _ = Task.Run(() => CheckAsync(ingest, reader, all));
         }
     }
+
+    /// <summary>Waits while an ingest that containerd has just refused is still there: a pull that began now, as for the next pod, would resume it and fail too.</summary>
+    public async ValueTask WaitForRefusedAsync(CancellationToken cancellationToken)
+    {
+        for (var waited = TimeSpan.Zero; waited < LongestDelay && _senders.Any(static entry => IsLeftWhole(entry.Key)); waited += Look)
+        {
+            await Task.Delay(Look, cancellationToken);
+        }
+    }
+
+    private static bool IsLeftWhole(GrowingBlob ingest) => ingest.Length >= ingest.Total && IsOver(ingest) && !HasEnded(ingest);
 
     private async Task CheckAsync(GrowingBlob ingest, GrowingBlobReader? reader, ConcurrentDictionary<Peer, byte> senders)
     {

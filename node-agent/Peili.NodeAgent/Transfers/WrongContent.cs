@@ -5,8 +5,11 @@ using Peili.NodeAgent.Peers;
 namespace Peili.NodeAgent.Transfers;
 
 /// <summary>What is done about bytes that do not have their digest.</summary>
-internal sealed partial class WrongContent(ContainerdClient containerd, PeerServices peers, ILogger<WrongContent> logger)
+internal sealed partial class WrongContent(ContainerdClient containerd, PeerServices peers, PeerClient client, ILogger<WrongContent> logger)
 {
+    /// <summary>A slow disk reads 30 GB in this time.</summary>
+    private static readonly TimeSpan VerifyPatience = TimeSpan.FromMinutes(5);
+
     /// <summary>Counts it, and has whoever sent the bytes avoided for this blob.</summary>
     public void Report(IEnumerable<Peer> senders, Digest digest)
     {
@@ -17,17 +20,23 @@ internal sealed partial class WrongContent(ContainerdClient containerd, PeerServ
         }
     }
 
-    /// <summary>The same if one of the senders is to blame: no good node is avoided, and the next time they are asked one by one.</summary>
+    /// <summary>The same if one of the senders is to blame: no good node is avoided. Each is asked to verify its copy; until one finds damage, the blob is in doubt.</summary>
     public void ReportOneOf(IReadOnlyCollection<Peer> senders, Digest digest)
     {
         if (senders.Count == 1)
         {
             Report(senders, digest);
-            return;
+        }
+        else
+        {
+            peers.Statistics.CountWrongDigest();
+            peers.Health.ReportDoubt(digest, senders);
         }
 
-        peers.Statistics.CountWrongDigest();
-        peers.Health.ReportDoubt(digest, senders);
+        foreach (var sender in senders)
+        {
+            _ = HaveVerifiedAsync(sender, digest);
+        }
     }
 
     /// <summary>
@@ -44,6 +53,17 @@ internal sealed partial class WrongContent(ContainerdClient containerd, PeerServ
         catch (RpcException exception)
         {
             LogFailed(digest, exception.Message);
+        }
+    }
+
+    private async Task HaveVerifiedAsync(Peer sender, Digest digest)
+    {
+        using var bound = new CancellationTokenSource(VerifyPatience);
+        var answer = await client.PostAsync(sender.Address, $"{OwnCopies.Path}/{digest}", default, OwnCopies.Damaged.Length, bound.Token);
+        if (OwnCopies.Damaged.SequenceEqual(answer) && !peers.Health.SentWrong(sender, digest))
+        {
+            peers.Health.ReportWrongBlob(sender, digest);
+            peers.Health.EndDoubt(digest);
         }
     }
 
