@@ -37,9 +37,10 @@ internal sealed class HerdCluster : IAsyncDisposable
     public UpstreamRegistry Upstream => _cluster.Upstream;
 
     /// <summary>Starts the nodes, with agents that have met.</summary>
-    public static async Task<HerdCluster> StartAsync(int nodes, ContainerdRelease release, CancellationToken cancellationToken)
+    public static async Task<HerdCluster> StartAsync(int nodes, ContainerdRelease release, bool pieces, CancellationToken cancellationToken)
     {
-        var cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = nodes, Node = new NodeOptions { Containerd = release } }, cancellationToken);
+        var settings = pieces ? ContainerdSettings.InPieces : new ContainerdSettings();
+        var cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = nodes, Node = new NodeOptions { Containerd = release, Settings = settings } }, cancellationToken);
         try
         {
             await cluster.Upstream.Machine.LimitSendingAsync(UpstreamBits, cancellationToken);
@@ -84,6 +85,7 @@ internal sealed class HerdCluster : IAsyncDisposable
     public async Task<HerdPull> PullAsync(PushedImage image, IReadOnlyList<ClusterNode> nodes, CancellationToken cancellationToken)
     {
         await _cluster.Upstream.ForgetRequestsAsync(cancellationToken);
+        var sent = Upstream.Machine.ReadLinkCounters().Sent;
         var start = Stopwatch.GetTimestamp();
         var pulling = nodes.Select(node => node.Containerd.PullAsync(image.ByTag, PullPatience, cancellationToken)).ToArray();
         var committed = WaitCommittedAsync(image, nodes, start, cancellationToken);
@@ -105,7 +107,10 @@ internal sealed class HerdCluster : IAsyncDisposable
             image.Image.Blobs.Sum(blob => blob.Size),
             requests.Count(request => request.Method == "GET" && request.Target.Contains("/manifests/", StringComparison.Ordinal)),
             [.. pulls.Select(pull => pull.Elapsed)],
-            timeline.Samples);
+            timeline.Samples)
+        {
+            LinkBytes = Upstream.Machine.ReadLinkCounters().Sent - sent,
+        };
     }
 
     /// <summary>What upstream sent since its requests were last forgotten, of the size of an image.</summary>

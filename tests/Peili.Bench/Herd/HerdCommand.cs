@@ -22,9 +22,10 @@ internal static class HerdCommand
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments)
     {
-        if (Parse(arguments) is not { } release)
+        var pieces = arguments.Contains("--pieces");
+        if (Parse([.. arguments.Where(argument => argument != "--pieces")]) is not { } release || (pieces && release != ContainerdRelease.V2_1))
         {
-            return Refuse("usage: herd [--containerd 1.6|1.7|2.1]", Usage);
+            return Refuse("usage: herd [--containerd 1.6|1.7|2.1], or herd --containerd 2.1 --pieces", Usage);
         }
 
         if (Cluster.WhyNot(release) is { } reason)
@@ -35,7 +36,7 @@ internal static class HerdCommand
         using var interruption = new Interruption();
         try
         {
-            await RunAsync(release, new Screen(), interruption.Token);
+            await RunAsync(release, pieces, new Screen(), interruption.Token);
             return 0;
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
@@ -56,12 +57,12 @@ internal static class HerdCommand
         _ => null,
     };
 
-    private static async Task RunAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+    private static async Task RunAsync(ContainerdRelease release, bool pieces, Screen screen, CancellationToken cancellationToken)
     {
-        var name = NameOf(release);
+        var name = NameOf(release) + (pieces ? ".pieces" : "");
         var key = release == ContainerdRelease.V1_6 ? "herd" : $"herd.containerd{name}";
         screen.Step($"starting {Nodes} nodes with containerd {name}; links of 1 Gbit/s, upstream of 100 Mbit/s, an image of 4 x 50 MB");
-        await using var herd = await HerdCluster.StartAsync(Nodes, release, cancellationToken);
+        await using var herd = await HerdCluster.StartAsync(Nodes, release, pieces, cancellationToken);
         List<HerdPull> alone = [], together = [];
         for (var round = 0; round < Rounds; round++)
         {
@@ -77,7 +78,8 @@ internal static class HerdCommand
         var committed = alone.Select(pull => pull.Committed.TotalSeconds).Median();
         IReadOnlyList<Figure> figures =
         [
-            new($"{key}.upstream_ratio", "bytes that upstream sent / the image, median", together.Select(pull => pull.UpstreamRatio).Median(), "x", Target.AtMost(1.05)),
+            new($"{key}.upstream_ratio", "bytes that upstream sent / the image, median", together.Select(pull => pull.UpstreamRatio).Median(), "x", pieces ? null : Target.AtMost(1.05)),
+            new($"{key}.link_ratio", "bytes on upstream's link / one node alone", together.Select(pull => (double)pull.LinkBytes).Median() / alone.Select(pull => (double)pull.LinkBytes).Median(), "x", Target.AtMost(1.05)),
             new($"{key}.makespan_ratio", "last commit on the last node / one node alone", together.Select(pull => pull.Committed.TotalSeconds).Median() / committed, "x", Target.AtMost(1.15)),
             new($"{key}.pull_ratio", "the same, unpacked", together.Select(pull => pull.Unpacked.TotalSeconds).Median() / alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), "x", Target.AtMost(1.6)),
             new($"{key}.manifest_requests", "GETs of manifests at upstream, most", together.Max(pull => pull.ManifestRequests), "", Target.AtMost(1)),
@@ -114,7 +116,7 @@ internal static class HerdCommand
 
     private static HerdPull Show(Screen screen, string what, HerdPull pull)
     {
-        screen.Line($"{what}: committed after {pull.Committed.TotalSeconds:0.0} s, unpacked after {pull.Unpacked.TotalSeconds:0.0} s, upstream sent {pull.UpstreamRatio:0.00} x");
+        screen.Line($"{what}: committed after {pull.Committed.TotalSeconds:0.0} s, unpacked after {pull.Unpacked.TotalSeconds:0.0} s, upstream sent {pull.UpstreamRatio:0.00} x, its link {(double)pull.LinkBytes / pull.ImageBytes:0.00} x");
         return pull;
     }
 

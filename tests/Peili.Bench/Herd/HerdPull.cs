@@ -11,6 +11,9 @@ namespace Peili.Bench.Herd;
 internal sealed record HerdPull(
     TimeSpan Committed, TimeSpan Unpacked, long UpstreamBytes, long ImageBytes, int ManifestRequests, IReadOnlyList<TimeSpan> Pulls, IReadOnlyList<HerdSample> Samples)
 {
+    /// <summary>What left upstream's link. Its log also counts what was still in a socket when containerd closed it, as it does after each piece.</summary>
+    public long LinkBytes { get; init; }
+
     /// <summary>How often the image left upstream.</summary>
     public double UpstreamRatio => (double)UpstreamBytes / ImageBytes;
 }

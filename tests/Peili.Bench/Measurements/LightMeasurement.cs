@@ -19,6 +19,9 @@ internal static class LightMeasurement
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
 
+    /// <summary>Members that find nobody to learn from call themselves ready after ten seconds.</summary>
+    private static readonly TimeSpan Joining = TimeSpan.FromSeconds(12);
+
     /// <summary>Leaves no agent running.</summary>
     public static async Task<IReadOnlyList<Figure>> RunAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)
     {
@@ -55,7 +58,8 @@ internal static class LightMeasurement
             await node.Agent.StartAsync(options, cancellationToken);
         }
 
-        // Before anybody asks them who holds what.
+        // To ask an agent again and again whether it has joined costs it more than joining does.
+        await Task.Delay(Joining, cancellationToken);
         await bench.Cluster.WaitJoinedAsync(cancellationToken);
         var joined = bench.Cluster.Nodes[^1].Agent.Process.ReadUsage().ProcessorTime.TotalMilliseconds;
         await bench.WaitReadyAsync(cancellationToken);

@@ -39,7 +39,7 @@ internal sealed class WorstCluster : IAsyncDisposable
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task<WorstCluster> StartAsync(ContainerdRelease release, bool pieces, CancellationToken cancellationToken)
     {
-        var settings = new ContainerdSettings { ConcurrentLayerFetchBuffer = pieces ? 4 * 1024 * 1024 : 0 };
+        var settings = pieces ? ContainerdSettings.InPieces : new ContainerdSettings();
         var cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = 3, Node = new NodeOptions { Containerd = release, Settings = settings } }, cancellationToken);
         try
         {

@@ -125,7 +125,7 @@ internal static class WorstFaults
             await HoldAsync(scene, null);
             var path = scene.Puller.Agent.StatePath;
             (await scene.Puller.Machine.RunAsync("mount", ["-t", "tmpfs", "-o", "size=4k", "tmpfs", path], scene.Token)).OutputOrThrow("mount");
-            scene.Mend(() => scene.Puller.Machine.RunAsync("umount", ["--lazy", path], CancellationToken.None));
+            scene.Mend(() => UnmountAsync(scene, path));
             (await scene.Puller.Machine.RunAsync("cp", ["/proc/version", $"{path}/full"], scene.Token)).OutputOrThrow("cp");
         }),
         new("containerd stands still for 3 s in the middle, as on a slow disk", static scene => HoldAsync(scene, Watchable), static async scene =>
@@ -165,10 +165,10 @@ internal static class WorstFaults
             await scene.WaitHalfAsync();
             await scene.Holder.Agent.KillAsync();
         }) { IsLarge = true },
-        new("two nodes send a large layer, one of them with a wrong byte", static async scene =>
+        new("two nodes send a large layer, one of them with wrong bytes", static async scene =>
         {
             await HoldBothAsync(scene);
-            scene.Holder.Containerd.Content.Corrupt(scene.Layer, scene.Layer.Size / 2);
+            scene.Holder.Containerd.Content.CorruptThroughout(scene.Layer);
         }) { IsLarge = true },
     ];
 
@@ -198,6 +198,16 @@ internal static class WorstFaults
             scene.Upstream.Refuse(status, isRefusing: false);
             return Task.CompletedTask;
         });
+    }
+
+    /// <summary>As one of the node's own processes: umount needs /proc/self.</summary>
+    private static async Task UnmountAsync(WorstScene scene, string path)
+    {
+        await using var umount = await scene.Puller.Machine.StartProcessAsync("umount", ["--lazy", path], cancellationToken: CancellationToken.None);
+        if (await umount.Exited != 0)
+        {
+            throw new InvalidOperationException($"umount: {umount.Error}");
+        }
     }
 
     private static async Task SilenceAsync(WorstScene scene)
