@@ -104,6 +104,8 @@ steps:
             version = 3
             [plugins."io.containerd.transfer.v1.local"]
               max_concurrent_unpacks = 4
+- finding: UnpackingUnsafe
+  text: 'Use a newer AMI, or remove max_concurrent_unpacks from the user data and from /etc/eks/nodeadm.d. Then replace the node, because images that it has unpacked may be wrong.'
 confidence: SourceRead
 sources:
 - https://github.com/awslabs/amazon-eks-ami

@@ -75,7 +75,7 @@ steps:
     [plugins."io.containerd.transfer.v1.local"]
       max_concurrent_unpacks = 4
 - finding: UnpackingUnsafe
-  text: 'Update containerd, or set max_concurrent_unpacks to 1 in {source}. Then: {restart}.{remediate-unpacks} Images that 2.2.0 to 2.2.2 unpacked with it stay wrong until you remove them from the node.'
+  text: 'Update containerd, or set max_concurrent_unpacks to 1 in {source}. Then: {restart}.{remediate-one-unpack} Images that 2.2.0 to 2.2.2 unpacked with it stay wrong until you remove them from the node.'
 - finding: SlowGzip
   text: 'Install the first program that the finding names, or remove the variable that disables it. igzip is in the package isal or isa-l-tools, unpigz in pigz. containerd looks for it only once, so then: {restart}.'
 - finding: CriDisabled

@@ -16,8 +16,8 @@ public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<Flav
         var source = flavor.Remediation.Edits switch
         {
             RemediationKind.None => $"the template or settings from which {flavor.Title} generates {{config}}",
-            RemediationKind.DropIn => flavor.Remediation.Path,
-            _ => "{config}",
+            RemediationKind.DropIn => $"the file that has the setting, or else in {flavor.Remediation.Path}",
+            _ => "the file that the finding names",
         };
         string Remediate(string options) => flavor.Remediation.Edits == RemediationKind.None ? "" : $" Or run peili-agent remediate{options}.";
         string Fill(string text) => text
@@ -26,7 +26,8 @@ public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<Flav
             .Replace("{hosts}", flavor.Paths.Hosts ?? "certs.d", StringComparison.Ordinal)
             .Replace("{restart}", flavor.Restart ?? "restart containerd", StringComparison.Ordinal)
             .Replace("{remediate}", Remediate(""), StringComparison.Ordinal)
-            .Replace("{remediate-unpacks}", Remediate(" --concurrent-unpacks NUMBER"), StringComparison.Ordinal);
+            .Replace("{remediate-unpacks}", Remediate(" --concurrent-unpacks NUMBER"), StringComparison.Ordinal)
+            .Replace("{remediate-one-unpack}", Remediate(" --concurrent-unpacks 1"), StringComparison.Ordinal);
 
         return this with { Text = Fill(Text), Snippets = [.. Snippets.Select(snippet => snippet with { Text = Fill(snippet.Text) })] };
     }

@@ -40,7 +40,8 @@ public static class ConfigurationReader
             DisabledPlugins = [.. files.SelectMany(file => file.Strings("disabled_plugins"))],
             SharingPolicy = metadata?.Text("content_sharing_policy") is { Value: { Length: > 0 } policy, Source: var source } ? new(policy, source) : new("shared", null),
             ConcurrentUnpacks = plugins[PluginNames.Transfer]?.Number(ParallelUnpacking.Key, 1) ?? new(1, null),
-            Refusal = Refusals.OfDaemon(files, plugins.Version, release) ?? images.WrongType,
+            Refusal = Refusals.OfDaemon(files, plugins.Version, release) ?? images.WrongType
+                ?? (release >= ParallelUnpacking.First ? plugins[PluginNames.Transfer]?.Wrong<long>(ParallelUnpacking.Key, "a number, without quotes") : null),
             CriRefusal = Refusals.OfCri(images, release),
         };
     }

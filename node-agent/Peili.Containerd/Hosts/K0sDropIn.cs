@@ -150,7 +150,7 @@ public sealed class K0sDropIn(HostRoot root, string statePath)
     }
 
     /// <summary>Whether k0s makes a configuration file of the drop-ins at each start, whatever stood there: it says so, or is not there.</summary>
-    internal static bool IsManaged(string file) => !File.Exists(file) || File.ReadLines(file).Any(line => line == Managed);
+    public static bool IsManaged(string file) => !File.Exists(file) || File.ReadLines(file).Any(line => line == Managed);
 
     /// <summary>containerd 1 does not load its CRI plugin when a registry has certificates in its configuration beside <c>config_path</c>.</summary>
     private void RefuseCertificates()

@@ -15,7 +15,7 @@ internal static class UnpackChecks
 
     private static NodeFinding? Concurrency(NodeUnderCheck node, EffectiveConfiguration configuration)
     {
-        const string InTurn = "max_concurrent_unpacks is 1, so layers are unpacked one at a time. Over a fast link, an image of many layers can take almost twice as long to pull";
+        const string InTurn = "max_concurrent_unpacks is not above 1, so layers are unpacked one at a time. Over a fast link, an image of many layers can take almost twice as long to pull";
         var setting = configuration.ConcurrentUnpacks;
         var note = new NodeFinding(Finding.UnpackingInTurn, FindingSeverity.Information, InTurn, setting.Source?.ToString() ?? node.ConfigFile);
         if (ParallelUnpacking.WhyIgnored(configuration.Release, configuration.Images) is { } reason)
@@ -23,11 +23,12 @@ internal static class UnpackChecks
             return setting.Value > 1 ? note with { Message = $"layers are unpacked one at a time: {reason}" } : null;
         }
 
+        var when = configuration.Images.DiscardUnpackedLayers.Value ? "once layers are kept, and " : "";
         return (setting.Value, ParallelUnpacking.Defect(configuration.Release, configuration.Images)) switch
         {
             ( <= 1, null) => node.WithStep(note, configuration.RootVersion),
             ( <= 1, var defect) => note with { Remedy = $"Update containerd before you raise it: {defect}." },
-            (_, { } defect) => node.WithStep(note with { Reason = Finding.UnpackingUnsafe, Message = defect }, configuration.RootVersion),
+            (_, { } defect) => node.WithStep(note with { Reason = Finding.UnpackingUnsafe, Message = when + defect }, configuration.RootVersion),
             _ => null,
         };
     }

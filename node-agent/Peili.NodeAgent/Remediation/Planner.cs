@@ -34,6 +34,12 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             return new Plan(wish, [], reason);
         }
 
+        // A number that somebody wrote into the configuration by hand is gone after the next boot.
+        if (release >= ParallelUnpacking.First && UnpackingBootFile(ConcurrentUnpacks, configuration.RootVersion) is { } boot && !boot.After.AsSpan().SequenceEqual(boot.Before))
+        {
+            wish = wish with { ConcurrentUnpacks = ConcurrentUnpacks };
+        }
+
         if (wish.IsFulfilled && configuration is { Refusal: null, CriRefusal: null })
         {
             return new Plan(wish, []);
@@ -85,29 +91,21 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             return new Plan(wish, [], $"cannot set {wish} in {Names(configuration)} without changing other settings");
         }
 
-        return new Plan(wish, [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content)), .. BootFiles(wish, configuration.RootVersion)]);
-    }
-
-    /// <summary>What a platform needs that writes the configuration anew at each boot. Unpacking has a file of its own, which a later plan without it leaves alone.</summary>
-    private IEnumerable<FileEdit> BootFiles(Wish wish, int version)
-    {
-        if (flavor.Remediation.BootFile is not { } boot)
-        {
-            yield break;
-        }
-
-        if (!wish.CanMirror && flavor.Remediation.BootTextFor(version) is { } text)
+        List<FileEdit> edits = [.. files.Select(file => FileEdit.Of(host, file.Path, file.Content))];
+        if (!wish.CanMirror && flavor.Remediation is { BootFile: { } boot } remediation && remediation.BootTextFor(configuration.RootVersion) is { } text)
         {
             var own = flavor.Paths.Hosts is { } usual ? text.Replace(usual, hostsDirectory, StringComparison.Ordinal) : text;
-            yield return FileEdit.Of(host, boot, Encoding.UTF8.GetBytes(own));
+            edits.Add(FileEdit.Of(host, boot, Encoding.UTF8.GetBytes(own)));
         }
 
-        if (wish.ConcurrentUnpacks is { } unpacks && flavor.StepFor(Finding.UnpackingInTurn)?.SnippetFor(version) is { } snippet)
-        {
-            var own = $"{snippet[..snippet.LastIndexOf('=')]}= {unpacks}\n";
-            yield return FileEdit.Of(host, $"{Path.ChangeExtension(boot, null)}-unpacking{Path.GetExtension(boot)}", Encoding.UTF8.GetBytes(own));
-        }
+        return new Plan(wish, UnpackingBootFile(wish.ConcurrentUnpacks, configuration.RootVersion) is { } unpacking ? [.. edits, unpacking] : edits);
     }
+
+    /// <summary>For a platform that writes the configuration anew at each boot: a file of its own, which a later plan without that number leaves alone.</summary>
+    private FileEdit? UnpackingBootFile(long? unpacks, int version) =>
+        unpacks is not null && flavor.Remediation.BootFile is { } boot && flavor.StepFor(Finding.UnpackingInTurn)?.SnippetFor(version) is { } snippet
+            ? FileEdit.Of(host, $"{Path.ChangeExtension(boot, null)}-unpacking{Path.GetExtension(boot)}", Encoding.UTF8.GetBytes($"{snippet[..snippet.LastIndexOf('=')]}= {unpacks}\n"))
+            : null;
 
     /// <summary>The flavor merges the file into a configuration of its own making, which only it can say; so nothing but this file is looked at here.</summary>
     private Plan DropIn(EffectiveConfiguration configuration, Wish wish)
@@ -116,6 +114,11 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
         {
             var source = wish.KeepsLayers ? configuration.Images.DiscardUnpackedLayers.Source : configuration.CriDisabled?.Source;
             return new Plan(wish, [], $"{source} is not {flavor.Title}'s own doing");
+        }
+
+        if (configuration.Files is [var root, ..] && !K0sDropIn.IsManaged(host.At(configFile)) && root.Document.Find("imports") is null)
+        {
+            return new Plan(wish, [], $"{configFile} is not {flavor.Title}'s own and imports no drop-ins: set {wish} in it yourself");
         }
 
         var version = release.MaxConfigVersion >= ImagesVersion ? ImagesVersion : CriVersion;

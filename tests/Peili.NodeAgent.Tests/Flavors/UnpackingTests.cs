@@ -112,6 +112,30 @@ public sealed class UnpackingTests
     }
 
     [Fact]
+    public void A_number_in_quotes_is_named()
+    {
+        using var host = HostWith("2.2.7", Four.Replace("= 4", "= '4'", StringComparison.Ordinal));
+        host.Check().Findings[0].Message.ShouldEndWith("max_concurrent_unpacks must be a number, without quotes");
+    }
+
+    [Fact]
+    public void On_k0s_no_drop_in_is_written_that_nothing_reads()
+    {
+        using var host = new GoldenHost("k0s-1.36");
+        host.Write(host.Flavor.Paths.Config!, $"version = 3\n{Four}");
+        Plan(host, 2).Refusal.ShouldNotBeNull().ShouldContain("imports no drop-ins");
+    }
+
+    [Fact]
+    public void On_EKS_a_number_that_was_set_by_hand_is_made_to_last()
+    {
+        using var host = new GoldenHost("eks-al2023");
+        Remediate(host, null);
+        host.Write(Config, host.Read(Config) + Four);
+        Plan(host, 4).Edits.ShouldHaveSingleItem().Path.ShouldBe("/etc/eks/nodeadm.d/90-peili-unpacking.yaml");
+    }
+
+    [Fact]
     public void On_EKS_it_outlasts_a_boot_and_a_later_remediation()
     {
         using var host = new GoldenHost("eks-al2023");
