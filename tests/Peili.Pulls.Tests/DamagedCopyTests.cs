@@ -30,7 +30,14 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         await EventuallyAsync(async () => Blames(puller, damaged) && !await ServesAsync(damaged, image));
         Blames(puller, good).ShouldBeFalse(puller.Agent.Log);
         (await ServesAsync(good, image)).ShouldBeTrue();
+        var sent = await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled);
         await PullUntilUpstreamIsKnownDownAsync(puller, image.ByDigest);
+        if (puller.Agent.Log.Contains("sent corrupt data", StringComparison.Ordinal))
+        {
+            // Both had sent a part, as they do unless the machine is too busy to gain by it. What was good is not fetched again.
+            (await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled) - sent).ShouldBeLessThan(image.Image.Layers[0].Size);
+        }
+
         await ShouldHoldAsync(puller, image.Image);
         (await MirroredCluster.ReadTotalAsync(puller, "wrongDigests", Cancelled)).ShouldBe(1);
 

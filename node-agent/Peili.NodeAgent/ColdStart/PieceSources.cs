@@ -101,9 +101,10 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
             }
 
             using var cut = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            cut.CancelAfter(TransferLimits.OpenTimeout);
+            var patience = services.Peers.Policy.OpeningOf(content.Registry);
+            cut.CancelAfter(patience);
             var answer = await services.Client.SendAsync(
-                HttpMethod.Get, peer, content, new ByteRange(offset, end - 1), cut.Token, new RelayQuestion(services.Options.NodeName, lease!.Ordinal, Wait));
+                HttpMethod.Get, peer, content, new ByteRange(offset, end - 1), cut.Token, new RelayQuestion(services.Options.NodeName, lease!.Ordinal, Wait), patience / 2);
             switch (answer.Outcome)
             {
                 case PeerOutcome.Found when answer.TotalLength == ingest.Total:
@@ -113,7 +114,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
                     services.Peers.Health.ReportWrongBlob(peer, ingest.Digest);
                     break;
                 case PeerOutcome.Failed or PeerOutcome.Cancelled when !cancellationToken.IsCancellationRequested:
-                    Avoid(peer, answer.Reason ?? $"no answer within {TransferLimits.OpenTimeout.TotalSeconds:0} s");
+                    Avoid(peer, answer.Reason ?? $"no answer within {patience.TotalSeconds:0} s");
                     break;
             }
 

@@ -195,7 +195,8 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
         cut.CancelAfter(wait + (left * 4 < AnswerDelay ? left * 4 : AnswerDelay));
         var question = new RelayQuestion(services.Options.NodeName, lease.Ordinal, wait);
         var answer = await services.Client.SendAsync(
-            HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question);
+            HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question,
+            handshake: services.Peers.Policy.OpeningOf(content.Registry) / 2);
         LogAnswer(services.Logger, peer, lease.Digest, offset, answer.Outcome, answer.Reason, new NameList(answer.Instead), new NameList(answer.Path));
         switch (answer.Outcome)
         {

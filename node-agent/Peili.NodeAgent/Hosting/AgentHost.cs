@@ -113,6 +113,7 @@ internal static class AgentHost
         services.AddSingleton<FetchMemory>();
         services.AddSingleton<StreamingRelay>();
         services.AddSingleton<RefusalCheck>();
+        services.AddSingleton<Salvage>();
         services.AddSingleton<PieceRelay>();
         services.AddSingleton<BlobRelay>();
 

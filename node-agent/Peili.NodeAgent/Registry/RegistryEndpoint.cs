@@ -192,10 +192,9 @@ internal sealed partial class RegistryEndpoint(
             }
         }
 
-        if (request is { Listener: Listener.Registry, IsHead: true, Content.Path.Kind: ContentKind.Manifest })
+        if (request.Listener == Listener.Registry)
         {
-            // Each pull begins with this request.
-            await refusals.WaitForRefusedAsync(request.Http.RequestAborted);
+            await refusals.WaitForRefusedAsync(request);
         }
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);

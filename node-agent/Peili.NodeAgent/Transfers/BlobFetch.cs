@@ -16,7 +16,11 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>Connections to the last resort.</summary>
     private const int LastAttempts = 4;
 
+    /// <summary>Enough for 30 GB from several nodes, in a mebibyte.</summary>
+    private const int MostParts = 32_768;
+
     private readonly HashSet<Peer> _contributors = [];
+    private readonly List<SentPart> _parts = [];
     private readonly ContentRequest _content;
     private readonly string? _registry;
     private readonly ISources _sources;
@@ -56,6 +60,9 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>Who sent the bytes so far.</summary>
     public IReadOnlyCollection<Peer> Contributors => _contributors;
 
+    /// <summary>Who sent what, from the first byte on; it grows with each read.</summary>
+    public IReadOnlyList<SentPart> Parts => _parts;
+
     /// <summary>The name of who sent the last bytes.</summary>
     public string? Peer { get; private set; }
 
@@ -74,10 +81,8 @@ internal sealed class BlobFetch : IDisposable
                 continue;
             }
 
-            Offset += read;
-            Peer = body.Peer.Name;
+            Advance(body.Peer, read);
             Source = body.IsGrowing ? TransferSource.Relay : TransferSource.Peer;
-            _contributors.Add(body.Peer);
             if (_registry is not null)
             {
                 _peers.Policy.Rates.AddRelayed(_registry, read);
@@ -118,6 +123,22 @@ internal sealed class BlobFetch : IDisposable
     }
 
     public void Dispose() => _body?.Dispose();
+
+    private void Advance(Peer sender, int read)
+    {
+        if (_parts is [.., var last] && last.End == Offset && last.Sender == sender)
+        {
+            _parts[^1] = last with { End = Offset + read };
+        }
+        else if (_parts.Count < MostParts)
+        {
+            _parts.Add(new SentPart(sender, Offset, Offset + read));
+        }
+
+        Offset += read;
+        Peer = sender.Name;
+        _contributors.Add(sender);
+    }
 
     private async ValueTask ReplaceAsync(BodyStream ended, CancellationToken cancellationToken)
     {

@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Transfers;
 /// Answers a request of this node's containerd with other nodes' bytes. Where containerd has opened an ingest for the blob, others may be fetching it as well, and
 /// when nobody has it this node is who fetches it for them; whatever else is asked for comes from nodes that hold it.
 /// </summary>
-internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces)
+internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces, Salvage salvage)
 {
     /// <summary>Finds somebody and sends what it has. When the result is <see cref="TransferOutcome.NotFound"/> nothing was written yet, and containerd goes upstream.</summary>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)
@@ -21,12 +21,17 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
             return await SendHeldAsync(request);
         }
 
+        var ingest = request.Range is { First: null } ? null : coldStart.Blobs.Find(digest);
+        if (ingest is not null && request.Range is null && await salvage.SendAsync(request, digest, part => SendPartAsync(request, ingest, part)) is { } salvaged)
+        {
+            return salvaged;
+        }
+
         if (peers.Policy.IsLeftToUpstream(digest) || (peers.Health.IsDoubtful(digest) && peers.Policy.IsUp(request.Content.Registry)))
         {
             return TransferOutcome.NotFound;
         }
 
-        var ingest = request.Range is { First: null } ? null : coldStart.Blobs.Find(digest);
         if (ingest is not null && pieces.IsPiece(request, ingest))
         {
             return await pieces.SendAsync(request, digest, ingest);
@@ -60,6 +65,17 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
         }
 
         return outcome;
+    }
+
+    /// <summary>Goes on with an answer that has begun. Where it closes short, containerd asks for the rest.</summary>
+    private async Task<TransferOutcome> SendPartAsync(MirrorRequest request, GrowingBlob ingest, SentPart part)
+    {
+        var (holders, clock) = (new HolderSources(request.Content, peers, ingest.Total), peers.Policy.ClockOf(request.Content));
+        clock.Begin();
+        var body = await holders.NextAsync(null, part.Offset, part.End, request.Http.RequestAborted);
+        clock.End(TimeSpan.Zero);
+        return body is null ? TransferOutcome.ClosedShort
+            : await streaming.SendAsync(request with { Range = new ByteRange(part.Offset, part.End - 1) }, ingest.Digest, body, holders, ingest);
     }
 
     private ISources SourcesOf(MirrorRequest request, Digest digest, GrowingBlob? ingest) =>

@@ -21,8 +21,11 @@ internal sealed partial class OwnCopies(ImageStoreWatcher watcher, TimeProvider 
     private readonly ConcurrentDictionary<Digest, (DateTime WrittenAt, bool IsDamaged, long At)> _results = new();
     private readonly SemaphoreSlim _turn = new(1);
 
-    /// <summary>The answer for a damaged copy. For an intact one, and for none, it is empty.</summary>
+    /// <summary>The answer for a damaged copy. Without a copy it is empty.</summary>
     public static ReadOnlySpan<byte> Damaged => "damaged"u8;
+
+    /// <summary>The answer for a copy that has its digest.</summary>
+    public static ReadOnlySpan<byte> Intact => "intact"u8;
 
     /// <summary>Whether this very file was found to be damaged.</summary>
     public bool IsDamaged(Digest digest, BlobFile file) =>
@@ -37,14 +40,14 @@ internal sealed partial class OwnCopies(ImageStoreWatcher watcher, TimeProvider 
             return;
         }
 
-        var answer = await FindDamageAsync(digest, http.RequestAborted) ? Damaged.ToArray() : [];
+        var answer = await FindDamageAsync(digest, http.RequestAborted) is { } isDamaged ? (isDamaged ? Damaged : Intact).ToArray() : [];
         http.Response.ContentLength = answer.Length;
         await http.Response.Body.WriteAsync(answer, http.RequestAborted);
     }
 
     public void Dispose() => _turn.Dispose();
 
-    private async Task<bool> FindDamageAsync(Digest digest, CancellationToken cancellationToken)
+    private async Task<bool?> FindDamageAsync(Digest digest, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
@@ -52,7 +55,7 @@ internal sealed partial class OwnCopies(ImageStoreWatcher watcher, TimeProvider 
             using var file = watcher.ContentStore?.TryOpenBlob(digest);
             if (file is null)
             {
-                return false;
+                return null;
             }
 
             var writtenAt = File.GetLastWriteTimeUtc(file.Handle);

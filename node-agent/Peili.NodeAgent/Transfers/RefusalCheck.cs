@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Registry;
 
 namespace Peili.NodeAgent.Transfers;
 
@@ -12,7 +13,7 @@ namespace Peili.NodeAgent.Transfers;
 /// to containerd. It hashes an ingest only after containerd refused it. If the digest is wrong, the sender is avoided and the ingest is aborted; otherwise later pulls
 /// would resume it and fail too. An interrupted pull leaves its bytes in the ingest, so their senders are kept until the ingest ends.
 /// </summary>
-internal sealed class RefusalCheck(WrongContent wrong)
+internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
 {
     /// <summary>The number of ingests that the agent follows.</summary>
     private const int MostChecks = 4096;
@@ -29,18 +30,20 @@ internal sealed class RefusalCheck(WrongContent wrong)
     /// <summary>Timeout for the commit if inotify does not report the close. Usually longer than the disk needs to sync a blob.</summary>
     private static readonly TimeSpan LongestCommit = TimeSpan.FromSeconds(15);
 
-    /// <summary>What a new pull waits at most for a refused ingest to go: enough to hash a gigabyte.</summary>
+    /// <summary>What a request waits at most for the check of a refused ingest: enough to hash a gigabyte.</summary>
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<GrowingBlob, ConcurrentDictionary<Peer, byte>> _senders = new();
+    private readonly ConcurrentDictionary<GrowingBlob, (string Repository, ConcurrentDictionary<Peer, byte> All)> _senders = new();
 
     /// <summary>Ingests that containerd has neither committed nor refused yet.</summary>
     public int Count => _senders.Count;
 
     /// <summary>Records the senders of a blob or of a part of it. Call it before containerd has the last byte.</summary>
     /// <param name="ingest">containerd's ingest of the blob; null if there is none.</param>
+    /// <param name="content">As what containerd asked for it.</param>
     /// <param name="senders">The nodes.</param>
-    public void Add(GrowingBlob? ingest, IEnumerable<Peer> senders)
+    /// <param name="parts">Who sent what. The first list of an ingest counts, and is read after its last byte.</param>
+    public void Add(GrowingBlob? ingest, ContentRequest content, IEnumerable<Peer> senders, IReadOnlyList<SentPart> parts)
     {
         if (ingest is null || (_senders.Count >= MostChecks && !_senders.ContainsKey(ingest)))
         {
@@ -48,7 +51,7 @@ internal sealed class RefusalCheck(WrongContent wrong)
         }
 
         var known = new ConcurrentDictionary<Peer, byte>();
-        var all = _senders.GetOrAdd(ingest, known);
+        var all = _senders.GetOrAdd(ingest, (content.Path.Repository, known)).All;
         foreach (var sender in senders)
         {
             all.TryAdd(sender, 0);
@@ -58,29 +61,32 @@ internal sealed class RefusalCheck(WrongContent wrong)
         {
             // Opened now: containerd may delete what it refused before the agent looks at it.
             var reader = ingest.TryOpenReader();
-            _ = Task.Run(() => CheckAsync(ingest, reader, all));
+            _ = Task.Run(() => CheckAsync(ingest, reader, all, parts));
         }
     }
 
-    /// <summary>Waits while an ingest that containerd has just refused is still there: a pull that began now, as for the next pod, would resume it and fail too.</summary>
-    public async ValueTask WaitForRefusedAsync(CancellationToken cancellationToken)
+    /// <summary>Waits while a repository's ingest that containerd has just refused is checked. A pull that began now, as for the next pod, would resume it or ask the same node, and fail too.</summary>
+    public async ValueTask WaitForRefusedAsync(MirrorRequest request)
     {
-        for (var waited = TimeSpan.Zero; waited < LongestDelay && _senders.Any(static entry => IsLeftWhole(entry.Key)); waited += Look)
+        // Each pull begins with a HEAD. At that time the refusal may be too fresh to be known here.
+        bool IsConcerned(GrowingBlob ingest, string repository) => request.IsHead ? repository == request.Content.Path.Repository : ingest.Digest == request.Content.Digest;
+        for (var waited = TimeSpan.Zero; waited < LongestDelay && _senders.Any(entry => IsConcerned(entry.Key, entry.Value.Repository) && IsLeftWhole(entry.Key)); waited += Look)
         {
-            await Task.Delay(Look, cancellationToken);
+            await Task.Delay(Look, request.Http.RequestAborted);
         }
     }
 
-    private static bool IsLeftWhole(GrowingBlob ingest) => ingest.Length >= ingest.Total && IsOver(ingest) && !HasEnded(ingest);
+    private static bool IsLeftWhole(GrowingBlob ingest) => ingest.Length >= ingest.Total && IsOver(ingest) && ingest.State != GrowingBlobState.Committed;
 
-    private async Task CheckAsync(GrowingBlob ingest, GrowingBlobReader? reader, ConcurrentDictionary<Peer, byte> senders)
+    private async Task CheckAsync(GrowingBlob ingest, GrowingBlobReader? reader, ConcurrentDictionary<Peer, byte> senders, IReadOnlyList<SentPart> parts)
     {
         using var opened = reader;
+        var kept = Task.CompletedTask;
         try
         {
             if (reader is not null && await IsRefusedAsync(ingest) && await HashAsync(reader) is { } hash && hash != ingest.Digest)
             {
-                wrong.ReportOneOf([.. senders.Keys], ingest.Digest);
+                kept = salvage.KeepAsync(reader, parts, wrong.ReportOneOfAsync([.. senders.Keys], ingest.Digest));
                 if (ingest.State != GrowingBlobState.Aborted)
                 {
                     await wrong.TakeBackAsync(ingest.Digest);
@@ -94,6 +100,7 @@ internal sealed class RefusalCheck(WrongContent wrong)
         finally
         {
             _senders.TryRemove(ingest, out _);
+            await kept;
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed partial class StreamingRelay(PeerServices peers, WrongContent wr
 
         if (senders.Count > 0)
         {
-            refusals.Add(ingest, senders);
+            refusals.Add(ingest, request.Content, senders, []);
         }
 
         LogClosedShort(digest, offset, end);
@@ -89,7 +89,7 @@ internal sealed partial class StreamingRelay(PeerServices peers, WrongContent wr
         transfer.Add(read, fetch.Source);
         if (hash is null)
         {
-            refusals.Add(ingest, fetch.Contributors);
+            refusals.Add(ingest, request.Content, fetch.Contributors, fetch.Parts);
         }
 
         if (!await sink.SendAsync(scratch.Span[..read]))
@@ -121,7 +121,7 @@ internal sealed partial class StreamingRelay(PeerServices peers, WrongContent wr
 
             if (hash is null && transfer.Node != fetch.Peer)
             {
-                refusals.Add(ingest, fetch.Contributors);
+                refusals.Add(ingest, request.Content, fetch.Contributors, fetch.Parts);
             }
 
             transfer.Node = fetch.Peer;
@@ -147,7 +147,7 @@ internal sealed partial class StreamingRelay(PeerServices peers, WrongContent wr
         hash.AppendData(tail.Span);
         if (Digest.Of(hash.GetCurrentHash()) != digest)
         {
-            wrong.ReportOneOf(fetch.Contributors, digest);
+            _ = wrong.ReportOneOfAsync(fetch.Contributors, digest);
             await wrong.TakeBackAsync(digest);
             return TransferOutcome.WrongDigest;
         }

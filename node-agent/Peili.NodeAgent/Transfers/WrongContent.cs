@@ -10,33 +10,31 @@ internal sealed partial class WrongContent(ContainerdClient containerd, PeerServ
     /// <summary>A slow disk reads 30 GB in this time.</summary>
     private static readonly TimeSpan VerifyPatience = TimeSpan.FromMinutes(5);
 
-    /// <summary>Counts it, and has whoever sent the bytes avoided for this blob.</summary>
+    /// <summary>Counts it, and has whoever sent the bytes avoided for this blob, and verify its copy.</summary>
     public void Report(IEnumerable<Peer> senders, Digest digest)
     {
         peers.Statistics.CountWrongDigest();
         foreach (var peer in senders)
         {
             peers.Health.ReportWrongBlob(peer, digest);
+            _ = HaveVerifiedAsync(peer, digest);
         }
     }
 
-    /// <summary>The same if one of the senders is to blame: no good node is avoided. Each is asked to verify its copy; until one finds damage, the blob is in doubt.</summary>
-    public void ReportOneOf(IReadOnlyCollection<Peer> senders, Digest digest)
+    /// <summary>The same if one of the senders is to blame: no good node is avoided. The blob is in doubt until one of them finds its copy damaged.</summary>
+    /// <returns>Those whose copies are intact, if another one's is not.</returns>
+    public async Task<IReadOnlyCollection<Peer>> ReportOneOfAsync(IReadOnlyCollection<Peer> senders, Digest digest)
     {
         if (senders.Count == 1)
         {
             Report(senders, digest);
-        }
-        else
-        {
-            peers.Statistics.CountWrongDigest();
-            peers.Health.ReportDoubt(digest, senders);
+            return [];
         }
 
-        foreach (var sender in senders)
-        {
-            _ = HaveVerifiedAsync(sender, digest);
-        }
+        peers.Statistics.CountWrongDigest();
+        peers.Health.ReportDoubt(digest, senders);
+        var areDamaged = await Task.WhenAll(senders.Select(sender => HaveVerifiedAsync(sender, digest)));
+        return areDamaged.Contains(true) ? [.. senders.Where((_, index) => areDamaged[index] == false)] : [];
     }
 
     /// <summary>
@@ -56,15 +54,23 @@ internal sealed partial class WrongContent(ContainerdClient containerd, PeerServ
         }
     }
 
-    private async Task HaveVerifiedAsync(Peer sender, Digest digest)
+    /// <summary>Whether a node finds its copy damaged; null if it does not say.</summary>
+    private async Task<bool?> HaveVerifiedAsync(Peer sender, Digest digest)
     {
         using var bound = new CancellationTokenSource(VerifyPatience);
         var answer = await client.PostAsync(sender.Address, $"{OwnCopies.Path}/{digest}", default, OwnCopies.Damaged.Length, bound.Token);
-        if (OwnCopies.Damaged.SequenceEqual(answer) && !peers.Health.SentWrong(sender, digest))
+        bool? isDamaged = OwnCopies.Damaged.SequenceEqual(answer) ? true : OwnCopies.Intact.SequenceEqual(answer) ? false : null;
+        if (isDamaged == true && !peers.Health.SentWrong(sender, digest))
         {
             peers.Health.ReportWrongBlob(sender, digest);
+        }
+
+        if (isDamaged == true)
+        {
             peers.Health.EndDoubt(digest);
         }
+
+        return isDamaged;
     }
 
     [LoggerMessage(EventId = 420, Level = LogLevel.Warning, Message = "Aborted containerd's partial download of {Digest} (found: {Found}). The next pull starts from the beginning")]

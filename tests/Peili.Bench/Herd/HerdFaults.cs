@@ -16,12 +16,13 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    public async Task<IReadOnlyList<Figure>> RunAsync(string key, CancellationToken cancellationToken) =>
+    /// <summary>A containerd that fetches in pieces asks upstream anew for each, so no layer could be finished after a 429.</summary>
+    public async Task<IReadOnlyList<Figure>> RunAsync(string key, bool pieces, CancellationToken cancellationToken) =>
     [
         await MeasureAsync($"{key}.origin_killed", "an origin dies, agent and containerd", KillOriginAsync, cancellationToken),
         await MeasureAsync($"{key}.parent_killed", "the agent of a parent dies", KillParentAsync, cancellationToken),
         await MeasureAsync($"{key}.tracker_killed", "the agent of a layer's first tracker dies", KillTrackerAsync, cancellationToken),
-        await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken),
+        .. pieces ? [] : new[] { await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken) },
     ];
 
     private async Task<Figure> MeasureAsync(string key, string what, Func<PushedImage, CancellationToken, Task<Fault>> breakAsync, CancellationToken cancellationToken)

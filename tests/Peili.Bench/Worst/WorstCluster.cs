@@ -33,6 +33,9 @@ internal sealed class WorstCluster : IAsyncDisposable
 
     private WorstCluster(Cluster cluster) => _cluster = cluster;
 
+    /// <summary>What the agent of the node that pulls wrote during the last fault.</summary>
+    public string Log => _cluster.Nodes[0].Agent.Log;
+
     /// <summary>Starts the nodes, with agents that have met.</summary>
     /// <param name="release">Their containerd.</param>
     /// <param name="pieces">Whether it fetches layers in pieces side by side.</param>

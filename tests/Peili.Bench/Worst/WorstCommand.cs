@@ -69,6 +69,8 @@ internal static class WorstCommand
             if (result.Excess > 0)
             {
                 // This machine does other things, too.
+                screen.Step($"{fault.Name}: {Format(result.Excess, "s")} over its limit, so once more. The agent wrote:");
+                screen.Line(cluster.Log);
                 result = new[] { result, await cluster.RunAsync(fault, cancellationToken) }.MinBy(again => again.Excess)!;
             }
 

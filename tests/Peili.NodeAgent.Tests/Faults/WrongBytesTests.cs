@@ -146,6 +146,24 @@ public sealed class WrongBytesTests(Nodes nodes)
     });
 
     [Fact]
+    public Task A_pull_right_after_a_refused_one_does_not_ask_the_same_node() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var blob = TestBlob.Random(TestBlob.Large);
+        var wrong = scenario.Add(FakePeer.Holding(blob, exchange => exchange.SendBlobAsync(blob, blob.Corrupted())));
+        await scenario.StartAsync();
+        using var ingest = scenario.Ingest(blob, written: blob.Corrupted());
+        (await scenario.FetchAsync(blob)).EndedShort.ShouldBeFalse();
+        ingest.Write(blob.Length);
+        ingest.CloseData();
+        ingest.Abort();
+        SpinWait.SpinUntil(() => scenario.Agent.Services.GetRequiredService<GrowingBlobs>().Find(blob.Digest) is null, TimeSpan.FromMinutes(1)).ShouldBeTrue();
+
+        await scenario.IsNotFoundAsync(blob.Path);
+
+        wrong.Gets.Count.ShouldBe(1);
+    });
+
+    [Fact]
     public Task Sender_of_the_wrong_first_half_is_found_after_an_interrupted_pull() => FaultScenario.RunAsync(nodes, async scenario =>
     {
         var blob = TestBlob.Random(TestBlob.Large);
