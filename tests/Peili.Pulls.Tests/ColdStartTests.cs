@@ -40,6 +40,21 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
+    public async Task A_manifest_that_all_nodes_want_at_once_counts_once_against_a_rate_limit()
+    {
+        await PrepareHerdAsync();
+
+        // On a busy machine a tracker may answer late: one round of several will do.
+        await EventuallyAsync(async () =>
+        {
+            var image = await SmallImageAsync();
+            await Upstream.ForgetRequestsAsync(Cancelled);
+            await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullPatientlyAsync(node, image)));
+            return (await Upstream.ReadRequestsAsync(Cancelled)).Count(request => request.Method == "GET" && request.Target.Contains("/manifests/", StringComparison.Ordinal)) == 1;
+        });
+    }
+
+    [Fact]
     public async Task When_the_origin_dies_in_the_middle_the_others_get_the_image_all_the_same()
     {
         await PrepareHerdAsync();

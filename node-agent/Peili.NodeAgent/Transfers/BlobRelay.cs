@@ -2,6 +2,7 @@ using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Registry;
+using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Transfers;
 
@@ -16,7 +17,7 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
     {
         // A digest says what a content is only from its first byte on. So what is asked for whole is answered whole, with 200, also when it was asked for as a range.
         request = request.Range is { IsWhole: true } ? request with { Range = null } : request;
-        if (request.IsHead || request.Content is not { Digest: { } digest, Path.Kind: ContentKind.Blob })
+        if (request.IsHead || request.Content.Digest is not { } digest || !(request.Kind == RequestKind.Blob || IsSharedManifest(request, digest)))
         {
             return await SendHeldAsync(request);
         }
@@ -49,7 +50,7 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
         {
             clock.Begin();
             first = new Opening(await sources.NextAsync(null, offset, request.Range?.Last + 1, request.Http.RequestAborted), null);
-            clock.End(TimeSpan.Zero);
+            clock.End(first.Body is not null && request.Kind == RequestKind.Manifest ? PullPolicy.RoundTrip : TimeSpan.Zero);
         }
 
         if (first.UnsatisfiableLength is { } length)
@@ -66,6 +67,9 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
 
         return outcome;
     }
+
+    /// <summary>Registries limit pulls by the manifests that they send. So one node fetches a manifest for all that want it at once, like a small blob.</summary>
+    private bool IsSharedManifest(MirrorRequest request, Digest digest) => request.Range is null && coldStart.Blobs.Find(digest) is { Total: > 0 and <= GrantRequest.SmallBlob };
 
     /// <summary>Goes on with an answer that has begun. Where it closes short, containerd asks for the rest.</summary>
     private async Task<TransferOutcome> SendPartAsync(MirrorRequest request, GrowingBlob ingest, SentPart part)
