@@ -34,6 +34,9 @@ internal sealed class Lane(Peer peer, TimeProvider time) : IDisposable
     /// <summary>Bytes a second while it had something to fetch; 0 before it has fetched a stretch.</summary>
     public double Rate => Volatile.Read(ref _bytes) / Math.Max(0.001, Volatile.Read(ref _busySeconds));
 
+    /// <summary>What it has fetched, without the stretch that it is at.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
     /// <summary>How long it has been at its stretch.</summary>
     public TimeSpan Elapsed => time.GetElapsedTime(Volatile.Read(ref _since));
 

@@ -6,7 +6,7 @@ namespace Peili.NodeAgent.Transfers;
 /// <summary>
 /// A large blob's body that comes from several nodes at the same time. It begins as the body of one of them, and goes on with stretches that each node is asked for, one
 /// after the other. More streams are added while they add speed; when two are no faster than one, it ends, and the blob goes on from one node. Who
-/// holds up the others is left.
+/// holds up the others is left for a while.
 /// </summary>
 internal sealed class SplitBody : BodyStream
 {
@@ -25,17 +25,20 @@ internal sealed class SplitBody : BodyStream
     /// <summary>Nodes that have the blob meanwhile are worth another try.</summary>
     private static readonly TimeSpan TryAgain = TimeSpan.FromSeconds(5);
 
+    /// <summary>The same while a known node sends nothing: one bad measurement must not cost its speed for long.</summary>
+    private static readonly TimeSpan TryUnused = TimeSpan.FromSeconds(1);
+
     /// <summary>Who takes so many times as long for a stretch as the fastest one, while that has nothing to do, is left.</summary>
     private const double MuchLonger = 3;
 
-    /// <summary>Who sends so many times less is asked last by others, too.</summary>
+    /// <summary>Who sends so many times less, for the third time in a row, is asked last by others, too.</summary>
     private const double Crawling = 10;
 
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _lock = new();
     private readonly List<Lane> _lanes = [];
     private readonly HashSet<Peer> _known = [];
-    private readonly HashSet<Peer> _left = [];
+    private readonly Probation _left;
     private readonly BodyStream _first;
     private readonly long _start;
     private readonly ContentRequest _content;
@@ -73,6 +76,7 @@ internal sealed class SplitBody : BodyStream
         _start = offset + (long)Math.Clamp(rate * Step.TotalSeconds, 256 * 1024, 4 * 1024 * 1024);
         _window = new FetchWindow(_start, end, memory);
         _count = new StreamCount(rate);
+        _left = new Probation(time);
         _known.Add(first.Peer);
         _timer = time.CreateTimer(static state => ((SplitBody)state!).Think(), this, Step, Step);
         _ = AdjustAsync();
@@ -80,6 +84,9 @@ internal sealed class SplitBody : BodyStream
 
     /// <summary>Whether others send than the node that it began with.</summary>
     public bool HasBegun => _offset >= _start;
+
+    /// <summary>Whether it found more than one holder.</summary>
+    public bool KnowsSeveral => _known.Count > 1;
 
     /// <summary>Who had better go on alone, for several are no faster; null when that is not why it ended.</summary>
     public Peer? Successor
@@ -201,11 +208,34 @@ internal sealed class SplitBody : BodyStream
         }
 
         LeaveWhoHoldsUp();
-        Measure();
+        Measure(hasUnused: MakeRoomForUnused());
         Volatile.Write(ref _isThinking, 0);
     }
 
-    private void Measure()
+    /// <summary>A node without a stream, as after its probation, takes a free place or that of another node's second stream.</summary>
+    /// <returns>Whether there is such a node.</returns>
+    private bool MakeRoomForUnused()
+    {
+        lock (_lock)
+        {
+            if (_lanes.Count == 0 || !_known.Any(peer => StreamsOf(peer) == 0 && IsUsable(peer)))
+            {
+                return false;
+            }
+
+            if (_lanes.Count == _count.Value && !_lanes.Exists(static lane => lane.IsRetired))
+            {
+                _lanes.FindLast(lane => StreamsOf(lane.Peer) > 1)?.IsRetired = true;
+            }
+        }
+
+        _ = AdjustAsync();
+        return true;
+    }
+
+    private bool IsUsable(Peer peer) => !_left.Bars(peer) && !_peers.Health.IsSlow(peer);
+
+    private void Measure(bool hasUnused)
     {
         var now = _time.GetTimestamp();
         if (_markedAt == 0)
@@ -219,7 +249,7 @@ internal sealed class SplitBody : BodyStream
         }
 
         var measured = _time.GetElapsedTime(_markedAt, now);
-        if (measured < (_count.IsSettled ? TryAgain : Measuring))
+        if (measured < (!_count.IsSettled ? Measuring : hasUnused ? TryUnused : TryAgain))
         {
             return;
         }
@@ -264,7 +294,7 @@ internal sealed class SplitBody : BodyStream
                 return;
             }
 
-            if ((awaited.Filled - awaited.Start) / late.Elapsed.TotalSeconds < best / Crawling)
+            if (_left.FailuresOf(late.Peer, late.Bytes) > 1 && (awaited.Filled - awaited.Start) / late.Elapsed.TotalSeconds < best / Crawling)
             {
                 _peers.Health.ReportSlow(late.Peer);
             }
@@ -332,7 +362,7 @@ internal sealed class SplitBody : BodyStream
                     return null;
                 }
 
-                var usable = _known.Where(peer => !_left.Contains(peer) && !_peers.Health.IsSlow(peer)).ToDictionary(static peer => peer, StreamsOf);
+                var usable = _known.Where(IsUsable).ToDictionary(static peer => peer, StreamsOf);
                 if (usable.Count > 0 && (tried == tries || usable.Values.Min() == 0))
                 {
                     return usable.MinBy(static peer => peer.Value).Key;
@@ -385,7 +415,7 @@ internal sealed class SplitBody : BodyStream
             _lanes.Remove(lane);
             if (!isFine)
             {
-                _left.Add(lane.Peer);
+                _left.Add(lane.Peer, lane.Bytes);
             }
         }
 

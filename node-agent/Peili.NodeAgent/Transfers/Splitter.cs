@@ -24,7 +24,11 @@ internal sealed class Splitter(ContentRequest content, long end, PeerServices pe
     /// <summary>Factor between two trials: the second one comes after 10 s, because a trial that gains nothing costs processor time.</summary>
     private const int Patience = 40;
 
+    /// <summary>The same if several nodes hold the blob, up to those 10 s: then there is much to gain, and the trial may have met a bad moment.</summary>
+    private const int PatienceWithSeveral = 2;
+
     private BodyStream? _body;
+    private bool? _knewSeveral;
     private long _from;
     private long _since;
     private TimeSpan _after = Trial;
@@ -34,6 +38,7 @@ internal sealed class Splitter(ContentRequest content, long end, PeerServices pe
     /// <param name="offset">Offset of the next one.</param>
     public BodyStream Consider(BodyStream body, long offset)
     {
+        _knewSeveral = (body as SplitBody)?.KnowsSeveral ?? _knewSeveral;
         if ((body as SplitBody)?.TakeBackFirst() is { } first)
         {
             (_from, _since) = (offset, time.GetTimestamp());
@@ -43,6 +48,12 @@ internal sealed class Splitter(ContentRequest content, long end, PeerServices pe
         if (end - offset < Least || body is SplitBody || body.IsGrowing || content.Digest is not { } digest)
         {
             return body;
+        }
+
+        if (_knewSeveral is { } several)
+        {
+            _after = several ? Trial * Math.Min(_after / Trial * PatienceWithSeveral, Patience) : _after * Patience;
+            _knewSeveral = null;
         }
 
         if (body != _body)
@@ -70,7 +81,7 @@ internal sealed class Splitter(ContentRequest content, long end, PeerServices pe
             return body;
         }
 
-        _after *= Patience;
+        _knewSeveral = false;
         return new SplitBody(body, offset, end, (offset - _from) / elapsed.TotalSeconds, rented, content, peers, time, () => memory.Return(digest));
     }
 }

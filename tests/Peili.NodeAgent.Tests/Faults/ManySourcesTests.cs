@@ -26,6 +26,19 @@ public sealed class ManySourcesTests(Nodes nodes)
     });
 
     [Fact]
+    public Task A_holder_that_paused_once_sends_parts_again() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var requests = 0;
+        var first = scenario.Add(FakePeer.Holding(_blob, exchange => SendAsync(exchange, BytesPerSecond / 4)));
+        var paused = scenario.Add(FakePeer.HoldingOnce(() => first.Gets.Count > 0, _blob, exchange => Interlocked.Increment(ref requests) == 25 ? exchange.HangAsync() : SendAsync(exchange)));
+        await scenario.StartAsync();
+
+        ShouldBeWhole(scenario, await scenario.FetchAsync(_blob));
+
+        paused.Gets.ShouldContain(request => request.SliceOf(_blob.Length).End > _blob.Length * 0.85);
+    });
+
+    [Fact]
     public Task A_large_blob_goes_on_from_its_only_holder_when_no_second_stream_begins() => FaultScenario.RunAsync(nodes, async scenario =>
     {
         var requests = 0;
