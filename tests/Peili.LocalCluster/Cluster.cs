@@ -159,6 +159,13 @@ public sealed class Cluster : IAsyncDisposable
             cancellationToken);
     }
 
+    /// <summary>Waits until all other agents see one as a ready member, without asking that one.</summary>
+    /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
+    public Task WaitSeenAsync(ClusterNode member, CancellationToken cancellationToken) => WaitAsync(
+        async () => string.Join(' ', (await Task.WhenAll(Nodes.Except([member]).Select(node => FindUnseenAsync(node, [member], cancellationToken)))).SelectMany(unseen => unseen)),
+        $"every agent sees {member.Name}",
+        cancellationToken);
+
     /// <summary>Waits until every agent that runs finds every blob of the image at the holder: the news of a pull may be a moment behind the pull.</summary>
     /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
     public Task WaitAnnouncedAsync(ClusterNode holder, BuiltImage image, CancellationToken cancellationToken = default) =>

@@ -19,9 +19,6 @@ internal static class LightMeasurement
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
 
-    /// <summary>Members that find nobody to learn from call themselves ready after ten seconds.</summary>
-    private static readonly TimeSpan Joining = TimeSpan.FromSeconds(12);
-
     /// <summary>Leaves no agent running.</summary>
     public static async Task<IReadOnlyList<Figure>> RunAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)
     {
@@ -58,10 +55,11 @@ internal static class LightMeasurement
             await node.Agent.StartAsync(options, cancellationToken);
         }
 
-        // To ask an agent again and again whether it has joined costs it more than joining does.
-        await Task.Delay(Joining, cancellationToken);
-        await bench.Cluster.WaitJoinedAsync(cancellationToken);
-        var joined = bench.Cluster.Nodes[^1].Agent.Process.ReadUsage().ProcessorTime.TotalMilliseconds;
+        // The others are asked: to answer again and again would cost it more than joining does.
+        var last = bench.Cluster.Nodes[^1];
+        await bench.Cluster.WaitSeenAsync(last, cancellationToken);
+        var joined = last.Agent.Process.ReadUsage().ProcessorTime.TotalMilliseconds;
+        screen.Step($"processor: {start:0} ms to start, {joined:0} ms until two others see it as ready");
         await bench.WaitReadyAsync(cancellationToken);
         await Task.Delay(Idle, cancellationToken);
         var three = bench.Cluster.Nodes.Max(node => ReadResident(node.Agent));
