@@ -249,6 +249,12 @@ internal sealed class SlotTransfer(
                 break;
             }
 
+            // It would say nothing. Members that start together ask each other for a thousand such slots twice a second.
+            if (!tracker.IsSureOf((int)slot) && tracker.Slots.Find((ushort)slot) is null)
+            {
+                continue;
+            }
+
             var content = new SlotContent { Slot = slot, Warm = tracker.IsSureOf((int)slot) };
             var keys = new List<byte>();
             foreach (ref readonly var record in tracker.Slots.Find((ushort)slot) is { } records ? records.All : default)
