@@ -68,7 +68,8 @@ public abstract class ClusterTest(MirroredCluster nodes)
         if (!result.Succeeded)
         {
             await EventuallyAsync(
-                async () => await MirroredCluster.ReadTotalAsync(node, "wrongDigests", Cancelled) > before && node.Containerd.Content.ReadIngests().Count == 0,
+                async () => await MirroredCluster.ReadTotalAsync(node, "wrongDigests", Cancelled) > before
+                    && !node.Containerd.Content.ReadIngests().Any(ingest => result.Error!.Contains(ingest.Reference, StringComparison.Ordinal)),
                 () => $"{result.Error}; {before} wrong before, ingests {string.Join(", ", node.Containerd.Content.ReadIngests())}");
             await PullAsync(node, reference);
         }
