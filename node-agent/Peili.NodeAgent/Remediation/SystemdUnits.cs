@@ -43,7 +43,8 @@ internal sealed class SystemdUnits : IDisposable
         }
 
         // A D-Bus address has its own escapes.
-        var connection = new DBusConnection(new DBusConnectionOptions("unix:path=" + string.Join('/', socket.Split('/').Select(Uri.EscapeDataString))));
+        var address = "unix:path=" + string.Join('/', socket.Split('/').Select(Uri.EscapeDataString));
+        var connection = new DBusConnection(isBus ? new DBusConnectionOptions(address) : new PrivateSocketOptions(address, socket));
         try
         {
             await connection.ConnectAsync().AsTask().WaitAsync(ConnectPatience, cancellationToken);
