@@ -41,15 +41,19 @@ internal static class ServeCommand
         try
         {
             await agent.StartAsync(cancellationToken);
+            await agent.WaitForShutdownAsync(cancellationToken);
+            return Environment.ExitCode;
         }
-        catch (SocketException exception)
+        catch (SocketException exception) when (!agent.Lifetime.ApplicationStarted.IsCancellationRequested)
         {
             throw new IOException(
                 $"cannot listen on {string.Join(", ", new[] { options.RegistryAddress, options.PeerAddress, options.OperationsAddress, options.MetricsAddress }.OfType<IPEndPoint>())}: {exception.Message}. {Advice(exception.SocketErrorCode)}", exception);
         }
-
-        await agent.WaitForShutdownAsync(cancellationToken);
-        return Environment.ExitCode;
+        finally
+        {
+            // After a failed start, the host would log each service that its disposal cancels as a crash.
+            agent.Lifetime.StopApplication();
+        }
     }
 
     private static string Advice(SocketError error) => error switch

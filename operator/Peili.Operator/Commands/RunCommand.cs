@@ -95,9 +95,17 @@ internal static class RunCommand
         };
         await using var host = OperatorHost.Build(options, ApiServerOptions.Read(parsed));
         var leadership = host.Services.GetRequiredService<Leadership>();
+        try
+        {
+            await host.StartAsync(cancellationToken);
+            await host.WaitForShutdownAsync(cancellationToken);
+        }
+        finally
+        {
+            // After a failed start, the host would log each service that its disposal cancels as a crash.
+            host.Lifetime.StopApplication();
+        }
 
-        // Disposes of the host and its services when it ends.
-        await host.RunAsync(cancellationToken);
         return leadership.IsLost ? LeadershipLost : Environment.ExitCode;
     }
 

@@ -111,7 +111,9 @@ public sealed class UsageTests
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
-        await FailsToListenAsync($"{taken.LocalEndpoint}");
+
+        // Many at once: services that had not begun yet added a line.
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => FailsToListenAsync($"{taken.LocalEndpoint}")));
     }
 
     private static async Task FailsToListenAsync(string address)
