@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
+using Peili.Containerd.Files;
 
 namespace Peili.Containerd.Ingests;
 
@@ -42,6 +43,17 @@ public sealed class GrowingBlobReader : IDisposable
 
         // The watcher may not have seen it yet.
         return Blob.State != GrowingBlobState.Truncated && Blob.ReadStatus().Length >= length ? count : 0;
+    }
+
+    /// <summary>
+    /// Asks the kernel to start writing a range to the disk; blocks while the disk's queue is full. False if it refuses. An error of the disk is still reported to
+    /// containerd, by its own sync.
+    /// </summary>
+    public bool TryStartWriteback(long offset, long count)
+    {
+        const uint writeWithoutWaiting = 2;
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        return NativeMethods.SyncRange(_data, offset, count, writeWithoutWaiting) == 0;
     }
 
     /// <inheritdoc/>

@@ -28,6 +28,9 @@ internal sealed class Lease(Digest digest, string registry, string repository)
         set => _path = value;
     }
 
+    /// <summary>Writes out what came from other nodes.</summary>
+    public EarlyWriteback Writeback { get; } = new();
+
     /// <summary>When it became an origin, in <see cref="TimeProvider.GetTimestamp"/>'s unit.</summary>
     public long OriginAt { get; set; }
 

@@ -210,7 +210,11 @@ internal sealed partial class Leases
             {
                 Release(lease, lease.Mark);
             }
-            else if (lease.IsOrigin && (blob.State == GrowingBlobState.Fetching || _time.GetElapsedTime(lease.FlowedAt) < LateByte))
+            else if (!lease.IsOrigin)
+            {
+                lease.Writeback.Advance(blob);
+            }
+            else if (blob.State == GrowingBlobState.Fetching || _time.GetElapsedTime(lease.FlowedAt) < LateByte)
             {
                 lease.FlowedAt = _policy.Rates.IsFlowing(lease.Registry) ? now : lease.FlowedAt;
                 Count(lease, blob.Length, elapsed);

@@ -1,0 +1,40 @@
+using System.Runtime.InteropServices;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Win32.SafeHandles;
+using Peili.Containerd;
+using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Tests.Support;
+
+namespace Peili.NodeAgent.Tests.ColdStart;
+
+public sealed partial class EarlyWritebackTests
+{
+    private const int Written = 32 * 1024 * 1024;
+
+    [Fact]
+    public async Task A_blob_from_another_node_goes_to_the_disk_before_its_commit()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
+        using var ingest = ImitatedIngest.Open(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull(), Written + 1);
+        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
+        Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null, "the kernel has no cachestat");
+        agent.Services.GetRequiredService<Leases>().Begin(ingest.Digest, "registry.test", "team/app").Path = ["second"];
+
+        ingest.Write(Written);
+
+        await Eventually.IsTrueAsync(() => DirtyPagesOf(ingest.DataPath) == 0, "nothing is left for the commit");
+    }
+
+    private static long? DirtyPagesOf(string path)
+    {
+        const long cachestat = 451;
+        using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
+        var pages = new long[5];
+        return Call(cachestat, file, [0, Written], pages, 0) == 0 ? pages[1] : null;
+    }
+
+    [LibraryImport("libc", EntryPoint = "syscall")]
+    private static partial long Call(long number, SafeFileHandle file, ReadOnlySpan<long> range, Span<long> pages, long flags);
+}
