@@ -20,6 +20,7 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     public async Task<IReadOnlyList<Figure>> RunAsync(string key, bool pieces, CancellationToken cancellationToken) =>
     [
         await MeasureAsync($"{key}.origin_killed", "an origin dies, agent and containerd", KillOriginAsync, cancellationToken),
+        await MeasureAsync($"{key}.origin_agent_killed", "the agent of an origin dies", KillOriginAgentAsync, cancellationToken),
         await MeasureAsync($"{key}.parent_killed", "the agent of a parent dies", KillParentAsync, cancellationToken),
         await MeasureAsync($"{key}.tracker_killed", "the agent of a layer's first tracker dies", KillTrackerAsync, cancellationToken),
         .. pieces ? [] : new[] { await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken) },
@@ -58,6 +59,9 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
             await herd.WaitJoinedAsync(token);
         });
     }
+
+    private async Task<Fault> KillOriginAgentAsync(PushedImage image, CancellationToken cancellationToken) =>
+        await KillAgentAsync(await FindAsync(relay => relay.Origins > 0, cancellationToken));
 
     private async Task<Fault> KillParentAsync(PushedImage image, CancellationToken cancellationToken) =>
         await KillAgentAsync(await FindAsync(relay => relay is { Origins: 0, Children: > 0 }, cancellationToken));

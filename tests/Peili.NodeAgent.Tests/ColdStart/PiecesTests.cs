@@ -7,6 +7,8 @@ using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
@@ -70,6 +72,28 @@ public sealed class PiecesTests
         }
 
         disk.Requests.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_node_without_a_parent_left_goes_upstream_before_those_below_it_give_up()
+    {
+        var wait = TimeSpan.FromSeconds(20);
+        await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(401));
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "second", [], options => options with { Relay = options.Relay with { Wait = wait } });
+        var registry = $"{upstream.Address}";
+        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<UpstreamProbe>().IsUpAsync(registry, null, CancellationToken.None), "upstream answers");
+        using var sink = ImitatedIngest.Open(StoreOf(agent), Length);
+        sink.Write(Piece);
+        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(sink.Digest)?.Length == Piece, "the ingest is seen");
+        var lease = agent.Services.GetRequiredService<Leases>().Begin(sink.Digest, registry, "team/app");
+        (lease.IsOrigin, lease.Path) = (false, ["gone"]);
+
+        var answer = await RawClient.GetAsync(agent.Registry, $"/v2/team/app/blobs/{sink.Digest}?ns={registry}", $"Range: bytes={Piece}-");
+
+        answer.Body.Length.ShouldBe(0);
+        lease.IsOrigin.ShouldBeTrue();
+        agent.Services.GetRequiredService<PullPolicy>().ClockOf(registry, "team/app").Behind.ShouldBeLessThan(wait / 2);
     }
 
     private static ContentStore StoreOf(TestAgent agent) => agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
