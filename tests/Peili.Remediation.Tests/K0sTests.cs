@@ -30,7 +30,8 @@ public sealed class K0sTests
                     DefaultDependencies=no
                     [Service]
                     Type=oneshot
-                    ExecStart=/bin/sh -c 'sleep 3; echo "version = 2" >/run/k0s/next; cat /etc/k0s/containerd.d/*.toml >/run/k0s/next; mv /run/k0s/next /run/k0s/containerd-cri.toml; systemctl restart k0s.service'
+                    ExecStart=/bin/sh -c 'sleep 3; echo "version = 2" >/run/k0s/next; cat /etc/k0s/containerd.d/*.toml >/run/k0s/next; systemctl stop k0s.service'
+                    ExecStart=/bin/sh -c 'mv /run/k0s/next /run/k0s/containerd-cri.toml; systemctl reset-failed; systemctl start k0s.service'
                     """);
             },
             $"/bin/sh -c '{fault}exec {{0}} --config /etc/k0s/containerd.toml --address /run/k0s/containerd.sock --root /var/lib/k0s/containerd --state /run/k0s/containerd'",
