@@ -30,6 +30,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     private readonly SourceSearch _search = new();
     private readonly Dictionary<string, Peer> _peers = new(StringComparer.Ordinal);
     private readonly ulong _number = (ulong)Random.Shared.NextInt64();
+    private PlannedParent? _planned;
     private long _offset = -1;
     private long _escapedAt;
 
@@ -45,6 +46,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
                 // Who holds it all has no reason to stop.
                 services.Peers.Health.ReportFailure(ended.Answer.Peer, ended.Failure ?? "the connection ended early");
                 _search.Fail(ended.Answer.Peer.Name);
+                _planned = _planned?.Peer == ended.Answer.Peer ? null : _planned;
             }
         }
 
@@ -71,8 +73,18 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             return held;
         }
 
+        if (body is not null)
+        {
+            _planned?.Follow(body, offset, hasPaused: false);
+        }
+
         return body;
     }
+
+    public ValueTask<BodyStream?> PreferredAsync(BodyStream present, long offset, long end, CancellationToken cancellationToken) =>
+        offset >= _planned?.AskAt && !services.Peers.Policy.IsSlow(_clock.Behind + PlannedParent.Pause, content.Registry, isGrowing: true)
+            ? ReturnAsync(_planned, present, offset, end, cancellationToken)
+            : default;
 
     public ValueTask<BodyStream?> InsteadOfAsync(BodyStream slow, long offset, long end, CancellationToken cancellationToken) =>
         _holders.InsteadOfAsync(slow, offset, end, cancellationToken);
@@ -89,6 +101,22 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     }
 
     public void LeftAt(long offset) => services.Leases.BecomeOrigin(lease, offset);
+
+    private async ValueTask<BodyStream?> ReturnAsync(PlannedParent planned, BodyStream present, long offset, long end, CancellationToken cancellationToken)
+    {
+        var start = services.Time.GetTimestamp();
+        BodyStream? body;
+        _clock.Begin();
+        while ((body = await TryAsync(planned.Peer, offset, end, Pause, isFirst: false, cancellationToken)) is null
+            && planned.IsWilling && !cancellationToken.IsCancellationRequested && services.Time.GetElapsedTime(start) + Pause < PlannedParent.Pause)
+        {
+            await Task.Delay(Pause, services.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        _clock.End(TimeSpan.Zero);
+        planned.Follow(body ?? present, offset, hasPaused: true);
+        return body;
+    }
 
     private async ValueTask<bool> MayEscapeAsync(long offset, CancellationToken cancellationToken)
     {
@@ -140,8 +168,13 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
 
             // Others want it, too.
             services.Leases.SeeHerd();
-            reason = GrantReason.SourceLost;
             Offer(grant.Candidates);
+            if (reason == GrantReason.First && grant.IsInChain && !_search.Failed.Contains(grant.Candidates[0].Name))
+            {
+                _planned = new PlannedParent(_peers[grant.Candidates[0].Name]);
+            }
+
+            reason = GrantReason.SourceLost;
         }
 
         return null;
@@ -198,6 +231,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question,
             handshake: services.Peers.Policy.OpeningOf(content.Registry) / 2);
         LogAnswer(services.Logger, peer, lease.Digest, offset, answer.Outcome, answer.Reason, new NameList(answer.Instead), new NameList(answer.Path));
+        _planned?.See(answer);
         switch (answer.Outcome)
         {
             case PeerOutcome.Found when answer.TotalLength == ingest.Total || ingest.Total == 0:
@@ -212,6 +246,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             case PeerOutcome.Found or PeerOutcome.RangeNotSatisfiable when offset < ingest.Total:
                 // Its disk lost a part, or it is another blob.
                 services.Peers.Health.ReportWrongBlob(peer, lease.Digest);
+                _planned = _planned?.Peer == peer ? null : _planned;
                 break;
             case PeerOutcome.Failed:
                 services.Peers.Health.ReportFailure(peer, answer.Reason ?? "no answer");

@@ -13,7 +13,7 @@ internal sealed class BlobFetch : IDisposable
     /// <summary>How often a slow source is thought about.</summary>
     private static readonly TimeSpan Thought = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Connections to the last resort.</summary>
+    /// <summary>Connections to the last resort without a byte between them.</summary>
     private const int LastAttempts = 4;
 
     /// <summary>Enough for 30 GB from several nodes, in a mebibyte.</summary>
@@ -30,6 +30,7 @@ internal sealed class BlobFetch : IDisposable
     private readonly Splitter? _splitter;
     private BodyStream? _body;
     private TimeSpan _thoughtAt;
+    private int _lastAttempts;
 
     /// <param name="content">What is fetched.</param>
     /// <param name="first">The opened body it begins with.</param>
@@ -72,6 +73,13 @@ internal sealed class BlobFetch : IDisposable
     {
         while (_body is { } body)
         {
+            if (body.IsGrowing && await _sources.PreferredAsync(body, Offset, End, cancellationToken) is { } preferred)
+            {
+                body.Dispose();
+                Take(preferred, preferred.Peer);
+                continue;
+            }
+
             _clock.Begin();
             var read = await body.ReadAsync(buffer, _watch, _peers.Locator, _peers.Policy.SilenceOf(_clock, _registry, body.IsGrowing));
             var behind = _clock.End(_peers.Policy.WorthOf(_registry, read, body.IsGrowing));
@@ -136,6 +144,7 @@ internal sealed class BlobFetch : IDisposable
         }
 
         Offset += read;
+        _lastAttempts = 0;
         Peer = sender.Name;
         _contributors.Add(sender);
     }
@@ -157,10 +166,10 @@ internal sealed class BlobFetch : IDisposable
         var body = successor is { } peer ? await _peers.OpenPartAsync(_content, peer, Offset, End, cancellationToken) : null;
         body ??= await _sources.NextAsync(ended is SplitBody { HasBegun: true } ? null : ended, Offset, End, cancellationToken);
 
-        // A holder closes its connections when certificates are rotated. If upstream does not answer, a holder that sent bytes is the last resort. The first new
-        // connection can time out: a slow link still delivers what was sent before.
-        var isLastResort = ended is { WasClosed: true, IsGrowing: false } && Offset > ended.Answer.Offset;
-        for (var attempt = 0; isLastResort && body is null && attempt < LastAttempts && !cancellationToken.IsCancellationRequested && !_peers.Policy.IsUp(_registry); attempt++)
+        // A holder closes its connections when certificates are rotated. If upstream does not answer, a holder that sent bytes is the last resort. Behind a full
+        // link it can seem gone, and the first new connection can time out: the link still delivers what was sent before.
+        var isLastResort = !ended.IsGrowing && _contributors.Contains(ended.Peer) && (ended.WasClosed || (ended.IsGone && _peers.Policy.IsDown(_registry)));
+        while (isLastResort && body is null && !cancellationToken.IsCancellationRequested && !_peers.Policy.IsUp(_registry) && _lastAttempts++ < LastAttempts)
         {
             body = await _peers.OpenPartAsync(_content, ended.Peer, Offset, End, cancellationToken);
         }

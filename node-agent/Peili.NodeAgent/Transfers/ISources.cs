@@ -13,6 +13,9 @@ internal interface ISources
     /// <summary>Somebody else than a source that is slow; null when there is nobody who was not slow before.</summary>
     ValueTask<BodyStream?> InsteadOfAsync(BodyStream slow, long offset, long end, CancellationToken cancellationToken);
 
+    /// <summary>A source that is better for the cluster than the present one, which works; null to keep that. Asked before each read.</summary>
+    ValueTask<BodyStream?> PreferredAsync(BodyStream present, long offset, long end, CancellationToken cancellationToken) => default;
+
     /// <summary>Whether this node may leave a slow source for upstream.</summary>
     ValueTask<bool> MayLeaveAsync(BodyStream slow, long offset, CancellationToken cancellationToken);
 

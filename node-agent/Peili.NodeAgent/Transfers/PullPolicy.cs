@@ -107,7 +107,7 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
     public bool IsSpent(PullClock clock, string? registry) => clock.Behind > MostBehind && IsUp(registry);
 
     /// <summary>How long holders may take to begin an answer. A busy one is better than a registry that is down, where the pull would fail or hang.</summary>
-    public TimeSpan OpeningOf(string? registry) => registry is not null && upstream.IsDown(registry) ? WithoutUpstream : TransferLimits.OpenTimeout;
+    public TimeSpan OpeningOf(string? registry) => IsDown(registry) ? WithoutUpstream : TransferLimits.OpenTimeout;
 
     /// <summary>Silence of a source after which another one is asked.</summary>
     public TimeSpan SilenceOf(PullClock clock, string? registry, bool isGrowing)
@@ -142,6 +142,9 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
 
     /// <summary>Whether a registry answered when it was asked last.</summary>
     public bool IsUp(string? registry) => registry is not null && upstream.IsUp(registry);
+
+    /// <summary>Whether a registry was asked and did not answer. Before the first answer it is neither up nor down.</summary>
+    public bool IsDown(string? registry) => registry is not null && upstream.IsDown(registry);
 
     /// <summary>Whether a blob was left to upstream a moment ago.</summary>
     public bool IsLeftToUpstream(Digest digest) => _left.TryGetValue(digest, out var at) && time.GetElapsedTime(at) < LeftAlone;

@@ -14,5 +14,8 @@ public sealed record Grant(GrantKind Kind, IReadOnlyList<LookupCandidate> Candid
     /// </summary>
     public TimeSpan Stage => Ordinal < 2 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(500) * BitOperations.Log2(Ordinal - 1);
 
+    /// <summary>Whether this node is among the first, which form a chain: it is meant to be the only child of its first candidate.</summary>
+    public bool IsInChain => Kind == GrantKind.Child && Candidates.Count > 0 && Ordinal <= ColdStartLimits.Chain + 1;
+
     internal static readonly Grant None = new(GrantKind.None, [], 0);
 }

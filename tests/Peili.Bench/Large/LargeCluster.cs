@@ -58,6 +58,8 @@ internal sealed class LargeCluster : IAsyncDisposable
     /// <exception cref="InvalidOperationException">One could not.</exception>
     public async Task<TimeSpan> PullAsync(IReadOnlyList<ClusterNode> nodes, PushedImage image, CancellationToken cancellationToken)
     {
+        // All nodes share one disk, which would still be writing what was published or pulled before.
+        (await nodes[0].Machine.RunAsync("sync", [], cancellationToken)).OutputOrThrow("sync");
         var start = Stopwatch.GetTimestamp();
         var pulling = Task.WhenAll(nodes.Select(node => node.Containerd.PullAsync(image.ByTag, Patience, cancellationToken)));
         while (!pulling.IsCompleted && !nodes.All(node => image.Image.Blobs.All(node.Containerd.Content.Has)))

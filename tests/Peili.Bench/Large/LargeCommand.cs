@@ -122,9 +122,6 @@ internal static class LargeCommand
             await cluster.LimitUpstreamAsync(linkBits, cancellationToken);
             await puller.Machine.LimitReceivingAsync(linkBits * PullerFactor, cancellationToken);
             await cluster.ForgetRequestsAsync(cancellationToken);
-
-            // All nodes share one disk, which would still be writing what the holders have just pulled.
-            (await puller.Machine.RunAsync("sync", [], cancellationToken)).OutputOrThrow("sync");
             seconds.Add((await cluster.PullAsync([puller], image, cancellationToken)).TotalSeconds);
             var upstream = await cluster.ReadUpstreamRatioAsync(image, cancellationToken);
             screen.Line(string.Create(CultureInfo.InvariantCulture, $"{holders} nodes have it: {seconds[^1]:0.0} s, {size * 8 / seconds[^1] / 1e6:0} Mbit/s; upstream sent {upstream:0.00} x"));

@@ -101,6 +101,35 @@ public sealed class SlowPeerTests(Nodes nodes)
     });
 
     [Fact]
+    public Task While_upstream_is_known_to_be_down_the_only_holder_is_asked_again_although_it_seems_gone() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var requests = 0;
+        await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
+        var holder = scenario.Add(FakePeer.Holding(_blob, async exchange =>
+        {
+            switch (Interlocked.Increment(ref requests))
+            {
+                case 1:
+                    await exchange.SendBlobShortAsync(_blob, 1_000_000);
+                    break;
+                case 2:
+                    await exchange.SendBlobHeadAsync(_blob);
+                    await exchange.HangAsync();
+                    break;
+                default:
+                    await exchange.SendBlobAsync(_blob);
+                    break;
+            }
+        }));
+        await scenario.StartAsync();
+        scenario.Know(upstream);
+        scenario.Agent.Locator.Gone[holder.Peer] = true;
+        (await scenario.Agent.Services.GetRequiredService<UpstreamProbe>().IsUpAsync($"{upstream.Address}", null, TestContext.Current.CancellationToken)).ShouldBeFalse();
+
+        ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
+    });
+
+    [Fact]
     public Task A_holder_that_lost_the_end_of_a_blob_is_not_believed() => FaultScenario.RunAsync(nodes, async scenario =>
     {
         var lost = scenario.Add(FakePeer.Holding(_blob, async exchange =>

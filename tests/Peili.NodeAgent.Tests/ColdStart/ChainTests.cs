@@ -1,0 +1,67 @@
+using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd;
+using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Tests.Support;
+
+namespace Peili.NodeAgent.Tests.ColdStart;
+
+/// <summary>Three agents fetch a large blob. The test writes their ingests, so that the second one can be late.</summary>
+public sealed class ChainTests
+{
+    private const int Length = 60_000_000;
+    private const int Beginning = 500_000;
+
+    [Theory]
+    [InlineData(true, "first second")]
+    [InlineData(false, "first")]
+    public async Task A_node_that_passed_over_a_late_parent_goes_back_to_it_if_that_catches_up(bool catchesUp, string path)
+    {
+        await using var one = await ContainerdProcess.StartAsync();
+        await using var two = await ContainerdProcess.StartAsync();
+        await using var three = await ContainerdProcess.StartAsync();
+        await using var first = await StartAsync(one, "first");
+        await using var second = await StartAsync(two, "second", first);
+        await using var third = await StartAsync(three, "third", first, second);
+        TestAgent[] agents = [first, second, third];
+        string[] names = ["first", "second", "third"];
+        await Eventually.IsTrueAsync(
+            () => agents.All(agent => names.Count(name => agent.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember(name) is not null) == 2), "they have met");
+        var blob = TestBlob.Random(Length);
+        using var origin = await OpenAsync(first, blob);
+        using var late = await OpenAsync(second, blob);
+        using var last = await OpenAsync(third, blob);
+        (await RawClient.GetAsync(first.Registry, blob.Path)).Status.ShouldBe(404);
+        origin.Write(Beginning);
+        using var lateClient = await RawClient.ConnectAsync(second.Registry);
+        await lateClient.SendAsync("GET", blob.Path);
+        (await lateClient.ReadHeadAsync()).Status.ShouldBe(200);
+
+        // As if its tracker's answer were still on the way: it refuses children.
+        LeaseOf(second, blob).Ordinal = 0;
+        using var client = await RawClient.ConnectAsync(third.Registry);
+        await client.SendAsync("GET", blob.Path, "Connection: close");
+        var answer = await client.ReadHeadAsync();
+        LeaseOf(third, blob).Path.ShouldBe(["first"]);
+        late.Write(catchesUp ? Length : 0);
+        origin.Write(Length - Beginning);
+        await client.ReadBodyAsync(answer);
+
+        string.Join(' ', LeaseOf(third, blob).Path).ShouldBe(path);
+        answer.Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
+    }
+
+    private static Task<TestAgent> StartAsync(ContainerdProcess containerd, string name, params TestAgent[] seeds) => TestAgent.StartInOverlayAsync(
+        containerd, name, seeds.Select(seed => seed.Peer), options => options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } });
+
+    private static Lease LeaseOf(TestAgent agent, TestBlob blob) => agent.Services.GetRequiredService<Leases>().Find(blob.Digest).ShouldNotBeNull();
+
+    private static async Task<ImitatedIngest> OpenAsync(TestAgent agent, TestBlob blob)
+    {
+        var ingest = new ImitatedIngest(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull(), blob.Bytes);
+        ingest.Open();
+        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(blob.Digest) is not null, "the ingest is seen");
+        return ingest;
+    }
+}
