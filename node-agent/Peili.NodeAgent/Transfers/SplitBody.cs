@@ -235,12 +235,21 @@ internal sealed class SplitBody : BodyStream
 
     private bool IsUsable(Peer peer) => !_left.Bars(peer) && !_peers.Health.IsSlow(peer);
 
+    /// <summary>Whether a stream has not sent a stretch yet, as during its handshake: a trial would find that it adds nothing.</summary>
+    private bool IsStarting()
+    {
+        lock (_lock)
+        {
+            return _lanes.Exists(static lane => lane.Bytes == 0);
+        }
+    }
+
     private void Measure(bool hasUnused)
     {
         var now = _time.GetTimestamp();
         if (_markedAt == 0)
         {
-            if (_time.GetElapsedTime(_changedAt, now) >= Warming)
+            if (_time.GetElapsedTime(_changedAt, now) >= Warming + (IsStarting() ? LongestStart : TimeSpan.Zero))
             {
                 (_markedAt, _mark) = (now, Interlocked.Read(ref _received));
             }
