@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Transfers;
 /// Answers a request of this node's containerd with other nodes' bytes. Where containerd has opened an ingest for the blob, others may be fetching it as well, and
 /// when nobody has it this node is who fetches it for them; whatever else is asked for comes from nodes that hold it.
 /// </summary>
-internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces, Salvage salvage)
+internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces, Salvage salvage, RefusalCheck refusals)
 {
     /// <summary>Finds somebody and sends what it has. When the result is <see cref="TransferOutcome.NotFound"/> nothing was written yet, and containerd goes upstream.</summary>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)
@@ -23,7 +23,8 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
         }
 
         var ingest = request.Range is { First: null } ? null : coldStart.Blobs.Find(digest);
-        if (ingest is not null && request.Range is null && await salvage.SendAsync(request, digest, part => SendPartAsync(request, ingest, part)) is { } salvaged)
+        if (ingest is not null && request.Range is null
+            && await salvage.SendAsync(request, digest, senders => refusals.Add(ingest, request.Content, senders, []), part => SendPartAsync(request, ingest, part)) is { } salvaged)
         {
             return salvaged;
         }

@@ -45,9 +45,10 @@ internal sealed class Salvage(PeerServices peers, ImageStoreWatcher watcher, Tim
     /// <summary>Answers a request for a whole blob with the good parts of the refused one, once.</summary>
     /// <param name="request">What is asked for.</param>
     /// <param name="digest">The blob's.</param>
+    /// <param name="reuse">Told whose bytes are used again: they are suspects if the blob is still wrong.</param>
     /// <param name="relayAsync">Sends one of the other parts, from a node that holds the blob.</param>
     /// <returns>Null if nothing can be saved; nothing was written then.</returns>
-    public async Task<TransferOutcome?> SendAsync(MirrorRequest request, Digest digest, Func<SentPart, Task<TransferOutcome>> relayAsync)
+    public async Task<TransferOutcome?> SendAsync(MirrorRequest request, Digest digest, Action<IReadOnlyCollection<Peer>> reuse, Func<SentPart, Task<TransferOutcome>> relayAsync)
     {
         if (!_refused.TryRemove(digest, out var refused))
         {
@@ -61,6 +62,7 @@ internal sealed class Salvage(PeerServices peers, ImageStoreWatcher watcher, Tim
                 return null;
             }
 
+            reuse(cleared);
             RegistryResponses.Begin(request, digest, ContentTypes.Blob, refused.Reader.Blob.Total);
             await request.Response.Body.FlushAsync(request.Http.RequestAborted);
             foreach (var part in refused.Parts)
