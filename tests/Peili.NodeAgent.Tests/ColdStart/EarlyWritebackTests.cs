@@ -17,14 +17,26 @@ public sealed partial class EarlyWritebackTests
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
-        using var ingest = ImitatedIngest.Open(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull(), Written + 1);
-        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
-        Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null, "the kernel has no cachestat");
-        agent.Services.GetRequiredService<Leases>().Begin(ingest.Digest, "registry.test", "team/app").Path = ["second"];
+        var store = agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+        Assert.SkipWhen(new DriveInfo(store.Root).DriveType == DriveType.Ram, "the temporary folder is not on a disk");
 
-        ingest.Write(Written);
+        // The kernel also writes by itself, older files first. A round in which it did shows nothing.
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                using var untouched = ImitatedIngest.Open(store, 4096);
+                using var ingest = ImitatedIngest.Open(store, Written + 1);
+                Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null, "the kernel has no cachestat");
+                await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
+                agent.Services.GetRequiredService<Leases>().Begin(ingest.Digest, "registry.test", "team/app").Path = ["second"];
 
-        await Eventually.IsTrueAsync(() => DirtyPagesOf(ingest.DataPath) == 0, "nothing is left for the commit");
+                untouched.Write(1000);
+                ingest.Write(Written);
+
+                await Eventually.IsTrueAsync(() => DirtyPagesOf(ingest.DataPath) == 0, "nothing is left for the commit");
+                return DirtyPagesOf(untouched.DataPath) > 0;
+            },
+            "it is written before an older file");
     }
 
     private static long? DirtyPagesOf(string path)
