@@ -17,7 +17,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
     private readonly HolderSources _holders = new(content, services.Peers, ingest.Total);
     private readonly PullClock _clock = services.Peers.Policy.ClockOf(content);
     private readonly HashSet<Peer> _fruitless = [];
-    private bool _hasParent;
+    private int _roundsWithoutParent;
 
     public async ValueTask<BodyStream?> NextAsync(BodyStream? ended, long offset, long? end, CancellationToken cancellationToken)
     {
@@ -42,14 +42,14 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
 
             try
             {
-                _hasParent = false;
+                _roundsWithoutParent++;
                 if (await AskAsync(offset, end, cancellationToken) is { } body)
                 {
                     return body;
                 }
 
-                // Who has lost all above it goes upstream at once, while those below still wait: otherwise all would give up at the same moment.
-                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause || (!_hasParent && services.Peers.Policy.IsUp(content.Registry))))
+                // Who has lost all above it goes upstream early, while those below still wait: otherwise all would give up at the same moment.
+                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause || (_roundsWithoutParent > 1 && services.Peers.Policy.IsUp(content.Registry))))
                 {
                     return null;
                 }
@@ -108,7 +108,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
             cut.CancelAfter(patience);
             var answer = await services.Client.SendAsync(
                 HttpMethod.Get, peer, content, new ByteRange(offset, end - 1), cut.Token, new RelayQuestion(services.Options.NodeName, lease!.Ordinal, Wait), patience / 2);
-            _hasParent |= answer.Outcome is PeerOutcome.Refused or PeerOutcome.Cancelled;
+            _roundsWithoutParent = answer.Outcome is PeerOutcome.Refused or PeerOutcome.Found ? 0 : _roundsWithoutParent;
             switch (answer.Outcome)
             {
                 case PeerOutcome.Found when answer.TotalLength == ingest.Total:

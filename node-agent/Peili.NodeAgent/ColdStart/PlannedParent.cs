@@ -30,11 +30,16 @@ internal sealed class PlannedParent(Peer peer)
     /// <summary>Takes note of an answer of any node.</summary>
     public void See(PeerAnswer answer)
     {
-        if (answer.Peer == peer)
+        // At the start, a question can time out because this node had no time left. Later it is the parent's fault.
+        var isExcused = answer.Outcome == PeerOutcome.Cancelled && AskAt == long.MaxValue;
+        if (!isExcused && answer is not ({ Outcome: PeerOutcome.Found } or { Outcome: PeerOutcome.Refused, Instead.Count: 0 }))
         {
-            IsWilling = answer.Outcome is PeerOutcome.Found or PeerOutcome.Cancelled || answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 };
+            GiveUp(answer.Peer);
         }
     }
+
+    /// <summary>Takes note of any node that failed.</summary>
+    public void GiveUp(Peer failed) => IsWilling &= failed != peer;
 
     /// <summary>Takes note of the source from a byte on.</summary>
     /// <param name="body">The source.</param>

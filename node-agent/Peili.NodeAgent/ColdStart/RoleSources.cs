@@ -23,6 +23,9 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     /// <summary>Who waits for a byte as long as it was asked to needs a moment to say that there is none.</summary>
     private static readonly TimeSpan AnswerDelay = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>What a node has for a handshake and any answer, while another one could be asked instead.</summary>
+    private static readonly TimeSpan SignOfLife = TimeSpan.FromMilliseconds(600);
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly HolderSources _holders = new(content, services.Peers, ingest.Total > 0 ? ingest.Total : null);
@@ -41,12 +44,12 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
         if (ended is not null)
         {
             services.Counters.CountStall(RelayStall.SourceLost);
+            _planned?.GiveUp(ended.Answer.Peer);
             if (ended.IsGone || !ended.IsGrowing)
             {
                 // Who holds it all has no reason to stop.
                 services.Peers.Health.ReportFailure(ended.Answer.Peer, ended.Failure ?? "the connection ended early");
                 _search.Fail(ended.Answer.Peer.Name);
-                _planned = _planned?.Peer == ended.Answer.Peer ? null : _planned;
             }
         }
 
@@ -107,8 +110,8 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
         var start = services.Time.GetTimestamp();
         BodyStream? body;
         _clock.Begin();
-        while ((body = await TryAsync(planned.Peer, offset, end, Pause, isFirst: false, cancellationToken)) is null
-            && planned.IsWilling && !cancellationToken.IsCancellationRequested && services.Time.GetElapsedTime(start) + Pause < PlannedParent.Pause)
+        while ((body = Take(await SendAsync(planned.Peer, offset, end, Pause, PlannedParent.Pause, cancellationToken), offset)) is null
+            && planned.IsWilling && services.Time.GetElapsedTime(start) + Pause < PlannedParent.Pause)
         {
             await Task.Delay(Pause, services.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -134,6 +137,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     {
         var isFirst = reason == GrantReason.First;
         var start = services.Time.GetTimestamp();
+        var atOrigin = TimeSpan.Zero;
         while (!_search.IsHopeless && !cancellationToken.IsCancellationRequested)
         {
             var left = services.Peers.Policy.LeftOf(_clock, services.Time.GetElapsedTime(start));
@@ -146,6 +150,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             {
                 if (await TryAsync(_peers[name], offset, end, left, isFirst, cancellationToken) is { } body)
                 {
+                    _clock.Excuse(atOrigin);
                     return body;
                 }
 
@@ -159,6 +164,8 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
                 return null;
             }
 
+            // For a small blob, a tracker answers when the origin has it.
+            atOrigin = IsSmall && reason == GrantReason.First ? services.Time.GetElapsedTime(start) : atOrigin;
             _clock.Stage = grant.Stage;
             if (reason == GrantReason.SourceLost)
             {
@@ -205,7 +212,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             Know(candidate);
         }
 
-        _search.Offer(candidates.Select(candidate => candidate.Name));
+        _search.Offer(candidates.Select(candidate => candidate.Name).OrderBy(name => services.Peers.Health.IsSlow(_peers[name])));
     }
 
     private void Know(in LookupCandidate candidate)
@@ -222,15 +229,46 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     {
         // In the middle of a transfer those that are ahead have the byte already.
         var wait = isFirst || left < TransferLimits.OpenTimeout ? left : TransferLimits.OpenTimeout;
-        using var cut = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        if (_search.HasMore && left > SignOfLife && !services.Peers.Policy.IsDown(content.Registry))
+        {
+            // A node that waits for a byte is as silent as one that hangs. So it is first asked not to wait. Without upstream, a busy node is not given up so soon.
+            var start = services.Time.GetTimestamp();
+            var quick = await SendAsync(peer, offset, end, Pause, SignOfLife, cancellationToken);
+            if (quick.Outcome == PeerOutcome.Cancelled && !cancellationToken.IsCancellationRequested)
+            {
+                services.Peers.Health.ReportFailure(peer, $"no answer within {SignOfLife.TotalSeconds:0.0} s");
+                services.Peers.Health.ReportSlow(peer);
+            }
+
+            var spent = services.Time.GetElapsedTime(start);
+            if (quick is not { Outcome: PeerOutcome.Refused, Instead.Count: 0 } || spent >= wait)
+            {
+                return Take(quick, offset);
+            }
+
+            (wait, left) = (wait - spent, left - spent);
+        }
 
         // The last questions get a fifth of what the pull has left, and must not take more than the rest.
-        cut.CancelAfter(wait + (left * 4 < AnswerDelay ? left * 4 : AnswerDelay));
+        return Take(await SendAsync(peer, offset, end, wait, wait + (left * 4 < AnswerDelay ? left * 4 : AnswerDelay), cancellationToken), offset);
+    }
+
+    /// <summary>Asks a node, which may wait for the first byte.</summary>
+    private async ValueTask<PeerAnswer> SendAsync(Peer peer, long offset, long? end, TimeSpan wait, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var cut = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        cut.CancelAfter(timeout);
         var question = new RelayQuestion(services.Options.NodeName, lease.Ordinal, wait);
         var answer = await services.Client.SendAsync(
             HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question,
             handshake: services.Peers.Policy.OpeningOf(content.Registry) / 2);
         LogAnswer(services.Logger, peer, lease.Digest, offset, answer.Outcome, answer.Reason, new NameList(answer.Instead), new NameList(answer.Path));
+        return answer;
+    }
+
+    private BodyStream? Take(PeerAnswer answer, long offset)
+    {
+        var peer = answer.Peer;
         _planned?.See(answer);
         switch (answer.Outcome)
         {
@@ -246,7 +284,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             case PeerOutcome.Found or PeerOutcome.RangeNotSatisfiable when offset < ingest.Total:
                 // Its disk lost a part, or it is another blob.
                 services.Peers.Health.ReportWrongBlob(peer, lease.Digest);
-                _planned = _planned?.Peer == peer ? null : _planned;
+                _planned?.GiveUp(peer);
                 break;
             case PeerOutcome.Failed:
                 services.Peers.Health.ReportFailure(peer, answer.Reason ?? "no answer");

@@ -6,7 +6,12 @@ namespace Peili.NodeAgent.Transfers;
 /// </summary>
 internal sealed class PullClock(TimeProvider time)
 {
+    /// <summary>Seconds that a slow registry takes for a small blob, and for the three that a pull asks for in turn: index, manifest and config.</summary>
+    private const double MostExcusedOnce = 1;
+    private const double MostExcused = 3;
+
     private readonly Lock _lock = new();
+    private double _excused;
     private int _waiting;
     private long _at = time.GetTimestamp();
     private TimeSpan _behind;
@@ -94,6 +99,19 @@ internal sealed class PullClock(TimeProvider time)
             var free = _sinceUpstream < meanwhile ? _sinceUpstream : meanwhile;
             _behind = _behind > free ? _behind - free : TimeSpan.Zero;
             _sinceUpstream = TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>A small blob came from the node that fetched it for all. Within limits, upstream would have made this node wait as long.</summary>
+    /// <param name="waited">The time until that node had it.</param>
+    public void Excuse(TimeSpan waited)
+    {
+        lock (_lock)
+        {
+            Settle();
+            var seconds = Math.Min(Math.Min(waited.TotalSeconds, MostExcusedOnce), MostExcused - _excused);
+            _excused += seconds;
+            _behind = TimeSpan.FromSeconds(Math.Max(0, _behind.TotalSeconds - seconds));
         }
     }
 

@@ -45,12 +45,13 @@ internal static class WorstFaults
         new("the holder's agent hangs in the middle", static scene => HoldAsync(scene, Watchable), static async scene =>
         {
             await scene.WaitHalfAsync();
-            scene.Holder.Agent.Pause();
-            scene.Mend(() =>
-            {
-                scene.Holder.Agent.Resume();
-                return Task.CompletedTask;
-            });
+            HangHolder(scene);
+        }),
+        new("the agent of one of two holders hangs", static async scene =>
+        {
+            await HoldAsync(scene, null);
+            await scene.HoldAsync(scene.Other);
+            HangHolder(scene);
         }),
         new("the holder's agent is killed in the middle", static scene => HoldAsync(scene, Watchable), static async scene =>
         {
@@ -187,6 +188,16 @@ internal static class WorstFaults
         await scene.HoldAsync(scene.Other);
         await scene.LimitSendingAsync(scene.Holder, Watchable);
         await scene.LimitSendingAsync(scene.Other, Watchable);
+    }
+
+    private static void HangHolder(WorstScene scene)
+    {
+        scene.Holder.Agent.Pause();
+        scene.Mend(() =>
+        {
+            scene.Holder.Agent.Resume();
+            return Task.CompletedTask;
+        });
     }
 
     private static async Task RefuseAsync(WorstScene scene, int status)

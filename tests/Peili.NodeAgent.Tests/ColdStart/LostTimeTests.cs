@@ -36,6 +36,31 @@ public sealed class LostTimeTests(Nodes nodes)
     }
 
     [Fact]
+    public async Task A_holder_that_hangs_leaves_the_time_to_ask_another_one()
+    {
+        var wait = TimeSpan.FromSeconds(20);
+        var hang = new FirstHangs();
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var first = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "first", [], replace: services => services.AddSingleton<IStartupFilter>(hang));
+        await using var second = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "second", [first.Peer], replace: services => services.AddSingleton<IStartupFilter>(hang));
+        await using var third = await TestAgent.StartInOverlayAsync(containerd, "third", [first.Peer, second.Peer], options => options with { Relay = options.Relay with { Wait = wait } });
+        foreach (var (agent, others) in new[] { (first, 1), (second, 1), (third, 2) })
+        {
+            await Eventually.IsTrueAsync(
+                async () => agent.Services.GetRequiredService<ClusterOverlay>().Node is { } node
+                    && (await node.LookupAsync(AnnouncedKeys.Of(nodes.Layer), CancellationToken.None)).Candidates.Count >= others,
+                "both holders are known");
+        }
+
+        using var ingest = new ImitatedIngest(StoreOf(third), nodes.Image.Blobs[nodes.Layer]);
+        ingest.Open();
+
+        (await RawClient.GetAsync(third.Registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).Status.ShouldBe(200);
+
+        third.Services.GetRequiredService<PullPolicy>().ClockOf("registry.test", "team/app").Behind.ShouldBeLessThan(wait / 2);
+    }
+
+    [Fact]
     public async Task A_blob_from_upstream_does_not_pay_back_what_it_waited_before()
     {
         await using var containerd = await ContainerdProcess.StartAsync();
@@ -61,6 +86,20 @@ public sealed class LostTimeTests(Nodes nodes)
     }
 
     private static ContentStore StoreOf(TestAgent agent) => agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+
+    /// <summary>Fault injection: the first request for a blob gets no answer, at whichever agent.</summary>
+    private sealed class FirstHangs : IStartupFilter
+    {
+        private int _requests;
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => agent =>
+        {
+            agent.MapWhen(
+                http => http.Request.Path.Value!.Contains("/blobs/", StringComparison.Ordinal) && Interlocked.Increment(ref _requests) == 1,
+                hung => hung.Run(async http => await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing)));
+            next(agent);
+        };
+    }
 
     /// <summary>Fault injection: an agent that lives in the overlay, and resets every request.</summary>
     private sealed class Outage : IStartupFilter

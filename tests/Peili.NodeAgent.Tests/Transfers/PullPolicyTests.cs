@@ -65,6 +65,24 @@ public sealed class PullPolicyTests : IDisposable
     }
 
     /// <summary>Rule: blobs of one image share the way from upstream. Without it the last of them goes upstream as well, and slows down all others.</summary>
+    [Theory]
+    [InlineData(3, 0.8, 0)]
+    [InlineData(1, 1.5, 0.5)]
+    [InlineData(5, 1, 2)]
+    public void What_an_origin_waited_for_small_blobs_is_not_lost_time_within_limits(int blobs, double seconds, double lost)
+    {
+        var clock = Create().ClockOf(Registry, "app");
+        for (var blob = 0; blob < blobs; blob++)
+        {
+            clock.Begin();
+            _time.Advance(TimeSpan.FromSeconds(seconds));
+            clock.Excuse(TimeSpan.FromSeconds(seconds));
+            clock.End(TimeSpan.Zero);
+        }
+
+        clock.Behind.TotalSeconds.ShouldBe(lost, 0.001);
+    }
+
     [Fact]
     public void While_the_image_itself_comes_from_upstream_its_other_layers_wait_for_nothing()
     {
