@@ -24,7 +24,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
         if (ended is { IsGrowing: false })
         {
             // A node that holds the whole blob has no reason to stop.
-            Avoid(ended.Answer.Peer, ended.Failure ?? "the connection ended early");
+            services.Peers.Health.ReportStall(ended.Answer.Peer, ended.Failure ?? "the connection ended early");
             if (offset == ended.Answer.Offset)
             {
                 _fruitless.Add(ended.Answer.Peer);
@@ -118,7 +118,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
                     services.Peers.Health.ReportWrongBlob(peer, ingest.Digest);
                     break;
                 case PeerOutcome.Failed or PeerOutcome.Cancelled when !cancellationToken.IsCancellationRequested:
-                    Avoid(peer, answer.Reason ?? $"no answer within {patience.TotalSeconds:0} s");
+                    services.Peers.Health.ReportStall(peer, answer.Reason ?? $"no answer within {patience.TotalSeconds:0} s");
                     break;
             }
 
@@ -126,12 +126,5 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
         }
 
         return null;
-    }
-
-    /// <summary>The overlay offers a node again as soon as it answers a probe, which a node with a hanging disk does. So it is also asked last for a minute.</summary>
-    private void Avoid(Peer peer, string reason)
-    {
-        services.Peers.Health.ReportFailure(peer, reason);
-        services.Peers.Health.ReportSlow(peer);
     }
 }

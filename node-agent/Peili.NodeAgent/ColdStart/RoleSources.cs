@@ -236,8 +236,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
             var quick = await SendAsync(peer, offset, end, Pause, SignOfLife, cancellationToken);
             if (quick.Outcome == PeerOutcome.Cancelled && !cancellationToken.IsCancellationRequested)
             {
-                services.Peers.Health.ReportFailure(peer, $"no answer within {SignOfLife.TotalSeconds:0.0} s");
-                services.Peers.Health.ReportSlow(peer);
+                services.Peers.Health.ReportStall(peer, $"no answer within {SignOfLife.TotalSeconds:0.0} s");
             }
 
             var spent = services.Time.GetElapsedTime(start);

@@ -71,6 +71,13 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
         }
     }
 
+    /// <summary>The overlay offers a node again as soon as it answers a probe, which a node with a hanging disk does. So it is also asked last for a minute.</summary>
+    public void ReportStall(Peer peer, string reason)
+    {
+        ReportFailure(peer, reason);
+        ReportSlow(peer);
+    }
+
     /// <summary>Avoids a peer for a blob whose bytes it sent did not have the blob's digest.</summary>
     public void ReportWrongBlob(Peer peer, Digest digest)
     {

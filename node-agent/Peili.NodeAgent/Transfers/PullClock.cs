@@ -84,7 +84,7 @@ internal sealed class PullClock(TimeProvider time)
             Settle();
             _waiting--;
             _at = time.GetTimestamp();
-            _behind = _behind > paid ? _behind - paid : TimeSpan.Zero;
+            PayBack(paid);
             return _behind;
         }
     }
@@ -97,7 +97,7 @@ internal sealed class PullClock(TimeProvider time)
         {
             Settle();
             var free = _sinceUpstream < meanwhile ? _sinceUpstream : meanwhile;
-            _behind = _behind > free ? _behind - free : TimeSpan.Zero;
+            PayBack(free);
             _sinceUpstream = TimeSpan.Zero;
         }
     }
@@ -111,9 +111,11 @@ internal sealed class PullClock(TimeProvider time)
             Settle();
             var seconds = Math.Min(Math.Min(waited.TotalSeconds, MostExcusedOnce), MostExcused - _excused);
             _excused += seconds;
-            _behind = TimeSpan.FromSeconds(Math.Max(0, _behind.TotalSeconds - seconds));
+            PayBack(TimeSpan.FromSeconds(seconds));
         }
     }
+
+    private void PayBack(TimeSpan paid) => _behind = _behind > paid ? _behind - paid : TimeSpan.Zero;
 
     private void Settle()
     {

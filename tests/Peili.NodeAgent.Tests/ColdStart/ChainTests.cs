@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
@@ -59,7 +58,7 @@ public sealed class ChainTests
 
     private static async Task<ImitatedIngest> OpenAsync(TestAgent agent, TestBlob blob)
     {
-        var ingest = new ImitatedIngest(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull(), blob.Bytes);
+        var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
         ingest.Open();
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(blob.Digest) is not null, "the ingest is seen");
         return ingest;

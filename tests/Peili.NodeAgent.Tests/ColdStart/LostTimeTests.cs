@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
@@ -27,7 +26,7 @@ public sealed class LostTimeTests(Nodes nodes)
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<UpstreamProbe>().IsUpAsync($"{upstream.Address}", null, CancellationToken.None), "upstream answers");
         outage.HasBegun = true;
         second.Services.GetRequiredService<ClusterOverlay>().Node!.ReportFailure("first");
-        using var ingest = new ImitatedIngest(StoreOf(second), nodes.Image.Blobs[nodes.Layer]);
+        using var ingest = new ImitatedIngest(second.Store, nodes.Image.Blobs[nodes.Layer]);
         ingest.Open();
 
         (await RawClient.GetAsync(second.Registry, path)).Status.ShouldBe(404);
@@ -52,7 +51,7 @@ public sealed class LostTimeTests(Nodes nodes)
                 "both holders are known");
         }
 
-        using var ingest = new ImitatedIngest(StoreOf(third), nodes.Image.Blobs[nodes.Layer]);
+        using var ingest = new ImitatedIngest(third.Store, nodes.Image.Blobs[nodes.Layer]);
         ingest.Open();
 
         (await RawClient.GetAsync(third.Registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).Status.ShouldBe(200);
@@ -69,7 +68,7 @@ public sealed class LostTimeTests(Nodes nodes)
         var clock = agent.Services.GetRequiredService<PullPolicy>().ClockOf("registry.test", "team/app");
         for (var blob = 0; blob < 3; blob++)
         {
-            using var ingest = ImitatedIngest.Open(StoreOf(agent), 1000 + blob);
+            using var ingest = ImitatedIngest.Open(agent.Store, 1000 + blob);
             await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
             var lease = leases.Begin(ingest.Digest, "registry.test", "team/app");
             clock.Begin();
@@ -84,8 +83,6 @@ public sealed class LostTimeTests(Nodes nodes)
             clock.Behind.ShouldBeGreaterThanOrEqualTo(lost - TimeProvider.System.GetElapsedTime(start));
         }
     }
-
-    private static ContentStore StoreOf(TestAgent agent) => agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
 
     /// <summary>Fault injection: the first request for a blob gets no answer, at whichever agent.</summary>
     private sealed class FirstHangs : IStartupFilter

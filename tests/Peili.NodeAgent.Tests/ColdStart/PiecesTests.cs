@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
@@ -27,9 +26,9 @@ public sealed class PiecesTests
         await using var other = await ContainerdProcess.StartAsync();
         await using var first = await TestAgent.StartInOverlayAsync(containerd, "first", []);
         await using var second = await TestAgent.StartInOverlayAsync(other, "second", [first.Peer]);
-        using var source = ImitatedIngest.Open(StoreOf(first), Length);
+        using var source = ImitatedIngest.Open(first.Store, Length);
         source.Write(Length / 2);
-        using var sink = new ImitatedIngest(StoreOf(second), source.Content);
+        using var sink = new ImitatedIngest(second.Store, source.Content);
         sink.Open();
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember("first") is not null, "they have met");
 
@@ -58,7 +57,7 @@ public sealed class PiecesTests
         await using var first = await TestAgent.StartInOverlayAsync(containerd, "first", [], replace: services => services.AddSingleton<IStartupFilter>(disk));
         await using var second = await TestAgent.StartInOverlayAsync(
             other, "second", [first.Peer], replace: services => services.AddSingleton<IPeerLocator>(new FixedLocator(holder.Peer)));
-        using var sink = new ImitatedIngest(StoreOf(second), blob.Bytes);
+        using var sink = new ImitatedIngest(second.Store, blob.Bytes);
         sink.Open();
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember("first") is not null, "they have met");
         second.Services.GetRequiredService<Leases>().Begin(sink.Digest, "registry.test", "team/app").Path = ["first"];
@@ -83,7 +82,7 @@ public sealed class PiecesTests
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "second", [], options => options with { Relay = options.Relay with { Wait = wait } });
         var registry = $"{upstream.Address}";
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<UpstreamProbe>().IsUpAsync(registry, null, CancellationToken.None), "upstream answers");
-        using var sink = ImitatedIngest.Open(StoreOf(agent), Length);
+        using var sink = ImitatedIngest.Open(agent.Store, Length);
         sink.Write(Piece);
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(sink.Digest)?.Length == Piece, "the ingest is seen");
         var lease = agent.Services.GetRequiredService<Leases>().Begin(sink.Digest, registry, "team/app");
@@ -95,8 +94,6 @@ public sealed class PiecesTests
         lease.IsOrigin.ShouldBeTrue();
         agent.Services.GetRequiredService<PullPolicy>().ClockOf(registry, "team/app").Behind.ShouldBeLessThan(wait / 2);
     }
-
-    private static ContentStore StoreOf(TestAgent agent) => agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
 
     /// <summary>Fault injection: an agent that lives in the overlay, and answers no request for a blob.</summary>
     private sealed class HungDisk : IStartupFilter

@@ -1,9 +1,7 @@
 using System.Text.RegularExpressions;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Tests.Support;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
@@ -20,7 +18,7 @@ public sealed class RelayedNamesTests
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", [], options => options with { Filters = [new Regex("/secret/", RegexOptions.NonBacktracking)] });
-        using var ingest = ImitatedIngest.Open(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore!, Length);
+        using var ingest = ImitatedIngest.Open(agent.Store, Length);
         if (pulledAs is not null)
         {
             (await RawClient.GetAsync(agent.Registry, $"/v2/{pulledAs}/blobs/{ingest.Digest}?ns=registry.test")).Status.ShouldBe(404, "nobody has it");
@@ -38,7 +36,7 @@ public sealed class RelayedNamesTests
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", [], options => options with { Relay = new RelayOptions { IsOn = false } });
-        using var ingest = ImitatedIngest.Open(agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore!, Length);
+        using var ingest = ImitatedIngest.Open(agent.Store, Length);
         (await RawClient.GetAsync(agent.Registry, $"/v2/team/app/blobs/{ingest.Digest}?ns=registry.test")).Status.ShouldBe(404, "nobody has it");
         ingest.Write(Length);
 

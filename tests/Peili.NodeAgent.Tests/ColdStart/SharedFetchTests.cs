@@ -1,7 +1,6 @@
 using Google.Protobuf.Collections;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Tests.Support;
@@ -17,7 +16,7 @@ public sealed class SharedFetchTests(Nodes nodes)
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var first = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "first", []);
         await using var second = await TestAgent.StartInOverlayAsync(containerd, "second", [first.Peer]);
-        var store = second.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+        var store = second.Store;
         Told(second).ShouldBeEmpty();
         using var ingest = new ImitatedIngest(store, nodes.Image.Blobs[nodes.Layer]);
         ingest.Open();

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Microsoft.Extensions.DependencyInjection;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Commands;
@@ -37,7 +35,7 @@ public sealed class NodeMetricsTests(Nodes nodes) : IDisposable
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var first = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "first", [], Secure);
         await using var second = await TestAgent.StartInOverlayAsync(containerd, "second", [first.Peer], options => Secure(options) with { HostsDirectory = _directory.PathOf("certs.d") });
-        var store = second.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+        var store = second.Store;
         await second.PullAsync($"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test");
         var opened = Stopwatch.GetTimestamp();
         await Eventually.IsTrueAsync(

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Upstream;
@@ -69,7 +68,7 @@ internal sealed class FaultScenario : IAsyncDisposable
     /// <summary>What containerd has of a blob that it is fetching; to be aborted in the end.</summary>
     public ImitatedIngest Ingest(TestBlob blob, byte[]? written = null)
     {
-        var ingest = new ImitatedIngest(Agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore!, written ?? blob.Bytes) { Reference = $"k8s.io/1/layer-{blob.Digest}" };
+        var ingest = new ImitatedIngest(Agent.Store, written ?? blob.Bytes) { Reference = $"k8s.io/1/layer-{blob.Digest}" };
         ingest.Open();
         return ingest;
     }

@@ -65,6 +65,8 @@ internal sealed class TestAgent : IAsyncDisposable
 
     public PeerHealth Health => _agent.Services.GetRequiredService<PeerHealth>();
 
+    public ContentStore Store => _agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
+
     public static Task<TestAgent> StartAsync(
         ContainerdProcess containerd, IEnumerable<IPEndPoint> peers, Func<AgentOptions, AgentOptions>? change = null)
     {

@@ -64,7 +64,6 @@ public sealed class PullPolicyTests : IDisposable
         policy.LeftOf(stalled, TimeSpan.FromSeconds(3)).ShouldBe(TimeSpan.Zero);
     }
 
-    /// <summary>Rule: blobs of one image share the way from upstream. Without it the last of them goes upstream as well, and slows down all others.</summary>
     [Theory]
     [InlineData(3, 0.8, 0)]
     [InlineData(1, 1.5, 0.5)]
@@ -83,6 +82,7 @@ public sealed class PullPolicyTests : IDisposable
         clock.Behind.TotalSeconds.ShouldBe(lost, 0.001);
     }
 
+    /// <summary>Rule: blobs of one image share the way from upstream. Without it the last of them goes upstream as well, and slows down all others.</summary>
     [Fact]
     public void While_the_image_itself_comes_from_upstream_its_other_layers_wait_for_nothing()
     {
