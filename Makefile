@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images test demo bench bench-herd bench-worst bench-large simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test demo bench bench-herd bench-worst bench-large simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -61,6 +61,9 @@ package: ## Put a release into dist/: manifests, Helm chart, images, archives of
 	@scripts/package --check
 	@$(MAKE) --no-print-directory programs
 	@scripts/package
+
+deploy: ## Build the images, push them to REGISTRY=registry.example/team (kind and k3d: load them), and install Peili into kubectl's current context
+	@scripts/deploy $(ARGS)
 
 # Programs that run for minutes do not earn back what the compiler spends on watching them, nor what it takes to map each page of code twice. Those in Go, such as
 # the API servers, may take more memory before they collect garbage.
