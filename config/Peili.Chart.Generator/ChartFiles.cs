@@ -134,7 +134,6 @@ internal static class ChartFiles
             ["type"] = "application",
             ["version"] = version,
             ["appVersion"] = version,
-            ["home"] = "https://peili.dev",
             ["keywords"] = new JsonArray("registry", "mirror", "containerd", "images"),
         });
     }

@@ -3,9 +3,8 @@ apiVersion: v2
 name: peili
 description: "Makes every node's containerd serve its images to the whole cluster."
 type: application
-version: "0.2.0"
-appVersion: "0.2.0"
-home: "https://peili.dev"
+version: "0.3.0"
+appVersion: "0.3.0"
 keywords:
 - registry
 - mirror

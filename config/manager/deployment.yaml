@@ -33,12 +33,12 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: peili.dev/peili-operator:0.2.0
+        image: peili.dev/peili-operator:0.3.0
         imagePullPolicy: IfNotPresent
         args: [run]
         env:
         - name: PEILI_AGENT_IMAGE
-          value: peili.dev/peili-agent:0.2.0
+          value: peili.dev/peili-agent:0.3.0
         - name: POD_NAME
           valueFrom:
             fieldRef:

@@ -6,7 +6,7 @@ namespace Peili.Prometheus.Tests.Manifests;
 /// <summary>config/prometheus and config/grafana ask for metrics and labels that there are, and lead to sections that there are.</summary>
 public sealed class ManifestTests
 {
-    private const string Runbook = "https://peili.dev/docs/operations.md#";
+    private const string Runbook = "docs/operations.md#";
 
     [Fact]
     public void Every_alert_asks_for_what_there_is_and_has_its_section()
