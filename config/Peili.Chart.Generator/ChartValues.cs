@@ -17,7 +17,11 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Of("image.repository", "Image of the operator.", Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
         Own("image.tag", "Tag of the image. Defaults to the appVersion of the chart.", Schemas.Text(), ""),
         Own("image.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
-        Of("image.pullPolicy", "Pull policy of the image.", Schemas.OneOf("Always", "IfNotPresent", "Never")),
+        Own(
+            "image.pullPolicy",
+            "Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev, which is not a registry.",
+            Schemas.OneOf("", "Always", "IfNotPresent", "Never"),
+            ""),
         Of("agentImage.repository", "Default image of the agents, for RegistryMirrors without spec.agent.image.", Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
         Own("agentImage.tag", "Tag of the image. Defaults to the appVersion of the chart.", Schemas.Text(), ""),
         Own("agentImage.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),

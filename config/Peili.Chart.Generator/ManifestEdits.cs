@@ -48,7 +48,7 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         var container = pod["containers"]![0]!.AsObject();
         pod["imagePullSecrets"] = text.Block(".Values.imagePullSecrets");
         container["image"] = Image("image", (string)container["image"]!);
-        container["imagePullPolicy"] = Inline("image.pullPolicy", container["imagePullPolicy"]);
+        container["imagePullPolicy"] = text.Inline("include \"peili.pullPolicy\" .Values.image");
         Bind(container, "resources");
         found["tolerations"] = pod["tolerations"]!.DeepClone();
         pod["tolerations"] = text.Block("""(concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint "")))""");

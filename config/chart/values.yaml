@@ -13,8 +13,8 @@ image:
   tag: ""
   # Digest of the image, such as sha256:.... Can be combined with the tag.
   digest: ""
-  # Pull policy of the image.
-  pullPolicy: IfNotPresent
+  # Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev, which is not a registry.
+  pullPolicy: ""
 
 agentImage:
   # Default image of the agents, for RegistryMirrors without spec.agent.image.

@@ -79,6 +79,9 @@ public sealed class KustomizeTests
         var chart = await Rendered.ChartAsync(new Helm(helm), null, "--no-hooks", "--kube-version", server);
         var expected = (await Rendered.KustomizationAsync(folder)).ToDictionary();
 
+        // The base leaves the pull policy to overlays, which rename the image.
+        expected["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!["imagePullPolicy"] = "Never";
+
         // Helm makes the namespace itself, and the definitions outlive the chart.
         expected.Remove(Namespace).ShouldBeTrue();
         foreach (var definition in expected.Values.Where(entry => entry["kind"]!.ToString() == "CustomResourceDefinition"))

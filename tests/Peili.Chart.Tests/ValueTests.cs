@@ -89,6 +89,18 @@ public sealed partial class ValueTests
         }
     }
 
+    [Theory]
+    [InlineData("peili.dev/peili-operator", "Never")]
+    [InlineData("registry.example/peili-operator", "IfNotPresent")]
+    public async Task Image_is_pulled_only_from_a_registry_that_the_user_named(string repository, string policy)
+    {
+        var chart = await Rendered.ChartAsync(Helm.Four, At("image.repository", $"\"{repository}\""));
+
+        chart.Values.Where(entry => (string)entry["kind"]! is "Deployment" or "Job")
+            .Select(entry => (string)entry["spec"]!["template"]!["spec"]!["containers"]![0]!["imagePullPolicy"]!)
+            .Distinct().ShouldBe([policy]);
+    }
+
     [Fact]
     public async Task A_list_or_map_that_is_not_wanted_is_null()
     {

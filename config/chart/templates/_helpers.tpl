@@ -4,6 +4,11 @@
 {{- $image.repository }}:{{ $image.tag | default (index . 1).AppVersion }}{{ with $image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
+{{/* Pull policy of an image. peili.dev names images that were imported into the nodes; the project runs no registry there. */}}
+{{- define "peili.pullPolicy" -}}
+{{- .pullPolicy | default (ternary "Never" "IfNotPresent" (hasPrefix "peili.dev/" .repository)) }}
+{{- end }}
+
 {{/*
 Whether RegistryMirrors have to wait for their definition, which comes with this very release: Helm maps every object to an API before it creates the first. They are created by a hook then,
 marked as Helm's own, and are ordinary objects of the release from the next upgrade on. The first revision does not have them then, so a rollback to it would delete them and give their

@@ -51,7 +51,7 @@ spec:
       containers:
       - name: operator
         image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
         args:
         - run
         {{- with .Values.logLevel }}

@@ -128,7 +128,7 @@ spec:
       containers:
       - name: release
         image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
         args:
         - release
         - "--timeout={{ .Values.uninstall.timeout }}"

@@ -129,7 +129,7 @@ spec:
       containers:
       - name: sync
         image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
         args:
         - sync
         - "--helm-release={{ .Release.Namespace }}/{{ .Release.Name }}"

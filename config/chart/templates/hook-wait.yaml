@@ -51,7 +51,7 @@ spec:
       containers:
       - name: wait
         image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
         args:
         - wait
         - "--timeout=2m"
