@@ -1,0 +1,146 @@
+# Publishes the release of a tag vX.Y.Z: images for amd64 and arm64 as one signed index with an SBOM, the chart as an OCI artifact,
+# manifests, and archives of the agent and the kubectl plugin. ci.yaml calls it after the tests.
+# Every address follows from the repository that runs it. GitHub creates new packages as private: make them public after the first release.
+name: release
+on:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  names:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      version: ${{ steps.names.outputs.version }}
+      registry: ${{ steps.names.outputs.registry }}
+    steps:
+    - uses: actions/checkout@v5
+    - name: Check that the tag is the version of the programs
+      run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
+    - id: names
+      run: |
+        echo "version=${GITHUB_REF_NAME#v}" >>"$GITHUB_OUTPUT"
+        echo "registry=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_OUTPUT" # image names have no capitals
+
+  linux:
+    needs: names
+    strategy:
+      matrix:
+        include:
+        - {architecture: amd64, runner: ubuntu-24.04}
+        - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    env:
+      VERSION: ${{ needs.names.outputs.version }}
+      REGISTRY: ${{ needs.names.outputs.registry }}
+      BASE_IMAGE: mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled # that of the Dockerfile, for the archives too
+    permissions:
+      contents: read
+      packages: write
+    steps:
+    - uses: actions/checkout@v5
+    - uses: actions/setup-dotnet@v5
+      with:
+        dotnet-version: 10.0.x
+    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld skopeo zlib1g-dev
+    - uses: azure/setup-kubectl@v4
+    - run: make package
+    - run: scripts/check-glibc artifacts/bin/peili-agent artifacts/bin/kubectl-peili
+    - uses: docker/setup-buildx-action@v3
+    - uses: docker/login-action@v3
+      with:
+        registry: ghcr.io
+        username: ${{ github.actor }}
+        password: ${{ github.token }}
+    - name: Push the images of this architecture, with an SBOM
+      run: |
+        for program in agent operator; do
+          docker buildx build --push --provenance=true --sbom=true --target "$program" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            --tag "$REGISTRY/peili-$program:$VERSION-${{ matrix.architecture }}" .
+        done
+    - uses: actions/upload-artifact@v4
+      with:
+        name: dist-linux-${{ matrix.architecture }}
+        path: |
+          dist
+          !dist/images
+
+  macos:
+    needs: names
+    runs-on: macos-15
+    timeout-minutes: 30
+    env:
+      VERSION: ${{ needs.names.outputs.version }}
+    steps:
+    - uses: actions/checkout@v5
+    - uses: actions/setup-dotnet@v5
+      with:
+        dotnet-version: 10.0.x
+    - name: Build the kubectl plugin
+      run: |
+        mkdir dist
+        for target in arm64:osx-arm64 amd64:osx-x64; do
+          folder=artifacts/bin/${target#*:}
+          dotnet publish kubectl-peili/Peili.Kubectl --configuration Release --runtime "${target#*:}" --output "$folder"
+          cp LICENSE "$folder/"
+          COPYFILE_DISABLE=1 tar -czf "dist/kubectl-peili-$VERSION-darwin-${target%:*}.tar.gz" -C "$folder" \
+            kubectl-peili kubectl_complete-peili LICENSE
+        done
+    - run: artifacts/bin/osx-arm64/kubectl-peili --help
+    - uses: actions/upload-artifact@v4
+      with:
+        name: dist-macos
+        path: dist
+
+  publish:
+    needs: [names, linux, macos]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    env:
+      VERSION: ${{ needs.names.outputs.version }}
+      REGISTRY: ${{ needs.names.outputs.registry }}
+      GH_TOKEN: ${{ github.token }}
+    permissions:
+      contents: write # the release
+      packages: write # images and chart
+      id-token: write # signatures
+    steps:
+    - uses: actions/checkout@v5
+    - uses: actions/download-artifact@v5
+      with:
+        pattern: dist-*
+        path: dist
+        merge-multiple: true
+    - uses: docker/setup-buildx-action@v3
+    - uses: docker/login-action@v3
+      with:
+        registry: ghcr.io
+        username: ${{ github.actor }}
+        password: ${{ github.token }}
+    - uses: sigstore/cosign-installer@v3
+    - name: Join the architectures in one index, and sign it
+      run: |
+        for program in agent operator; do
+          image="$REGISTRY/peili-$program:$VERSION"
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          cosign sign --yes --recursive "$image@$(docker buildx imagetools inspect "$image" --format '{{json .Manifest}}' | jq -r .digest)"
+        done
+    - name: Push the chart
+      run: |
+        helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+        helm push "dist/peili-$VERSION.tgz" "oci://$REGISTRY/charts"
+    - name: Publish the release
+      run: |
+        downloads=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME
+        scripts/krew-manifest dist "$VERSION" "$downloads" >dist/krew.yaml # for all platforms
+        rm dist/SHA256SUMS
+        sums=$(cd dist && sha256sum -- *)
+        echo "$sums" >dist/SHA256SUMS
+        prerelease=false
+        [[ $VERSION != *-* ]] || prerelease=true
+        notes=$(printf '%s\n' 'Install:' '' "    kubectl apply -f $downloads/install.yaml" "    kubectl apply -f $downloads/registrymirror.yaml")
+        gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --generate-notes --notes "$notes" dist/*
