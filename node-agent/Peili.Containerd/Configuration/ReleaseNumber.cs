@@ -11,6 +11,9 @@ public readonly record struct ReleaseNumber(int Major, int Minor, int Patch) : I
     /// <summary>The first release with hosts.toml.</summary>
     public static ReleaseNumber First { get; } = new(1, 5, 0);
 
+    /// <summary>True for the containerd of k3s and RKE2, a fork that asks the registry only if hosts.toml has <c>server</c> or no hosts.</summary>
+    public bool IsK3s { get; init; }
+
     /// <summary>The highest configuration version that this release reads.</summary>
     public int MaxConfigVersion => this < new ReleaseNumber(2, 0, 0) ? 2 : this < new ReleaseNumber(2, 3, 0) ? 3 : 4;
 
@@ -28,7 +31,10 @@ public readonly record struct ReleaseNumber(int Major, int Minor, int Patch) : I
             return false;
         }
 
-        number = new ReleaseNumber(major, minor, parts.Length > 2 ? Digits(parts[2]) ?? 0 : 0);
+        number = new ReleaseNumber(major, minor, parts.Length > 2 ? Digits(parts[2]) ?? 0 : 0)
+        {
+            IsK3s = version!.Contains("k3s", StringComparison.OrdinalIgnoreCase),
+        };
         return true;
     }
 

@@ -69,6 +69,9 @@ internal sealed partial class HostsDocument
     /// <summary>Whether there is a host table, if only an empty one.</summary>
     public bool HasHostTable => Root.ContainsKey(HostKey);
 
+    /// <summary>Whether there is a <c>server</c> key. The containerd of k3s looks for it in lower case only.</summary>
+    public bool HasServerKey => Root.ContainsKey("server");
+
     /// <summary>Reads a file's text.</summary>
     /// <param name="file">Its name, for messages.</param>
     /// <param name="text">The text.</param>

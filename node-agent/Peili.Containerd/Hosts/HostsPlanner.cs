@@ -41,10 +41,12 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
 
         var replaced = settings.ReplaceExisting && others is not null;
         var missing = new List<string>();
-        var hosts = found.Zip(settings.Releases, (list, release) => others is null ? list.Hosts : IgnoredServer.Include(list, release, registry, isUsable, missing))
-            .Select(list => Hosts(list, server is not null && (replaced || others is null) ? server : null, replaced)).ToArray();
-        var wanted = hosts.Zip(settings.Releases, (list, release) => new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream))).ToList();
-        var kept = (replaced ? [] : found.SelectMany(list => list.Hosts.SkipLast(1))).DistinctBy(host => host.Url, StringComparer.Ordinal).ToDictionary(host => host.Url, StringComparer.Ordinal);
+        var hosts = found.Zip(settings.Releases, (list, release) => Hosts(
+            others is null ? list.Declared : IgnoredServer.Include(list, release, registry, isUsable, missing),
+            (replaced || others is null) && !list.SkipsRegistry ? server : null,
+            replaced)).ToArray();
+        var wanted = hosts.Zip(settings.Releases, (list, release) => new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream, release))).ToList();
+        var kept = (replaced ? [] : found.SelectMany(list => list.Declared.SkipLast(1))).DistinctBy(host => host.Url, StringComparer.Ordinal).ToDictionary(host => host.Url, StringComparer.Ordinal);
         warnings.AddRange(others is null ? [] : found.Select(list => list.Ignored).OfType<string>().Distinct(StringComparer.Ordinal));
         warnings.AddRange(ours.Where(host => kept.ContainsKey(host.Url)).Select(host => $"{kept[host.Url].Place}: [host.\"{host.Url}\"] is there already, and stays as and where it is"));
         var added = wanted.SelectMany(list => list.Tables).Select(host => host.Url).Where(url => !kept.ContainsKey(url)).ToHashSet(StringComparer.Ordinal);
@@ -72,7 +74,7 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             return null;
         }
 
-        var writer = new HostsWriter(existing, folder, registry, [.. found.Zip(settings.Releases, (list, release) => new HostsWanted(release, list.Hosts))], new HashSet<string>(), replacesServer: false, isUsable);
+        var writer = new HostsWriter(existing, folder, registry, [.. found.Zip(settings.Releases, (list, release) => new HostsWanted(release, list.Declared))], new HashSet<string>(), replacesServer: false, isUsable);
         var text = writer.Copy(source);
         return new HostsCopy($"{folder}/{HostsFolder.FileName}", source, HostsFile.Encoding.GetBytes(text), IsSecret(text) ? OwnerOnly : Everyone);
     }
@@ -82,7 +84,9 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
 
     private static IReadOnlyList<RegistryHost> Hosts(IReadOnlyList<RegistryHost> found, RegistryHost? server, bool replaced)
     {
-        IReadOnlyList<RegistryHost> hosts = replaced || found.Count == 0 ? [new RegistryHost(string.Empty)] : found;
+        // k3s disables the default endpoint by leaving out the server key. Replacing its mirrors must not enable the registry.
+        var registry = new RegistryHost(string.Empty) { IsImplied = found is [.., { IsImplied: true }] };
+        IReadOnlyList<RegistryHost> hosts = replaced || found.Count == 0 ? [registry] : found;
         return server is null ? hosts : [.. hosts.SkipLast(1), server];
     }
 

@@ -28,7 +28,14 @@ internal static class HostsText
     /// <param name="server">The host.</param>
     /// <param name="folder">The file's folder; its files are named without it.</param>
     public static string Server(RegistryHost server, string folder) =>
-        (server.Url.Length > 0 ? $"server = {Quote(server.Url)}\n" : string.Empty) + string.Concat(Settings(server, folder).Select(setting => $"{setting.Key} = {setting.Value}\n"));
+        ServerKey(server) + string.Concat(Settings(server, folder).Select(setting => $"{setting.Key} = {setting.Value}\n"));
+
+    /// <summary>
+    /// The line that names the last host. An empty URL means the registry to every containerd, and k3s needs the key to ask it.
+    /// An implied host stays hidden from k3s: it gets no key, or one in capitals, which only other releases read.
+    /// </summary>
+    public static string ServerKey(RegistryHost server) =>
+        !server.IsImplied ? $"server = {Quote(server.Url)}\n" : server.Url.Length > 0 ? $"SERVER = {Quote(server.Url)}\n" : string.Empty;
 
     /// <summary>The table with the headers of the last host; empty if it has none.</summary>
     public static string ServerHeader(RegistryHost server) =>

@@ -17,7 +17,8 @@ internal sealed class HostsWriter(
     public List<string> Warnings { get; } = [];
 
     /// <summary>The last host. Where nothing else is named, the registry itself is, so that people see it.</summary>
-    private RegistryHost Last => _union.Server.Url.Length == 0 && registry != HostsDirectory.Default && !HostsDirectory.IsLoopback(registry)
+    private RegistryHost Last =>
+        _union.Server is { Url.Length: 0, IsImplied: false } && registry != HostsDirectory.Default && !HostsDirectory.IsLoopback(registry)
         ? _union.Server with { Url = RegistryHost.DefaultUrl(registry) }
         : _union.Server;
 
@@ -69,7 +70,11 @@ internal sealed class HostsWriter(
     private string MarkOf(string rest) => rest.Length > 0 || existing.HadFolder ? MadeMark.Of(rest, existing.HadFolder).Line : string.Empty;
 
     private string With(string kept, string mark = "") => HostsFile.With(
-        existing.File, kept, mark + (replacesServer ? Server(Last) : string.Empty), Tables(_union.Hosts.TakeWhile(IsAdded)), Tables(_union.Hosts.SkipWhile(IsAdded).Where(IsAdded)));
+        existing.File, kept, mark + (replacesServer ? Server(Last) : MissingServerKey(kept)), Tables(_union.Hosts.TakeWhile(IsAdded)), Tables(_union.Hosts.SkipWhile(IsAdded).Where(IsAdded)));
+
+    /// <summary>k3s asks the registry of a file without hosts. With our hosts in the file, it does so only if there is a server key.</summary>
+    private string MissingServerKey(string kept) =>
+        _union.Server.IsImplied || HostsDocument.Parse(existing.File, kept).HasServerKey ? string.Empty : HostsText.ServerKey(_union.Server);
 
     private bool IsAdded(RegistryHost host) => added.Contains(host.Url);
 

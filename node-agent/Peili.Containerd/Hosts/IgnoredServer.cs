@@ -20,7 +20,7 @@ internal static class IgnoredServer
         // The server of the default is a mirror of all registries. No cluster depends on it: the agent's own image was pulled without it.
         if (registry == HostsDirectory.Default || found.Ignored is null || release.Major > 1 || Find(found.Folder!, release) is not { } named)
         {
-            return found.Hosts;
+            return found.Declared;
         }
 
         var own = found.Hosts[^1];

@@ -1,3 +1,5 @@
+using Peili.Containerd.Configuration;
+
 namespace Peili.Containerd.Hosts;
 
 /// <summary>A host that containerd asks for a registry, with the settings that count. Files have absolute paths of the host.</summary>
@@ -38,6 +40,9 @@ public sealed record RegistryHost(string Url)
 
     /// <summary>Hosts without a name in the same file: containerd asks none of them, and opens their certificates.</summary>
     internal IReadOnlyList<RegistryHost> Nameless { get; init; } = [];
+
+    /// <summary>True for the last host of a file that has host tables and no <c>server</c> key. The containerd of k3s skips it.</summary>
+    internal bool IsImplied { get; init; }
 
     /// <inheritdoc cref="HostEntry.IsReferral"/>
     internal bool IsReferral { get; init; }
@@ -94,11 +99,15 @@ public sealed record RegistryHost(string Url)
     /// <summary>Whether asking this host can do no less than asking <paramref name="other"/>: same address and rights, and everything that proves either side.</summary>
     internal bool Covers(RegistryHost other, string registry) =>
         Endpoint(registry) == other.Endpoint(registry)
+        && IsImplied == other.IsImplied
         && CapabilitySet.SetEquals(other.CapabilitySet)
         && (other.SkipVerify != true || SkipVerify == true)
         && other.Authorities.All(Authorities.Contains)
         && other.Clients.All(Clients.Contains)
         && HasHeadersOf(other);
+
+    /// <summary>Whether the release asks this host.</summary>
+    internal bool IsAskedBy(ReleaseNumber release) => !(IsImplied && release.IsK3s);
 
     /// <summary>Whether both hosts are sent the same headers.</summary>
     internal bool HasSameHeadersAs(RegistryHost other) => Headers.Count == other.Headers.Count && HasHeadersOf(other);

@@ -62,6 +62,9 @@ internal static class HostsChecks
     private static bool IsSeen(NodeUnderCheck node, string file) =>
         node.Host.IsMounted || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is null || file.StartsWith($"{Path.GetDirectoryName(node.HostsDirectory)}/", StringComparison.Ordinal);
 
+    private static bool IsAgent(NodeUnderCheck node, RegistryHost host) =>
+        Uri.TryCreate(host.Url, UriKind.Absolute, out var url) && url.Authority == node.Agent.Authority;
+
     private static IEnumerable<NodeFinding> Broken(NodeUnderCheck node, ReleaseNumber release, RegistryHosts registry)
     {
         if (registry.InForce.Ignored is { } reason)
@@ -76,6 +79,14 @@ internal static class HostsChecks
         if (registry.InForce is { Ignored: null, Folder.Toml: { } toml } && HostsInForce.FindDoubt(registry.File, toml, release) is { } doubt)
         {
             yield return new NodeFinding(Finding.HostsFileInvalid, FindingSeverity.Warning, doubt, registry.File);
+        }
+
+        if (registry.InForce.SkipsRegistry && registry.InForce.Hosts.All(host => IsAgent(node, host)))
+        {
+            yield return new NodeFinding(
+                Finding.HostsFileInvalid, FindingSeverity.Warning,
+                "the containerd of k3s and RKE2 asks only the agent, because the file has no server key: an image that no node has cannot be pulled",
+                registry.File, "Update the agent, which adds the key. If k3s runs with --disable-default-registry-endpoint, set existingHosts: Keep.");
         }
 
         if (registry.InForce.FindFault(node.Host, file => IsSeen(node, file)) is { } fault)

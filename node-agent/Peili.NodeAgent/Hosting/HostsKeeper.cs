@@ -145,7 +145,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             (_settled, _release, _refers, _lookedAt) = (null, release, refers, time.GetTimestamp());
             var host = new ObservedHost();
-            var reading = Read(host, release);
+            var reading = Read(host, release).On(options.Flavor);
             var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
             var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
             foreach (var warning in edits.Warnings.Where(_warned.Add))

@@ -336,7 +336,9 @@ public sealed class ConfigureHostTests : IDisposable
             "server = \"https://registry-1.docker.io/v2\"\ncapabilities = [\"pull\", \"resolve\", \"push\"]\n" + Begin + "# peili: new file 612def72.\n" + Agent
             + "[host.\"https://mirror.example/prefix\"]\n  capabilities = [\"pull\", \"resolve\"]\n  override_path = true\n  ca = [\"/ca.pem\"]\n"
             + "[host.\"https://10.0.0.10:5000/v2\"]\n  capabilities = [\"pull\", \"resolve\"]\n# peili: end.\n");
-        Read("/certs.d/_default/hosts.toml").ShouldBe(Begin + Agent + "[host.\"http://10.0.0.10:5000/v2\"]\n  capabilities = [\"pull\", \"resolve\"]\n# peili: end.\n");
+        Read("/certs.d/_default/hosts.toml").ShouldBe(
+            "server = \"\"\n" + Begin + "# peili: new file b8ea5428.\n" + Agent
+            + "[host.\"http://10.0.0.10:5000/v2\"]\n  capabilities = [\"pull\", \"resolve\"]\n# peili: end.\n");
         Read("/certs.d/mirror.example/hosts.toml").ShouldBe(
             "server = \"https://mirror.example/v2\"\ncapabilities = [\"pull\", \"resolve\", \"push\"]\nca = [\"/ca.pem\"]\n" + Begin + "# peili: new file fb1e3286.\n" + Agent + "# peili: end.\n");
     }
