@@ -95,10 +95,12 @@ internal static class AgentDaemonSet
             mounts.Add((JsonNode)new JsonObject { ["name"] = "metrics", ["mountPath"] = "/etc/peili/metrics", ["readOnly"] = true });
         }
 
+        // No mount propagation: containerd refuses it on hosts with private mounts, such as k3s in Docker, and the host has mounted
+        // these folders before containerd starts.
         foreach (var ((path, isReadOnly), index) in paths.Folders.Select((folder, index) => (folder, index)))
         {
             volumes.Add((JsonNode)new JsonObject { ["name"] = $"host-{index}", ["hostPath"] = new JsonObject { ["path"] = path, ["type"] = "" } });
-            mounts.Add((JsonNode)new JsonObject { ["name"] = $"host-{index}", ["mountPath"] = path, ["readOnly"] = isReadOnly, ["mountPropagation"] = "HostToContainer" });
+            mounts.Add((JsonNode)new JsonObject { ["name"] = $"host-{index}", ["mountPath"] = path, ["readOnly"] = isReadOnly });
         }
 
         if (configuration is null)

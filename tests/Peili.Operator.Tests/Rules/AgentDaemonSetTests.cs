@@ -67,6 +67,7 @@ public sealed class AgentDaemonSetTests
             (!isWritten || above.Any(mount => !mount.Value)).ShouldBeTrue($"{path} is not writable");
         }
 
+        Container(pod)["volumeMounts"]!.AsArray().ShouldAllBe(mount => mount!["mountPropagation"] == null);
         mounts["/var/lib/peili"].ShouldBeFalse();
         mounts["/etc/peili/tls"].ShouldBeTrue();
         mounts.Keys.ShouldNotContain("/");
