@@ -12,7 +12,8 @@ internal sealed class CommandLine
     /// <param name="arguments">The program and its arguments.</param>
     public CommandLine(IReadOnlyList<string> arguments)
     {
-        IsContainerd = arguments.Count > 0 && IsProgram(Path.GetFileName(arguments[0]));
+        IsErased = arguments is [var title] && title.Split(' ') is [var program, _, ..] && IsProgram(Path.GetFileName(program));
+        IsContainerd = IsErased || (arguments.Count > 0 && IsProgram(Path.GetFileName(arguments[0].TrimEnd())));
         for (var at = 1; at < arguments.Count && arguments[at] is ['-', _, ..] and not "--"; at++)
         {
             var flag = arguments[at].TrimStart('-');
@@ -31,6 +32,9 @@ internal sealed class CommandLine
 
     /// <summary>Whether the program is called containerd, or <c>containerd-2.1</c>, or <c>docker-containerd</c>.</summary>
     public bool IsContainerd { get; }
+
+    /// <summary>True if the process replaced its arguments and environment with a title, as the containerd of k3s does.</summary>
+    public bool IsErased { get; }
 
     /// <summary>The configuration file as it is named there; the default without a name.</summary>
     public string ConfigFile => Flag("config", "c") ?? DaemonStartup.DefaultConfigFile;

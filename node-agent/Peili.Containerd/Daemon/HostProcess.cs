@@ -14,18 +14,20 @@ internal sealed record HostProcess(string Folder, int Id, CommandLine Command)
     private const int SoPeerCred = 17;
     private const int MaxConfigLength = 4 * 1024 * 1024;
     private const string DefaultSocket = "/run/containerd/containerd.sock";
+    private const string K3sSocket = "/run/k3s/containerd/containerd.sock";
 
     /// <summary>The unit that systemd started it as, such as <c>containerd.service</c>; null for none.</summary>
     public string? Unit => ReadOrNull(() => File.ReadAllLines(Path.Combine(Folder, "cgroup")))?
         .SelectMany(line => line.Split('/')).LastOrDefault(step => step.EndsWith(".service", StringComparison.Ordinal) && !step.StartsWith("user@", StringComparison.Ordinal));
 
-    /// <summary>Its environment; null where the kernel refuses to show it, which wants the capability SYS_PTRACE in a container.</summary>
-    public IReadOnlyDictionary<string, string>? Environment => ReadOrNull(() => Strings(File.ReadAllText(Path.Combine(Folder, "environ"))))?
+    /// <summary>Its environment; null if a process title erased it, or without the capability SYS_PTRACE in a container.</summary>
+    public IReadOnlyDictionary<string, string>? Environment => Command.IsErased ? null
+        : ReadOrNull(() => Strings(File.ReadAllText(Path.Combine(Folder, "environ"))))?
         .Select(variable => variable.Split('=', 2)).Where(variable => variable.Length == 2)
         .DistinctBy(variable => variable[0]).ToDictionary(variable => variable[0], variable => variable[1], StringComparer.Ordinal);
 
-    /// <summary>The configuration file, by the host's path.</summary>
-    public string ConfigFile => Path.GetFullPath(Command.ConfigFile, WorkingDirectory);
+    /// <summary>The configuration file, by the host's path; null if a process title erased the arguments.</summary>
+    public string? ConfigFile => Command.IsErased ? null : Path.GetFullPath(Command.ConfigFile, WorkingDirectory);
 
     /// <summary>A daemon's is the root unless the kernel shows another one.</summary>
     private string WorkingDirectory => ReadOrNull(() => new FileInfo(Path.Combine(Folder, "cwd")).LinkTarget) is ['/', ..] folder ? folder : "/";
@@ -73,7 +75,8 @@ internal sealed record HostProcess(string Folder, int Id, CommandLine Command)
             .FirstOrDefault(process => process.Command.IsContainerd && host.At(process.AddressIn(host)) == host.At(socketPath));
     }
 
-    private string AddressIn(HostRoot host) => Command.Address ?? AddressOf(host.At(ConfigFile)) ?? DefaultSocket;
+    private string AddressIn(HostRoot host) =>
+        ConfigFile is { } file ? Command.Address ?? AddressOf(host.At(file)) ?? DefaultSocket : K3sSocket;
 
     private static string? AddressOf(string configFile) =>
         ReadOrNull(() => new FileInfo(configFile) is { Exists: true, Length: <= MaxConfigLength } ? File.ReadAllBytes(configFile) : null) is { } text

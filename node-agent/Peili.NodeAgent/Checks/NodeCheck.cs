@@ -53,7 +53,8 @@ internal static class NodeCheck
 
         if (node.HiddenConfiguration is var (hidden, evidence))
         {
-            findings.Add(new NodeFinding(Finding.ConfigurationNotVisible, FindingSeverity.Error, hidden, evidence));
+            var finding = new NodeFinding(Finding.ConfigurationNotVisible, FindingSeverity.Error, hidden, evidence);
+            findings.Add(node.Moved is { } moved ? finding with { Remedy = moved.Remedy } : finding);
             return (null, findings);
         }
 

@@ -38,12 +38,16 @@ internal sealed record NodeUnderCheck
     public DaemonStartup? Startup { get; init; }
 
     /// <summary>The host's path of containerd's root configuration file: the flavor's where nothing says otherwise.</summary>
-    public string ConfigFile => NamedConfigFile ?? Startup?.ConfigFile ?? Flavor.Paths.Config ?? DaemonStartup.DefaultConfigFile;
+    public string ConfigFile =>
+        NamedConfigFile ?? Startup?.ConfigFile ?? Moved?.Config ?? Flavor.Paths.Config ?? DaemonStartup.DefaultConfigFile;
+
+    /// <summary>containerd's paths if the distribution runs with another data directory than its default; otherwise null.</summary>
+    public MovedPaths? Moved => Daemon is null ? null : MovedPaths.Find(Flavor.Paths, Daemon);
 
     /// <summary>Why it is not known what containerd reads, with the place that shows it; null if it is.</summary>
     public (string Reason, string Evidence)? HiddenConfiguration => NamedConfigFile is not null ? null
         : Startup is { IsWrapped: true, Unit: { } unit } ? ($"{unit} starts containerd by another program, which does not show its configuration file: name it with --containerd-config", unit)
-        : Startup is { IsConfigFileNamed: true } && !File.Exists(Host.At(ConfigFile)) ? ("containerd was started with this configuration file, which the agent cannot read", ConfigFile)
+        : (Startup is { IsConfigFileNamed: true } || Moved is not null) && !File.Exists(Host.At(ConfigFile)) ? ("containerd was started with this configuration file, which the agent cannot read", ConfigFile)
         : null;
 
     /// <summary>The folder that hosts.toml files are written to.</summary>

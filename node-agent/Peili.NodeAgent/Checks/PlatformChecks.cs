@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Peili.Containerd.Configuration;
+using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.NodeAgent.Hosting;
 
@@ -13,7 +14,9 @@ internal static partial class PlatformChecks
     public static IEnumerable<NodeFinding> Find(NodeUnderCheck node)
     {
         var name = node.Flavor.Name;
-        if (node.Flavor.Steps.Any(step => step.Finding == Finding.EmbeddedRegistry) && FindLine(node, EmbeddedRegistry(), SettingsOf(name)) is { } source)
+        if (node.Flavor.Steps.Any(step => step.Finding == Finding.EmbeddedRegistry)
+            && (FindLine(node, EmbeddedRegistry(), SettingsOf(name)) ?? FindLine(node, ControllerCertificate(), LoopbackHostsFiles(node)))
+            is { } source)
         {
             yield return new NodeFinding(
                 Finding.EmbeddedRegistry, FindingSeverity.Error, $"{node.Flavor.Title}'s embedded registry is enabled. It is another mirror and writes the same files", source.ToString());
@@ -32,6 +35,14 @@ internal static partial class PlatformChecks
     private static string[] SettingsOf(string name) =>
         [$"/etc/rancher/{name}/config.yaml", $"/etc/rancher/{name}/config.yaml.d", $"/etc/systemd/system/{name}.service", $"/etc/systemd/system/{name}-server.service"];
 
+    /// <summary>
+    /// Hosts files of registries on loopback. Every node has one for the embedded registry, whereas only servers have the option.
+    /// The agent's pod does not mount /etc/rancher, which holds the cluster's credentials.
+    /// </summary>
+    private static IEnumerable<string> LoopbackHostsFiles(NodeUnderCheck node) => node.Host.FoldersIn(node.HostsDirectory)
+        .Where(folder => HostsDirectory.IsLoopback(HostsDirectory.RegistryOf(folder)))
+        .Select(folder => $"{node.HostsDirectory}/{folder}/{HostsFolder.FileName}");
+
     private static SettingSource? FindLine(NodeUnderCheck node, Regex pattern, IEnumerable<string> paths)
     {
         foreach (var path in paths.SelectMany(path => Files(node, path)))
@@ -48,6 +59,10 @@ internal static partial class PlatformChecks
 
     [GeneratedRegex(@"^\s*embedded-registry\s*:\s*[""']?true|--embedded-registry(=true)?(\s|['""]|$)", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex EmbeddedRegistry();
+
+    /// <summary>The client certificate that containerd presents to the embedded registry.</summary>
+    [GeneratedRegex(@"/agent/client-\w+-controller\.crt", RegexOptions.CultureInvariant, Timeout.Infinite)]
+    private static partial Regex ControllerCertificate();
 
     /// <summary>A file, or those of a folder.</summary>
     private static IEnumerable<string> Files(NodeUnderCheck node, string path)

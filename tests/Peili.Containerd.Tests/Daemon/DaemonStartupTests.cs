@@ -26,6 +26,24 @@ public sealed class DaemonStartupTests : IDisposable
         startup.Environment.ShouldNotBeNull()["PATH"].ShouldBe(Environment.GetEnvironmentVariable("PATH"));
     }
 
+    [Theory]
+    [InlineData("containerd ")]
+    [InlineData("containerd -c /data/agent/etc/containerd/config.toml --root /data/agent/containerd")]
+    public void Containerd_with_a_process_title_has_no_known_configuration_and_the_environment_of_its_unit(string title)
+    {
+        // The title, then zeros over the arguments and the environment, as k3s leaves them.
+        Write("/proc/812/cmdline", title + new string('\0', 200));
+        Write("/proc/812/environ", new string('\0', 300));
+        Write("/proc/812/cgroup", "0::/system.slice/k3s-agent.service\n");
+        Write("/etc/systemd/system/k3s-agent.service", "[Service]\nEnvironment=HTTPS_PROXY=http://proxy:3128\nExecStart=/bin/k3s agent\n");
+
+        var startup = DaemonStartup.Find(new HostRoot(_host.FullName), "/run/k3s/containerd/containerd.sock").ShouldNotBeNull();
+
+        startup.ConfigFile.ShouldBeNull();
+        startup.IsEnvironmentWhole.ShouldBeFalse();
+        startup.Proxies.Https.ShouldNotBeNull().Host.ShouldBe("proxy");
+    }
+
     [Fact]
     public async Task It_is_found_by_name_where_the_host_has_other_process_numbers()
     {

@@ -51,12 +51,13 @@ internal sealed class GoldenHost : IDisposable
 
     public string StatePath => Path.Combine(_folder.FullName, "state");
 
-    public CheckReport Check(DaemonStartup? startup = null) => NodeCheck.Run(new NodeUnderCheck
+    public CheckReport Check(DaemonStartup? startup = null, DaemonAnswers? daemon = null) => NodeCheck.Run(new NodeUnderCheck
     {
         Host = Root,
         Flavor = Flavor,
         Release = Release,
         Startup = startup,
+        Daemon = daemon,
         SocketPath = Flavor.Paths.Socket ?? "",
         HostsDirectory = Flavor.Paths.Hosts ?? "",
         Agent = new Uri("http://127.0.0.1:29950"),
