@@ -11,8 +11,7 @@ using Peili.Reporting;
 namespace Peili.Bench;
 
 /// <summary>
-/// Measures, shows and writes down. Exit status 0: it measured, whatever came out, for a bench that fails on a busy machine is no bench;
-/// 1: it could not measure.
+/// Measures, shows and writes down. Exit status 0: all targets were met; 1: a target was missed, or it could not measure.
 /// </summary>
 internal static class BenchCommand
 {
@@ -22,13 +21,14 @@ internal static class BenchCommand
     private const string Metrics = "metrics";
     private const string Pair = "pair";
     private const string Light = "light";
+    private const string Miss = "miss";
 
     /// <param name="part">agent, or of that metrics, the pair or how light it is alone, or operator; null for all.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Metrics or Pair or Light))
+        if (part is not (null or Agent or Operator or Metrics or Pair or Light or Miss))
         {
-            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light} and {Operator}", Failure);
+            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss} and {Operator}", Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
@@ -43,8 +43,7 @@ internal static class BenchCommand
         using var interruption = new Interruption();
         try
         {
-            await RunAsync(part, release, new Screen(), interruption.Token);
-            return 0;
+            return await RunAsync(part, release, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -57,7 +56,8 @@ internal static class BenchCommand
         }
     }
 
-    private static async Task RunAsync(string? part, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        string? part, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
     {
         IReadOnlyList<Figure> figures = part switch
         {
@@ -65,17 +65,19 @@ internal static class BenchCommand
             Metrics => await MeasureMetricsAsync(release, screen, cancellationToken),
             Pair => await MeasurePairAsync(release, screen, cancellationToken),
             Light => await MeasureLightAsync(release, screen, cancellationToken),
-            _ => await MeasureAgentAsync(release, screen, cancellationToken),
+            Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
+            _ =>
+            [
+                .. await MeasureAgentAsync(release, screen, cancellationToken),
+                .. await UncachedPullMeasurement.RunAsync(release, cancellationToken),
+            ],
         };
         if (part is null or Operator)
         {
             figures = [.. figures, .. await MeasureOperatorAsync(screen, cancellationToken)];
         }
 
-        FigureTable.Show(screen, figures);
-        var file = Checkout.PathOf("artifacts", "bench.json");
-        FigureFile.Merge(file, figures);
-        screen.Line($"written to {file}");
+        return FigureTable.Report(screen, figures);
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureOperatorAsync(Screen screen, CancellationToken cancellationToken)

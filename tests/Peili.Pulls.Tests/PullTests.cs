@@ -45,32 +45,18 @@ public abstract class PullTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
-    public async Task With_upstream_on_an_image_that_no_peer_has_takes_at_most_50_ms_more_than_without_an_agent()
+    public async Task With_upstream_on_an_image_that_no_peer_has_is_downloaded_once()
     {
         await PrepareAsync();
-        await Nodes.Third.Agent.StopAsync(Cancelled);
+        var image = await SmallImageAsync();
+        await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
 
-        // The machine is shared: a round in which something else ran is repeated, and the best of three counts.
-        var added = TimeSpan.MaxValue;
-        for (var round = 0; round < 3 && added > TimeSpan.FromMilliseconds(50); round++)
-        {
-            List<TimeSpan> with = [], without = [];
-            for (var pull = 0; pull < 10; pull++)
-            {
-                // Another image each time, and the order alternates, so that neither finds the registry's caches warmer.
-                var images = new[] { await SmallImageAsync(), await SmallImageAsync() };
-                var turns = new[] { (Nodes.Second, with), (Nodes.Third, without) };
-                foreach (var ((node, times), image) in pull % 2 == 0 ? turns.Zip(images) : turns.Reverse().Zip(images))
-                {
-                    times.Add(await PullAsync(node, image.ByTag));
-                }
-            }
+        await PullAsync(Nodes.Second, image.ByTag);
 
-            added = Median(with) - Median(without);
-            Report($"median pull with agent {Median(with).TotalMilliseconds:0} ms, without {Median(without).TotalMilliseconds:0} ms");
-        }
-
-        added.ShouldBeLessThanOrEqualTo(TimeSpan.FromMilliseconds(50));
+        await ShouldHoldAsync(Nodes.Second, image.Image);
+        var downloads = (await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled)).Where(request => request.IsBlobDownload).ToList();
+        downloads.ShouldAllBe(request => request.Client.Equals(Nodes.Second.Machine.Address));
+        downloads.Count.ShouldBe(image.Image.Layers.Count + 1, "each layer and the configuration");
     }
 
     [Fact]
@@ -149,6 +135,4 @@ public abstract class PullTests(MirroredCluster nodes) : ClusterTest(nodes)
         await EventuallyAsync(async () => (await Nodes.Third.Containerd.PullAsync(image.ByDigest, Patience, Cancelled)).Succeeded);
         await ShouldHoldAsync(Nodes.Third, image.Image);
     }
-
-    private static TimeSpan Median(List<TimeSpan> times) => times.Order().ElementAt(times.Count / 2);
 }

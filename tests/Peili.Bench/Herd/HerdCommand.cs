@@ -7,8 +7,8 @@ using Peili.Reporting;
 namespace Peili.Bench.Herd;
 
 /// <summary>
-/// Nodes that want one new image: all at once and two at a time, with agents and without, in turns and in one run. Exit status 0: it measured;
-/// 1: it could not; 64: it was told nonsense.
+/// Nodes that want one new image: all at once and two at a time, with agents and without, in turns and in one run. Exit status 0: all targets were met;
+/// 1: a target was missed, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class HerdCommand
 {
@@ -36,8 +36,7 @@ internal static class HerdCommand
         using var interruption = new Interruption();
         try
         {
-            await RunAsync(release, pieces, new Screen(), interruption.Token);
-            return 0;
+            return await RunAsync(release, pieces, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -57,7 +56,8 @@ internal static class HerdCommand
         _ => null,
     };
 
-    private static async Task RunAsync(ContainerdRelease release, bool pieces, Screen screen, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        ContainerdRelease release, bool pieces, Screen screen, CancellationToken cancellationToken)
     {
         var name = NameOf(release) + (pieces ? ".pieces" : "");
         var key = release == ContainerdRelease.V1_6 ? "herd" : $"herd.containerd{name}";
@@ -70,7 +70,7 @@ internal static class HerdCommand
             together.Add(Show(screen, $"{Nodes} nodes at once, with agents", await herd.PullAsync(herd.Nodes, withAgents: true, cancellationToken)));
         }
 
-        var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen).RunAsync(key, pieces, cancellationToken);
+        var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen).RunAsync(key, cancellationToken);
         var without = Show(screen, $"{Nodes} nodes at once, without agents", await herd.PullAsync(herd.Nodes, withAgents: false, cancellationToken));
         var rolling = await RollAsync(herd, screen, withAgents: true, cancellationToken);
         var rollingWithout = await RollAsync(herd, screen, withAgents: false, cancellationToken);
@@ -88,13 +88,11 @@ internal static class HerdCommand
             new($"{(release == ContainerdRelease.V1_6 ? "rolling" : $"{key}.rolling")}.median_ratio", "two nodes at a time, median pull with agents / without", rolling / rollingWithout, "x"),
             .. faults,
         ];
-        FigureTable.Show(screen, figures);
-        var file = Checkout.PathOf("artifacts", "bench.json");
-        FigureFile.Merge(file, figures);
         var picture = Checkout.PathOf("artifacts", $"herd-{name}.svg");
         await File.WriteAllTextAsync(
             picture, HerdPicture.Draw($"{Nodes} nodes pull one image of 4 x 50 MB at once, containerd {name}", together[^1].Samples, without.Samples, without.ImageBytes), cancellationToken);
-        screen.Line($"written to {file} and {picture}");
+        screen.Line($"drawn in {picture}");
+        return FigureTable.Report(screen, figures);
     }
 
     private static string NameOf(ContainerdRelease release) => release.ToString()[1..].Replace('_', '.');

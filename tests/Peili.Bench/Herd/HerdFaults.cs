@@ -4,6 +4,7 @@ using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Processes;
 using Peili.Reporting;
+using Spectre.Console;
 
 namespace Peili.Bench.Herd;
 
@@ -16,17 +17,17 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    /// <summary>A containerd that fetches in pieces asks upstream anew for each, so no layer could be finished after a 429.</summary>
-    public async Task<IReadOnlyList<Figure>> RunAsync(string key, bool pieces, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<Figure>> RunAsync(string key, CancellationToken cancellationToken) =>
     [
-        await MeasureAsync($"{key}.origin_killed", "an origin dies, agent and containerd", KillOriginAsync, cancellationToken),
-        await MeasureAsync($"{key}.origin_agent_killed", "the agent of an origin dies", KillOriginAgentAsync, cancellationToken),
-        await MeasureAsync($"{key}.parent_killed", "the agent of a parent dies", KillParentAsync, cancellationToken),
-        await MeasureAsync($"{key}.tracker_killed", "the agent of a layer's first tracker dies", KillTrackerAsync, cancellationToken),
-        .. pieces ? [] : new[] { await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken) },
+        .. await MeasureAsync($"{key}.origin_killed", "an origin dies, agent and containerd", KillOriginAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.origin_agent_killed", "the agent of an origin dies", KillOriginAgentAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.parent_killed", "the agent of a parent dies", KillParentAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.tracker_killed", "the agent of a layer's first tracker dies", KillTrackerAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken),
     ];
 
-    private async Task<Figure> MeasureAsync(string key, string what, Func<PushedImage, CancellationToken, Task<Fault>> breakAsync, CancellationToken cancellationToken)
+    private async Task<Figure[]> MeasureAsync(
+        string key, string what, Func<PushedImage, CancellationToken, Task<Fault>> breakAsync, CancellationToken cancellationToken)
     {
         var image = await herd.PublishAsync(withAgents: true, cancellationToken);
         await herd.Upstream.ForgetRequestsAsync(cancellationToken);
@@ -35,16 +36,20 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         var fault = await breakAsync(image, cancellationToken);
         var results = await Task.WhenAll(pulls);
         await fault.MendAsync(cancellationToken);
-        var failed = results.Where((pull, at) => !pull.Succeeded && herd.Nodes[at] != fault.Victim).Select(pull => pull.Error).FirstOrDefault();
-        if (failed is not null)
+        var failed = results.Where((pull, at) => !pull.Succeeded && herd.Nodes[at] != fault.Victim).ToList();
+        if (failed.Count > 0)
         {
-            throw new InvalidOperationException($"{what}: a pull failed: {failed}");
+            screen.Line($"{what}: {failed.Count} pulls failed, the first with: {failed[0].Error.EscapeMarkup()}");
         }
 
         var longest = results.Where((_, at) => herd.Nodes[at] != fault.Victim).Max(pull => pull.Elapsed.TotalSeconds);
         screen.Line($"{what}: the last pull took {longest:0.0} s, one alone {alone:0.0} s, upstream sent {await herd.ReadUpstreamRatioAsync(image, cancellationToken):0.00} x");
         await herd.RemoveAsync(image, cancellationToken);
-        return new Figure($"{key}.late_s", $"{what}: the last pull's time beyond 1.5 x one alone", longest - (1.5 * alone), "s", Target.AtMost(5));
+        return
+        [
+            new($"{key}.failed_pulls", $"{what}: pulls that failed", failed.Count, "", Target.AtMost(0)),
+            new($"{key}.late_s", $"{what}: the last pull's time beyond 1.5 x one alone", longest - (1.5 * alone), "s", Target.AtMost(5)),
+        ];
     }
 
     private async Task<Fault> KillOriginAsync(PushedImage image, CancellationToken cancellationToken)

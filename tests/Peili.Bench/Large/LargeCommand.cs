@@ -9,8 +9,8 @@ using Peili.Reporting;
 namespace Peili.Bench.Large;
 
 /// <summary>
-/// Large blobs: from several nodes that have them, to several that want them, through two agents against two nginx, and unpacked. Exit status 0: it measured;
-/// 1: it could not; 64: it was told nonsense.
+/// Large blobs: from several nodes that have them, to several that want them, through two agents against two nginx, and unpacked. Exit status 0: all targets were met;
+/// 1: a target was missed, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class LargeCommand
 {
@@ -56,8 +56,7 @@ internal static class LargeCommand
         using var interruption = new Interruption();
         try
         {
-            await RunAsync(release, megabytes * Megabyte, link * Megabyte, only, new Screen(), interruption.Token);
-            return 0;
+            return await RunAsync(release, megabytes * Megabyte, link * Megabyte, only, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -69,7 +68,8 @@ internal static class LargeCommand
         }
     }
 
-    private static async Task RunAsync(ContainerdRelease release, long size, long linkBits, string only, Screen screen, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        ContainerdRelease release, long size, long linkBits, string only, Screen screen, CancellationToken cancellationToken)
     {
         List<Figure> figures = [];
         if (only is "" or Sources)
@@ -93,10 +93,7 @@ internal static class LargeCommand
             figures.AddRange(await UnpackMeasurement.RunAsync(release, screen, cancellationToken));
         }
 
-        FigureTable.Show(screen, figures);
-        var file = Checkout.PathOf("artifacts", "bench.json");
-        FigureFile.Merge(file, figures);
-        screen.Line($"written to {file}");
+        return FigureTable.Report(screen, figures);
     }
 
     /// <summary>One node pulls a blob that one, two and four others have, whose links are a fifth of its own.</summary>

@@ -32,7 +32,7 @@ internal static class LightMeasurement
         var today = await MeasureAsync(bench, options, isToday: true, screen, cancellationToken);
 
         screen.Step("the same with 0.1.0");
-        var previous = await Command.RunAsync(Checkout.PathOf("scripts", "build-previous"), [], "", cancellationToken);
+        var previous = await Command.RunAsync(Checkout.PathOf("scripts", "build-previous"), ["0.1.0"], "", cancellationToken);
         if (previous.ExitCode != 0)
         {
             screen.Line($"0.1.0 is not measured: {previous.Error.Trim()}");

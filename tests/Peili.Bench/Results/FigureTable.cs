@@ -1,4 +1,5 @@
 using System.Globalization;
+using Peili.LocalCluster;
 using Peili.Reporting;
 using Spectre.Console;
 
@@ -7,7 +8,18 @@ namespace Peili.Bench.Results;
 /// <summary>The figures as a table, and a plain line for every target that was missed.</summary>
 internal static class FigureTable
 {
-    public static void Show(Screen screen, IReadOnlyList<Figure> figures)
+    /// <summary>Shows the figures and adds them to artifacts/bench.json.</summary>
+    /// <returns>The exit status: 1 if a target was missed, otherwise 0.</returns>
+    public static int Report(Screen screen, IReadOnlyList<Figure> figures)
+    {
+        Show(screen, figures);
+        var file = Checkout.PathOf("artifacts", "bench.json");
+        FigureFile.Merge(file, figures);
+        screen.Line($"written to {file}");
+        return figures.All(IsMet) ? 0 : 1;
+    }
+
+    private static void Show(Screen screen, IReadOnlyList<Figure> figures)
     {
         var table = screen.NewTable("key", "what", ">figure", "unit", ">target", "met");
         foreach (var figure in figures)

@@ -25,8 +25,10 @@ internal sealed class WorstCluster : IAsyncDisposable
     /// <summary>kubelet pulls again after a pull that failed.</summary>
     private const int Attempts = 3;
 
+    /// <summary>kubelet's wait after the first failed pull. It doubles with each further one.</summary>
+    private static readonly TimeSpan FirstBackOff = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly Cluster _cluster;
     private int _images;
@@ -122,10 +124,7 @@ internal sealed class WorstCluster : IAsyncDisposable
                 throw new InvalidOperationException($"{node.Name} could not pull {image.ByTag}: {pull.Error}\n{_cluster.ReadLogs()}");
             }
 
-            while (!await node.Containerd.AnswersAsync(cancellationToken))
-            {
-                await Task.Delay(LookEvery, cancellationToken);
-            }
+            await Task.Delay(FirstBackOff * (1 << (attempt - 1)), cancellationToken);
         }
     }
 }

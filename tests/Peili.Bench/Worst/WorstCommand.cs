@@ -9,8 +9,8 @@ using Spectre.Console;
 namespace Peili.Bench.Worst;
 
 /// <summary>
-/// Tries to prove wrong that no pull is worse for having an agent: one pull with and one without, for each of a table of faults. Exit status 0: it measured;
-/// 1: it could not, or a pull failed; 64: it was told nonsense.
+/// Tries to prove wrong that no pull is worse for having an agent: one pull with and one without, for each of a table of faults. Exit status 0: all are within their limits;
+/// 1: one is not, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class WorstCommand
 {
@@ -36,8 +36,7 @@ internal static class WorstCommand
         using var interruption = new Interruption();
         try
         {
-            await RunAsync(release, pieces, only ?? "", new Screen(), interruption.Token);
-            return 0;
+            return await RunAsync(release, pieces, only ?? "", new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -57,7 +56,8 @@ internal static class WorstCommand
         _ => null,
     };
 
-    private static async Task RunAsync(ContainerdRelease release, bool pieces, string only, Screen screen, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(
+        ContainerdRelease release, bool pieces, string only, Screen screen, CancellationToken cancellationToken)
     {
         var name = release.ToString()[1..].Replace('_', '.') + (pieces ? ", in pieces" : "");
         screen.Step($"starting three nodes with containerd {name}; upstream of {WorstCluster.UpstreamBits / 1_000_000} Mbit/s, images of 2 x 20 MB");
@@ -68,10 +68,8 @@ internal static class WorstCommand
             var result = await cluster.RunAsync(fault, cancellationToken);
             if (result.Excess > 0)
             {
-                // This machine does other things, too.
-                screen.Step($"{fault.Name}: {Format(result.Excess, "s")} over its limit, so once more. The agent wrote:");
+                screen.Step($"{fault.Name}: {Format(result.Excess, "s")} over its limit. The agent wrote:");
                 screen.Line(cluster.Log);
-                result = new[] { result, await cluster.RunAsync(fault, cancellationToken) }.MinBy(again => again.Excess)!;
             }
 
             results.Add(result);
@@ -80,8 +78,8 @@ internal static class WorstCommand
 
         Show(screen, name, [.. results.OrderByDescending(result => result.Excess)]);
         var key = $"worst.containerd{release.ToString()[1..].Replace('_', '.')}{(pieces ? ".pieces" : "")}";
-        FigureFile.Merge(
-            Checkout.PathOf("artifacts", "bench.json"),
+        return FigureTable.Report(
+            screen,
             [new Figure($"{key}.excess_s", "the worst pull's time beyond 1.2 x one without an agent and 2 s", results.Max(result => result.Excess), "s", Target.AtMost(0))]);
     }
 
