@@ -20,6 +20,9 @@ internal sealed class FaultPlan(int seed)
     /// <summary>Whether anything befalls anybody.</summary>
     public bool IsOn { get; set; } = true;
 
+    /// <summary>True once a watch began after the plan was turned off.</summary>
+    public bool HasFaultlessWatch { get; private set; }
+
     /// <summary>How often each fault happened.</summary>
     public IReadOnlyDictionary<Fault, int> Happened => _happened;
 
@@ -38,6 +41,11 @@ internal sealed class FaultPlan(int seed)
 
         if (!IsOn)
         {
+            if (request.Query.ContainsKey("watch"))
+            {
+                HasFaultlessWatch = true;
+            }
+
             return Fault.None;
         }
 

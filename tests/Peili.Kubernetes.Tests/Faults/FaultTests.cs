@@ -50,11 +50,14 @@ public sealed class FaultTests(SharedControlPlane shared) : ServerTest(shared)
             await MoreIsWrittenAsync(writers);
             link.Silence();
             await MoreIsWrittenAsync(writers);
+
+            // Only an informer that is watching has a version that the restart can expire. One that is listing has none.
+            plan.IsOn = false;
+            await Eventually.IsTrueAsync(() => plan.HasFaultlessWatch, "an informer watches");
             link.Refuses = true;
             await MoreIsWrittenAsync(writers);
             await ControlPlane.RestartApiServerAsync(Cancellation);
             await MoreIsWrittenAsync(writers);
-            plan.IsOn = false;
             link.Refuses = false;
             await MoreIsWrittenAsync(writers);
             await stopWriting.CancelAsync();
