@@ -15,8 +15,8 @@ DOTNET_BUILD := dotnet build Operator.sln --configuration Release --verbosity qu
 help: ## Say what each target does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-setup: ## Install what build, tests, demo and benches need (Debian packages as root; Kubernetes, other containerd versions and clients into the cache)
-	@scripts/install-packages
+setup: ## Install what build, tests, demo and benches need (Debian packages, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
+	@scripts/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
 	@scripts/fetch-kubernetes
 	@scripts/fetch-containerd
 	@scripts/fetch-clients
@@ -26,7 +26,6 @@ tools: setup ## Build a Kubernetes where setup can fetch none, for want of micro
 
 build: ## Build everything; artifacts/bin has the programs, which need .NET
 	@$(DOTNET_BUILD)
-	@scripts/build-programs
 
 programs: ## Compile the programs natively: artifacts/bin has one file each, which needs no .NET (ARCHITECTURE=arm64: artifacts/bin/arm64)
 	@$(DOTNET_BUILD:Operator.sln=Programs.slnf)
@@ -70,14 +69,15 @@ deploy: ## Build the images, push them to REGISTRY=registry.example/team (kind a
 test: export DOTNET_TieredPGO := 0
 test: export DOTNET_EnableWriteXorExecute := 0
 test: export GOGC := 400
-test: ## Run every test on real containerd and a real registry, set-up included
+test: ## Set up and run every test; where that needs more than this machine has, run the rest and report what was left out
+	@[[ $$(uname) == Linux ]] || { echo "left out all tests: they need Linux"; exit 1; }
 	@$(MAKE) --no-print-directory --jobs=2 setup check-format build # one waits for the network while the other compiles
 	@scripts/run-tests
 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)
 
-bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0)
+bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")

@@ -6,6 +6,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Chart.Tests;
 
 /// <summary>The health checks of docs/gitops.md, run by Lua 5.1 as in Argo CD.</summary>
+[Tier(Tier.Integration)]
 public sealed class ArgoHealthTests
 {
     private const string Fence = "```";

@@ -5,6 +5,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Chart.Tests;
 
 /// <summary>What Helm does on a real API server. There is no kubelet: the hooks' pods are stood in for by the program that is in their image, run with their arguments.</summary>
+[Tier(Tier.Integration)]
 public sealed class InstallTests(ITestOutputHelper output)
 {
     private const string Mirror = """registryMirrors={"default":{}}""";

@@ -7,6 +7,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Chart.Tests;
 
 /// <summary>The chart, rendered by Helm itself, is what <c>kubectl apply -k</c> applies.</summary>
+[Tier(Tier.Integration)]
 public sealed class KustomizeTests
 {
     private const string Namespace = "Namespace peili-system";

@@ -7,6 +7,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Chart.Tests;
 
 /// <summary>RegistryMirrors that come with the chart, and what becomes of nodes when it goes.</summary>
+[Tier(Tier.Integration)]
 public sealed class MirrorTests
 {
     private const string Served = "peili.dev/v1alpha1/RegistryMirror";

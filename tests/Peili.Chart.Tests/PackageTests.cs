@@ -6,6 +6,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Chart.Tests;
 
 /// <summary><c>make package</c> leaves what installs outside the checkout.</summary>
+[Tier(Tier.Integration)]
 public sealed class PackageTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("peili-package-").FullName;

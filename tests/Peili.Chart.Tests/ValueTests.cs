@@ -7,6 +7,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Chart.Tests;
 
 /// <summary>What users may say.</summary>
+[Tier(Tier.Integration)]
 public sealed partial class ValueTests
 {
     private static readonly JsonObject s_schema = JsonNode.Parse(File.ReadAllText(Checkout.PathOf("config", "chart", "values.schema.json")))!.AsObject();

@@ -4,6 +4,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Containerd.Tests;
 
 /// <summary>What the snapshot learns of blobs without an event, and without a list, on each release of containerd.</summary>
+[Tier(Tier.Integration)]
 public sealed class BlobSignalTests
 {
     private static readonly ImageStoreWatcherOptions s_withoutPeriod = new() { RelistPeriod = TimeSpan.FromHours(1) };

@@ -3,6 +3,7 @@ using Peili.Containerd.Tests.Support;
 
 namespace Peili.Containerd.Tests;
 
+[Tier(Tier.Integration)]
 public sealed class ContainerdClientTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

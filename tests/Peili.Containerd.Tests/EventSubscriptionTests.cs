@@ -3,6 +3,7 @@ using Peili.Containerd.Tests.Support;
 
 namespace Peili.Containerd.Tests;
 
+[Tier(Tier.Integration)]
 public sealed class EventSubscriptionTests
 {
     private static readonly string[] s_images = ["namespace==\"k8s.io\",topic~=\"^/images/\""];

@@ -3,6 +3,7 @@ using Peili.Containerd.Tests.Support;
 
 namespace Peili.Containerd.Tests;
 
+[Tier(Tier.Integration)]
 public sealed class ImageStoreWatcherTests
 {
     private static readonly ImageStoreWatcherOptions s_onEventsOnly = new() { RelistPeriod = TimeSpan.FromHours(1) };
@@ -90,10 +91,7 @@ public sealed class ImageStoreWatcherTests
     [Fact]
     public async Task A_committed_blob_shows_by_its_event_where_containerd_sends_one()
     {
-        Assert.SkipWhen(
-            (await ContainerdProcess.ReadVersionAsync())[0] == '1',
-            "containerd sends an event for a committed blob since 2.1 only");
-        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var containerd = await ContainerdProcess.StartAsync(release: "2.1");
         await using var running = await RunningWatcher.StartAsync(containerd, s_onEventsOnly);
 
         await containerd.CtrAsync("k8s.io", new MemoryStream("a layer"u8.ToArray()), "content", "ingest", "layer-x");

@@ -23,6 +23,12 @@ public sealed partial class LayoutTests
         .Where(path => !Folders().Contains(path))
         .ShouldBeEmpty();
 
+    [Fact]
+    public void The_table_of_tests_names_exactly_the_projects() => File.ReadLines(Checkout.PathOf("tests", "README.md"))
+        .Where(line => line.StartsWith("| Peili.", StringComparison.Ordinal))
+        .SelectMany(line => line.Split('|')[1].Split(',', StringSplitOptions.TrimEntries))
+        .ShouldBe(Directory.GetDirectories(Checkout.PathOf("tests"), "Peili.*").Select(path => Path.GetFileName(path)), ignoreOrder: true);
+
     // Some lines name several, and what is indented is below the last that is not.
     private static HashSet<string> Folders()
     {

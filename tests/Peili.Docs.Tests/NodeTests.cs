@@ -7,6 +7,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Docs.Tests;
 
 /// <summary>The commands of a page, on a node with a real containerd where everybody has it.</summary>
+[Tier(Tier.Nodes)]
 public sealed class NodeTests
 {
     private const string Hosts = "tests/Peili.NodeAgent.Tests/Flavors/Hosts";

@@ -9,6 +9,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Docs.Tests;
 
 /// <summary>The quick start, as a newcomer follows it: the demo, a node that is broken on purpose, and its repair.</summary>
+[Tier(Tier.Nodes)]
 public sealed partial class QuickStartTests
 {
     /// <summary>The page.</summary>
@@ -61,7 +62,9 @@ public sealed partial class QuickStartTests
     private static Process StartDemo(string command)
     {
         command.ShouldBe("make demo ARGS=\"--quick --keep\"");
-        return Process.Start(new ProcessStartInfo(Checkout.PathOf("artifacts/dotnet/bin/Peili.Demo/release/Peili.Demo"), ["agent", "--keep"])
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
+        var demo = Checkout.PathOf("artifacts/dotnet/bin/Peili.Demo", configuration, "Peili.Demo");
+        return Process.Start(new ProcessStartInfo(demo, ["agent", "--keep"])
         {
             UseShellExecute = false,
             WorkingDirectory = Checkout.PathOf(),

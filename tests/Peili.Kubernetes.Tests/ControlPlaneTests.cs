@@ -10,7 +10,8 @@ public sealed class ControlPlaneTests(SharedControlPlane shared)
     public async Task Kubectl_gets_on_with_the_control_plane()
     {
         var controlPlane = await shared.GetAsync();
-        Assert.SkipUnless(File.Exists("/usr/bin/kubectl"), "kubectl is not installed");
+        var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
+        Assert.SkipUnless(path.Any(folder => File.Exists(Path.Combine(folder, "kubectl"))), "kubectl is not installed");
 
         (await KubectlAsync("--kubeconfig", controlPlane.KubeConfig, "get", "--raw", "/readyz")).ShouldBe("ok");
         (await KubectlAsync("--kubeconfig", controlPlane.KubeConfig, "get", "namespaces", "-o", "name")).ShouldContain("namespace/default");
@@ -18,7 +19,7 @@ public sealed class ControlPlaneTests(SharedControlPlane shared)
 
     private static async Task<string> KubectlAsync(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("/usr/bin/kubectl", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo("kubectl", arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
         var errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);

@@ -4,6 +4,7 @@ using Peili.LocalCluster.Images;
 namespace Peili.LocalCluster.Tests;
 
 /// <summary>What tests on a real cluster have in common.</summary>
+[Tier(Tier.Nodes)]
 public abstract class ClusterTest
 {
     /// <summary>The program that stands in for the agent.</summary>

@@ -8,6 +8,7 @@ using YamlDotNet.RepresentationModel;
 namespace Peili.Releases.Tests;
 
 /// <summary>A release's configuration file with every option of `serve`, and the same as variables.</summary>
+[Tier(Tier.Integration)]
 public sealed class ConfigurationTests
 {
     private const string Token = "scraper-s-token-of-some-length";

@@ -7,6 +7,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.Releases.Tests;
 
 /// <summary>What a release's agent served: paths, statuses, kinds of bodies, members of JSON, metrics.</summary>
+[Tier(Tier.Integration)]
 public sealed partial class ServingTests
 {
     private const int MostMilliseconds = 60_000;

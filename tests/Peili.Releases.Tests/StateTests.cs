@@ -5,6 +5,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Releases.Tests;
 
 /// <summary>A state folder that a release's agent left: {peer} is another agent that it knew.</summary>
+[Tier(Tier.Integration)]
 public sealed class StateTests
 {
     private const string Overlay = "overlay.json";

@@ -6,6 +6,7 @@ using Peili.Toml;
 namespace Peili.Containerd.Tests.Configuration;
 
 /// <summary>config.toml files of real nodes (<c>Found</c>; names are changed), read by us and by <c>containerd config dump</c>.</summary>
+[Tier(Tier.Integration)]
 public sealed class FoundConfigurationsTests
 {
     public static TheoryData<string, string> Files

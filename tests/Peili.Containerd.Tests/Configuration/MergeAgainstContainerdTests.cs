@@ -8,6 +8,7 @@ using Peili.Toml;
 namespace Peili.Containerd.Tests.Configuration;
 
 /// <summary>Random root files and drop-ins, read by us and by <c>containerd config dump</c> of the real releases.</summary>
+[Tier(Tier.Integration)]
 public sealed class MergeAgainstContainerdTests : IDisposable
 {
     private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_CONFIG_ROUNDS") ?? "80", CultureInfo.InvariantCulture);

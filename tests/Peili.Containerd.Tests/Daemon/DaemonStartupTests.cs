@@ -4,6 +4,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Containerd.Tests.Daemon;
 
 /// <summary>How a containerd was started, as its process and its unit files show it.</summary>
+[Tier(Tier.Integration)]
 public sealed class DaemonStartupTests : IDisposable
 {
     private const string Socket = "/run/containerd/containerd.sock";

@@ -6,6 +6,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Containerd.Tests.Hosts;
 
 /// <summary>hosts.toml files as nodes have them, from bug reports and documentation (<c>Found</c>; names are changed). Each containerd reports which hosts it asks.</summary>
+[Tier(Tier.Integration)]
 public sealed class FoundHostsTests
 {
     private const string Agent = "http://127.0.0.1:29950/v2/team/app";

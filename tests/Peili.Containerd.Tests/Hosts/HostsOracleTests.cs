@@ -6,6 +6,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Containerd.Tests.Hosts;
 
 /// <summary>The model of what containerd reads, held against what containerd asks. Long by <c>make fuzz</c>.</summary>
+[Tier(Tier.Integration)]
 public sealed class HostsOracleTests
 {
     private const string Digest = "@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";

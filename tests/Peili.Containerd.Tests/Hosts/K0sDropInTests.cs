@@ -5,6 +5,7 @@ using Peili.Toml;
 namespace Peili.Containerd.Tests.Hosts;
 
 /// <summary>k0s' drop-in, as real releases read it (<c>containerd config dump</c>).</summary>
+[Tier(Tier.Integration)]
 public sealed class K0sDropInTests : IDisposable
 {
     private readonly DirectoryInfo _host = Directory.CreateTempSubdirectory("peili-k0s-");

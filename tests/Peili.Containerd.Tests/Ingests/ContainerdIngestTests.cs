@@ -4,6 +4,7 @@ using Peili.Containerd.Tests.Support;
 namespace Peili.Containerd.Tests.Ingests;
 
 /// <summary>What each release of containerd really does while it receives a layer.</summary>
+[Tier(Tier.Integration)]
 public sealed class ContainerdIngestTests
 {
     // What content.Copy gathers until it writes it.

@@ -5,6 +5,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Crds.Tests.Support;
 
 /// <summary>The two servers of all tests of this program, each started by the first that needs it, with our kinds on it.</summary>
+[Tier(Tier.Integration)]
 public sealed class Servers : IAsyncLifetime
 {
     private readonly Lazy<Task<ControlPlane>> _old = new(StartOldAsync);

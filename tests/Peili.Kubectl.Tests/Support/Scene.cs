@@ -13,6 +13,7 @@ namespace Peili.Kubectl.Tests.Support;
 /// <summary>
 /// What an operator would have left in a real API server: a RegistryMirror, three nodes of which one needs configuration and one cannot mirror, two agents' pods. Objects only; what runs is tested on real nodes.
 /// </summary>
+[Tier(Tier.Integration)]
 public sealed class Scene : IAsyncLifetime
 {
     /// <summary>Stands in every Secret, and in whatever else must not be in a bundle.</summary>

@@ -3,6 +3,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Kubernetes.Tests.Support;
 
 /// <summary>One control plane for all tests of this program, started by the first that needs it; each test has a namespace of its own.</summary>
+[Tier(Tier.Integration)]
 public sealed class SharedControlPlane : IAsyncLifetime
 {
     private readonly Lazy<Task<ControlPlane>> _starting = new(() => ControlPlane.StartAsync(CancellationToken.None));

@@ -19,6 +19,11 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
 
     private static async Task<PackedImages> PackOnceAsync()
     {
+        if (new FileInfo(Path.Combine(Checkout.Programs, "peili-agent")) is not { Exists: true, LinkTarget: null })
+        {
+            return new PackedImages("artifacts/bin has no native programs (make programs)", []);
+        }
+
         var folder = Checkout.PathOf("artifacts", "images");
         var result = await Command.RunAsync(Checkout.PathOf("scripts", "build-images"), [folder], "", CancellationToken.None);
         if (result.ExitCode == Unavailable)

@@ -7,6 +7,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.ColdStart;
 
 /// <summary>Three agents fetch a large blob. The test writes their ingests, so that the second one can be late.</summary>
+[Tier(Tier.Integration)]
 public sealed class ChainTests
 {
     private const int Length = 60_000_000;

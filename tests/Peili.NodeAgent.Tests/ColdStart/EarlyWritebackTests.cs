@@ -7,6 +7,7 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
+[Tier(Tier.Integration)]
 public sealed partial class EarlyWritebackTests
 {
     private const int Written = 32 * 1024 * 1024;

@@ -12,6 +12,7 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Tests.ColdStart;
 
 /// <summary>containerd 2.1.0 to 2.1.4 with parallel fetching asks for later pieces of a layer where it got the first one, and nowhere else: a 404 ends its pull.</summary>
+[Tier(Tier.Integration)]
 public sealed class PiecesTests
 {
     private const int Length = 6_000_000;

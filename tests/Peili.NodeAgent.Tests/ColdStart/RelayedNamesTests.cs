@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.ColdStart;
 
 /// <summary>What is still arriving is filtered by the name that this node's containerd pulls it under, whatever the asking node calls it.</summary>
+[Tier(Tier.Integration)]
 public sealed class RelayedNamesTests
 {
     private const int Length = 3_000_000;

@@ -5,6 +5,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary><c>check</c> as a program, on hosts in a folder whose containerd does not run. What real ones show is tested with real pulls.</summary>
+[Tier(Tier.Integration)]
 public sealed class CheckCommandTests : IDisposable
 {
     private const string Root = "/etc/containerd/config.toml";

@@ -5,6 +5,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary><c>completion</c>, in the shells themselves.</summary>
+[Tier(Tier.Integration)]
 public sealed class CompletionTests
 {
     [Theory]

@@ -118,8 +118,12 @@ public sealed class UsageTests
 
     private static async Task FailsToListenAsync(string address)
     {
+        using var directory = new TestDirectory();
         var (status, output, errors) = await AgentExecutable.RunAsync(
-            ["serve", "--insecure", "--registry-address", address, "--peer-address", "127.0.0.1:0", "--ops-address", "127.0.0.1:0", "--log-level", "error"]);
+        [
+            "serve", "--insecure", "--registry-address", address, "--peer-address", "127.0.0.1:0", "--ops-address", "127.0.0.1:0",
+            "--log-level", "error", "--state-path", directory.Path, "--containerd-socket", Path.Combine(directory.Path, "absent.sock"),
+        ]);
 
         errors.ShouldStartWith("peili-agent: ");
         errors.ShouldContain(address);

@@ -9,6 +9,7 @@ namespace Peili.NodeAgent.Tests.Contract;
 /// The kinds of content that the conformance suite of the OCI distribution specification pushes before it pulls, in the containerd of one agent, and a second agent that
 /// has to get them from it. Left out is what containerd does not keep: blobs with SHA-512 digests.
 /// </summary>
+[Tier(Tier.Integration)]
 public sealed class ConformanceData : IAsyncLifetime
 {
     public const string Registry = "registry.test";

@@ -9,6 +9,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Contract;
 
 /// <summary>What the operator asks and orders of an agent, and that nobody else may.</summary>
+[Tier(Tier.Integration)]
 public sealed class ControlTests : IDisposable
 {
     private readonly TestDirectory _directory = new();

@@ -19,6 +19,7 @@ using Peili.NodeAgent.Tls;
 namespace Peili.NodeAgent.Tests.Contract;
 
 /// <summary>Agents with certificates and cluster keys, and who else comes by.</summary>
+[Tier(Tier.Integration)]
 public sealed class MutualTlsTests : IDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(60);

@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Hosting;
 
 /// <summary>The first hosts files wait for the version of containerd. Files for all releases have hosts with dotted keys, which agents of 0.1.0 cannot read.</summary>
+[Tier(Tier.Integration)]
 public sealed class HostsKeeperTests : IDisposable
 {
     private const string Dotted = "host.\"http://127.0.0.1";

@@ -9,6 +9,7 @@ using Peili.Overlay;
 
 namespace Peili.NodeAgent.Tests.Membership;
 
+[Tier(Tier.Integration)]
 public sealed class AnnouncedKeysTests
 {
     private const string ById = "sha256:00000000000000000000000000000000000000000000000000000000000000ab";

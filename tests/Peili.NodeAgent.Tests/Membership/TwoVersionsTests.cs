@@ -1,30 +1,32 @@
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Membership;
 
-/// <summary>A rollout takes hours on a large cluster: an agent of 0.1.0 and one of today are on one overlay.</summary>
+/// <summary>A rollout takes hours on a large cluster: an agent of an earlier release and one of today are on one overlay.</summary>
 public sealed class TwoVersionsTests(Nodes nodes)
 {
-    private static readonly string s_release =
-        Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/peili/releases/0.1.0/peili-agent");
-
-    [Fact]
-    public async Task The_new_one_gets_what_the_old_one_holds()
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task The_new_one_gets_what_the_old_one_holds(string version)
     {
         await using var today = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "new", []);
-        await using var old = await StartOldAsync(today, await nodes.HoldingAsync());
+        await using var old = await StartOldAsync(version, today, await nodes.HoldingAsync());
 
         await Eventually.IsTrueAsync(async () => (await today.ReadStatusAsync()).Overlay.Members is [{ State: "alive", Name: "old" }], "it is met");
         (await today.PullAsync($"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).ShouldBe(nodes.Image.Blobs[nodes.Layer]);
     }
 
-    [Fact]
-    public async Task The_old_one_gets_what_the_new_one_holds()
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task The_old_one_gets_what_the_new_one_holds(string version)
     {
         await using var today = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "new", []);
         var registry = FreePort.Find();
-        await using var old = await StartOldAsync(today, await nodes.EmptyAsync(), registry);
+        await using var old = await StartOldAsync(version, today, await nodes.EmptyAsync(), registry);
 
         RawResponse? answer = null;
         await Eventually.IsTrueAsync(
@@ -33,9 +35,11 @@ public sealed class TwoVersionsTests(Nodes nodes)
         await Eventually.IsTrueAsync(async () => (await today.ReadStatusAsync()).Overlay.Members is [{ State: "alive", Name: "old" }], "it is met");
     }
 
-    private static async Task<AgentExecutable> StartOldAsync(TestAgent seed, ContainerdProcess containerd, System.Net.IPEndPoint? registry = null)
+    private static async Task<AgentExecutable> StartOldAsync(
+        string version, TestAgent seed, ContainerdProcess containerd, System.Net.IPEndPoint? registry = null)
     {
-        Assert.SkipUnless(File.Exists(s_release), "scripts/build-previous has not built 0.1.0");
+        var previous = new PreviousRelease(version);
+        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
         var peer = FreePort.Find();
         var agent = AgentExecutable.Start(
             [
@@ -43,7 +47,7 @@ public sealed class TwoVersionsTests(Nodes nodes)
                 "--registry-address", $"{registry ?? FreePort.Find()}", "--peer-address", $"{peer}", "--advertise-address", $"{peer}", "--ops-address", $"{FreePort.Find()}",
                 "--seed", $"{seed.Peer}", "--resolve-tags", "Always", "--registry-auth", "none",
             ],
-            program: s_release);
+            program: previous.Agent);
         (await agent.Output.ReadLineAsync(TestContext.Current.CancellationToken)).ShouldBe("ready");
         return agent;
     }

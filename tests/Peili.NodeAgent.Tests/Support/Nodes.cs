@@ -7,6 +7,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Support;
 
 /// <summary>Two nodes that all tests share and none changes: one whose containerd holds images, and one whose containerd is empty.</summary>
+[Tier(Tier.Integration)]
 public sealed class Nodes : IAsyncDisposable
 {
     /// <summary>Large enough to be streamed.</summary>

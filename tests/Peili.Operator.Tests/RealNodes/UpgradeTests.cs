@@ -1,11 +1,12 @@
 using System.Text.Json.Nodes;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Security;
 
 namespace Peili.Operator.Tests.RealNodes;
 
-/// <summary>From release 0.1.0 to this one and back, on real nodes that pull all the time.</summary>
+/// <summary>From an earlier release to this one and back, on real nodes that pull all the time.</summary>
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     private const string Mine = "[host.\"http://mine.test:5000\"]\n  capabilities = [\"pull\", \"resolve\"]\n";
@@ -13,12 +14,15 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release()
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release(string version)
     {
-        PreviousRelease.SkipUnlessBuilt();
+        var previous = new PreviousRelease(version);
+        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
         await using var cluster = await RealCluster.StartAsync();
-        await PreviousRelease.ImportAsync(cluster);
+        await ImportAsync(cluster, previous);
         foreach (var node in cluster.Nodes)
         {
             WriteHosts(node, "upstream.test:5000", $"# of {node.Name}\r\nserver = \"http://upstream.test:5000\"\r\n");
@@ -26,7 +30,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
 
         var before = cluster.ReadHosts();
-        await cluster.InstallAsync(PreviousRelease.Manifests);
+        await cluster.InstallAsync(previous.Manifests);
         await CreateSecretAsync(cluster, "headers", ("X-Team", "mirrors"));
         await CreateSecretAsync(cluster, "login", ("username", "jane"), ("password", "one"));
         using var authority = new CertificateAuthority();
@@ -34,14 +38,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, cluster.Nodes[1].Name, "pool=full");
         await cluster.KubectlAsync("label", "node", cluster.Nodes[2].Name, "pool=pinned");
         await cluster.ApplyMirrorAsync("full", EveryField());
-        await PinAsync(cluster, PreviousRelease.AgentImage);
-        await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
+        await PinAsync(cluster, previous.AgentImage);
+        await AgentsAreAsync(cluster, previous.Version, previous.Version);
 
         // A new agent under the old operator.
         await PinAsync(cluster, NewAgentImage);
-        await AgentsAreAsync(cluster, PreviousRelease.Version, ThisVersion);
-        await PinAsync(cluster, PreviousRelease.AgentImage);
-        await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
+        await AgentsAreAsync(cluster, previous.Version, ThisVersion);
+        await PinAsync(cluster, previous.AgentImage);
+        await AgentsAreAsync(cluster, previous.Version, previous.Version);
 
         var old = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 11, 2_000_000), "team/old", "v1", Cancellation);
         await cluster.PullAsync(0, old.ByTag);
@@ -54,14 +58,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var pulling = cluster.PullAllTheTimeAsync("upgrade", stop.Token);
         await cluster.InstallAsync();
-        await AgentsAreAsync(cluster, ThisVersion, PreviousRelease.Version);
+        await AgentsAreAsync(cluster, ThisVersion, previous.Version);
         await RealCluster.IsTrueAsync(async () => await AuthorityAsync(cluster) is var now && now != first && now.Split("BEGIN").Length == 2, "the rotation is finished by the new operator");
         (await UidsAsync(cluster)).ShouldBe(statuses, "the rows are the same ones");
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "registrymirror/full", "registrymirror/pinned", "--timeout=300s");
 
         // Back, and to this one again.
-        await cluster.InstallAsync(PreviousRelease.Manifests);
-        await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
+        await cluster.InstallAsync(previous.Manifests);
+        await AgentsAreAsync(cluster, previous.Version, previous.Version);
         await cluster.InstallAsync();
         await PinAsync(cluster, "");
         await AgentsAreAsync(cluster, ThisVersion, ThisVersion);
@@ -82,17 +86,18 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task By_helm_upgrade_and_rollback_no_pull_fails_and_uninstall_of_the_old_release_gives_every_node_back()
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        PreviousRelease.SkipUnlessBuilt();
+        var previous = new PreviousRelease("0.1.0");
+        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
         await using var cluster = await RealCluster.StartAsync();
-        await PreviousRelease.ImportAsync(cluster);
+        await ImportAsync(cluster, previous);
         var before = cluster.ReadHosts();
         string[] values = ["--set-json", """registryMirrors={"default":{}}"""];
-        await cluster.HelmAsync(s_helm, ["install", "peili", PreviousRelease.Chart, "--create-namespace", .. values]);
-        await VersionsAreAsync(cluster, PreviousRelease.Version);
+        await cluster.HelmAsync(s_helm, ["install", "peili", previous.Chart, "--create-namespace", .. values]);
+        await VersionsAreAsync(cluster, previous.Version);
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var pulling = cluster.PullAllTheTimeAsync("helm", stop.Token);
-        await cluster.HelmAsync(s_helm, ["upgrade", "peili", LocalCluster.Checkout.PathOf("config", "chart"), "--wait", "--timeout", "10m", .. values]);
+        await cluster.HelmAsync(s_helm, ["upgrade", "peili", Checkout.PathOf("config", "chart"), "--wait", "--timeout", "10m", .. values]);
         await VersionsAreAsync(cluster, ThisVersion);
 
         // Labels that the new operator wrote are taken off by the old one.
@@ -101,7 +106,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         // The first revision made its RegistryMirrors by a hook, so they are not among its objects; Helm is told to keep them.
         await cluster.HelmAsync(s_helm, ["rollback", "peili", "1", "--wait", "--timeout", "10m"]);
-        await VersionsAreAsync(cluster, PreviousRelease.Version);
+        await VersionsAreAsync(cluster, previous.Version);
         await stop.CancelAsync();
         output.WriteLine($"{await pulling} pulls, none failed");
 
@@ -149,6 +154,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
           "startupTaint": "Remove"
         }
         """)!.AsObject();
+
+    private static async Task ImportAsync(RealCluster cluster, PreviousRelease previous)
+    {
+        foreach (var archive in previous.Archives)
+        {
+            await cluster.Kubernetes.ImportAsync(archive, Cancellation);
+        }
+    }
 
     private static Task PinAsync(RealCluster cluster, string image) =>
         cluster.ApplyMirrorAsync("pinned", new JsonObject { ["nodeSelector"] = new JsonObject { ["pool"] = "pinned" }, ["agent"] = image.Length > 0 ? new JsonObject { ["image"] = image } : new JsonObject() });

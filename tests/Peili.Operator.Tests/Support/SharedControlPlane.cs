@@ -5,6 +5,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Operator.Tests.Support;
 
 /// <summary>One API with the CRDs and the operator's roles for all tests of this program, started by the first that needs it.</summary>
+[Tier(Tier.Integration)]
 public sealed class SharedControlPlane : IAsyncLifetime
 {
     /// <summary>The installation's.</summary>

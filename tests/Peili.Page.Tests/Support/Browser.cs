@@ -9,6 +9,7 @@ namespace Peili.Page.Tests.Support;
 /// Debian's Chromium, one for all tests. It hangs on a pipe of Playwright's driver, and that on one of this process: when this ends, whichever way,
 /// so do they.
 /// </summary>
+[Tier(Tier.Integration)]
 public sealed class Browser : IAsyncDisposable
 {
     private const string Program = "/usr/bin/chromium";

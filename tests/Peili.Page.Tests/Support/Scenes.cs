@@ -21,6 +21,7 @@ using Peili.Page.Tests.Support;
 namespace Peili.Page.Tests.Support;
 
 /// <summary>What the pages under test show: three nodes that found each other, one of 500, and one that has nothing and nobody. No test changes them.</summary>
+[Tier(Tier.Integration)]
 public sealed class Scenes : IAsyncDisposable
 {
     /// <summary>A node's name that would be run if a page took it for markup.</summary>

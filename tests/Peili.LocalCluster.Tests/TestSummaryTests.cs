@@ -1,0 +1,69 @@
+using System.Xml.Linq;
+using Peili.LocalCluster.Processes;
+
+namespace Peili.LocalCluster.Tests;
+
+/// <summary>scripts/summarize-tests, which decides whether a run is green.</summary>
+public sealed class TestSummaryTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("peili-summary-").FullName;
+
+    [Theory]
+    [InlineData("Pass", 0, "passed only when repeated (real nodes): Suite.Pull", "2 passed, 0 failed, 0 skipped")]
+    [InlineData("Fail", 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
+    [InlineData("Skip", 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
+    [InlineData(null, 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
+    public async Task A_failure_counts_unless_its_repeat_passed(string? repeat, int status, string named, string count)
+    {
+        Write("a", Test("Suite.Other", "Pass"), Test("Suite.Pull", "Fail"));
+        Write("a.again", repeat is null ? [] : [Test("Suite.Pull", repeat)]);
+
+        (await SummarizeAsync(status))[^2..].ShouldBe([named, count]);
+    }
+
+    [Fact]
+    public async Task In_CI_only_a_listed_test_may_be_skipped()
+    {
+        var listed = File.ReadLines(Checkout.PathOf("tests", "allowed-skips.txt")).Last();
+        Write("a", Test("Suite.Other", "Pass"), Test(listed, "Skip", "old kernel"), Test("Suite.Pull", "Skip", "no root"));
+
+        (await SummarizeAsync(1, ci: "true"))[^2..].ShouldBe(["failed: Suite.Pull: CI allows no skip: no root", "1 passed, 1 failed, 1 skipped"]);
+        (await SummarizeAsync(0))[^2..].ShouldBe(["1 passed, 0 failed, 2 skipped", "left out 1 tests: no root (1)"]);
+    }
+
+    [Fact]
+    public async Task A_crashed_suite_and_an_error_outside_of_tests_are_failures()
+    {
+        Write("a", Test("Suite.Other", "Pass"), new XElement("errors", new XElement("error", new XAttribute("type", "assembly-cleanup"))));
+        await File.WriteAllTextAsync(Path.Combine(_folder, "b.log"), "Segmentation fault", TestContext.Current.CancellationToken);
+
+        (await SummarizeAsync(1))[^1].ShouldBe("1 passed, 2 failed, 0 skipped");
+    }
+
+    [Fact]
+    public async Task A_run_without_tests_fails() => (await SummarizeAsync(1))[^1].ShouldBe("0 passed, 0 failed, 0 skipped");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static XElement Test(string name, string result, string? reason = null) => new(
+        "test",
+        new XAttribute("name", name),
+        new XAttribute("result", result),
+        new XAttribute("type", name[..name.LastIndexOf('.')]),
+        new XAttribute("method", name[(name.LastIndexOf('.') + 1)..]),
+        reason is null ? null : new XElement("reason", new XCData(reason)));
+
+    private void Write(string suite, params XElement[] elements)
+    {
+        File.WriteAllText(Path.Combine(_folder, $"{suite}.log"), "");
+        new XElement("assemblies", new XElement("assembly", elements)).Save(Path.Combine(_folder, $"{suite}.xml"));
+    }
+
+    private async Task<string[]> SummarizeAsync(int status, string ci = "")
+    {
+        var script = Checkout.PathOf("scripts", "summarize-tests");
+        var result = await Command.RunAsync("env", [$"CI={ci}", script, _folder], "", TestContext.Current.CancellationToken);
+        result.ExitCode.ShouldBe(status, result.Output + result.Error);
+        return result.Output.TrimEnd('\n').Split('\n');
+    }
+}
