@@ -1,12 +1,16 @@
+using Peili.Containerd.Tests.Support;
+
 namespace Peili.Releases.Tests;
 
 /// <summary>
 /// Hosts as `configure` of a release left them, with its backups: `before` is the host as it was, `arguments` are those of configure, `after` is what it made of the
 /// host. Whatever else a later version writes there, it puts the host back byte for byte.
+/// If the file `containerd` names a release, the command is `serve` beside that containerd: only `serve` writes the host `/upstream`.
 /// </summary>
 public sealed class HostsTests
 {
     private const string State = "var/lib/peili/registry.secret";
+    private const string HostsDirectory = "/etc/containerd/certs.d";
 
     public static TheoryData<string, string> Hosts =>
         [.. Recording.Releases.SelectMany(release => Directory.GetDirectories(Recording.PathOf(release.Data, "hosts")).Select(host => (release.Data, Path.GetFileName(host))))];
@@ -36,6 +40,13 @@ public sealed class HostsTests
 
         // containerd reads hosts.toml at each pull, but what runs meanwhile still has the old secret.
         (File.Exists(secret) ? await File.ReadAllTextAsync(secret, TestContext.Current.CancellationToken) : null).ShouldBe(before);
+
+        // The containerd of k3s asks the registry only if the file has a server key, which 0.1.0 and 0.2.0 left out of _default.
+        foreach (var (file, text) in HostFolder.Read(host.Path).Where(file => file.Key.EndsWith("/_default/hosts.toml", StringComparison.Ordinal)))
+        {
+            text.ShouldMatch("(?m)^server = ", file);
+        }
+
         (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
         ShouldBeAsBefore(host, release, name);
     }
@@ -44,8 +55,34 @@ public sealed class HostsTests
     {
         var arguments = (await File.ReadAllTextAsync(Recording.PathOf(release, "hosts", name, "arguments"), TestContext.Current.CancellationToken))
             .Replace("{host}", host.Path, StringComparison.Ordinal).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        if (Recording.PathOf(release, "hosts", name, "containerd") is var containerd && File.Exists(containerd))
+        {
+            await ServeAsync(host, File.ReadAllText(containerd).Trim(), arguments);
+            return (0, "");
+        }
+
         var (status, _, errors) = await ProgramRun.RunAsync("peili-agent", ["configure", "--host-root", host.Path, .. arguments]);
         return (status, errors);
+    }
+
+    /// <summary>`serve` has no --host-root, so the directory that the state names is translated before and after.</summary>
+    private static async Task ServeAsync(HostFolder host, string containerdRelease, string[] arguments)
+    {
+        var state = Directory.CreateDirectory(host.PathOf("var/lib/peili")).FullName;
+        var recorded = Path.Combine(state, "hosts", ".directory");
+        if (File.Exists(recorded))
+        {
+            File.WriteAllText(recorded, host.Path + File.ReadAllText(recorded));
+        }
+
+        await using var containerd = await ContainerdProcess.StartAsync(release: containerdRelease);
+        await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + HostsDirectory, .. arguments]))
+        {
+            File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml").ShouldContain($"http://{agent.Addresses.Registry}/upstream");
+        }
+
+        File.WriteAllText(recorded, File.ReadAllText(recorded)[host.Path.Length..]);
+        File.Delete(Path.Combine(state, "overlay.json"));
     }
 
     private static void ShouldBeAsBefore(HostFolder host, string release, string name)

@@ -6,9 +6,13 @@ namespace Peili.Releases.Tests;
 /// <summary>The custom resources and the chart's values of a release: each field is still there, and takes what it took.</summary>
 public sealed class SchemaTests
 {
-    public static MatrixTheoryData<string, string> Definitions => new(
-        Recording.Releases.Select(row => row.Data),
-        ["peili.dev_registrymirrors.yaml", "peili.dev_nodemirrorstatuses.yaml", "legacy/peili.dev_registrymirrors.yaml", "legacy/peili.dev_nodemirrorstatuses.yaml"]);
+    public static TheoryData<string, string> Definitions =>
+    [
+        .. from release in Recording.Releases
+           let folder = Recording.PathOf(release.Data, "schemas")
+           from file in Directory.GetFiles(folder, "peili.dev_*.yaml", SearchOption.AllDirectories)
+           select (release.Data, Path.GetRelativePath(folder, file)),
+    ];
 
     [Theory]
     [MemberData(nameof(Definitions))]

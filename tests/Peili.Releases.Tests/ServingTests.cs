@@ -22,6 +22,7 @@ public sealed partial class ServingTests
         "GET registry /v2/team/app/blobs/{none}?ns=registry.test", "GET registry /v2/nonsense", "POST registry /v2/team/app/blobs/uploads/",
         "GET peer /v2/", "GET peer /v2/team/app/manifests/{manifest}?ns=registry.test", "GET peer /v2/team/app/blobs/{layer}?ns=registry.test",
         "GET peer /peili/v1/Bulk", "POST peer /peili/v1/Status", "POST peer /peili/v1/Members", "POST peer /peili/v1/SetNode", "POST peer /peili/v1/Acquire", "POST peer /peili/v1/Release",
+        "POST peer /peili/v1/Watch", "HEAD registry /upstream/v2/team/app/manifests/1?ns=registry.test",
     ];
 
     [Theory]
