@@ -79,7 +79,15 @@ public sealed class HostsDirectory
 
         // _default comes last: a registry's own file, as long as it does not name the agent, would hide it.
         var edits = registries.Distinct(StringComparer.Ordinal).Select(FolderOf).Distinct(StringComparer.Ordinal).OrderBy(folder => folder == Default).Select(folder => TryPlan(planner, folder, skipped)).OfType<HostsEdit>();
-        return new HostsEdits(_authorities.Missing(settings.Hosts), [.. edits], warnings) { Skipped = skipped, FurtherFolders = settings.FurtherFolders };
+        HostsEdit[] files = [.. edits];
+        return new HostsEdits(_authorities.Missing(settings.Hosts), files, warnings)
+        {
+            Skipped = skipped,
+            FurtherFolders = settings.FurtherFolders,
+            DefaultText = !settings.Registries.Contains(Default) ? null
+                : files is [.., var last] && last.Path == FileOf(Default) ? last.After
+                : FindMarked(Default)?.Text,
+        };
     }
 
     /// <summary>One file that cannot be edited is reported, and does not keep the others from being written.</summary>
@@ -326,9 +334,11 @@ public sealed class HostsDirectory
 
     private static string RecordOf(string statePath) => Path.Combine(statePath, "hosts", ".directory");
 
+    private string FileOf(string folder) => _root.At($"{_hostPath}/{folder}/{HostsFolder.FileName}");
+
     private ExistingHosts Existing(string folder)
     {
-        var file = _root.At($"{_hostPath}/{folder}/{HostsFolder.FileName}");
+        var file = FileOf(folder);
         return new ExistingHosts(folder, file, FileContent.Read(file), new FileBackup(Path.Combine(_backups, folder), _files));
     }
 
@@ -343,16 +353,18 @@ public sealed class HostsDirectory
     private static bool IsRegistry(string folder) => !folder.StartsWith('.') && !IsLoopback(folder);
 
     /// <summary>Whether a file has our marks, which is all that tells if the state path was lost.</summary>
-    private bool IsMarked(string folder)
+    private bool IsMarked(string folder) => FindMarked(folder) is { Backup.Exists: false };
+
+    private ExistingHosts? FindMarked(string folder)
     {
         try
         {
-            return Existing(folder) is { Backup.Exists: false, Text: { } text } && HostsFile.HasSection(text);
+            return Existing(folder) is { Text: { } text } existing && HostsFile.HasSection(text) ? existing : null;
         }
         catch (Exception exception) when (exception is InvalidDataException or IOException)
         {
             // Too large for a file that we wrote, or links in a circle.
-            return false;
+            return null;
         }
     }
 

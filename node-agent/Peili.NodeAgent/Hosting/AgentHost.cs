@@ -145,6 +145,7 @@ internal static class AgentHost
             services.AddSingleton<MetricsCredentials>();
         }
 
+        services.AddSingleton<MissProbe>();
         services.AddSingleton<RequestDispatcher>();
     }
 
@@ -182,6 +183,8 @@ internal static class AgentHost
         {
             services.AddSingleton<HostsKeeper>();
             services.AddLoop<HostsKeeper>("hosts keeper", keeper => keeper.RunAsync);
+            services.AddSingleton<HostsGuard>();
+            services.AddLoop<HostsGuard>("hosts guard", guard => guard.RunAsync);
         }
 
         if (SystemdNotifier.FromEnvironment() is { } notifier)

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
@@ -27,6 +28,10 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
 
+    private readonly RevertedHosts _reverted = new(options.StatePath);
+    private readonly Channel<HostsRevision> _revisions =
+        Channel.CreateBounded<HostsRevision>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+
     private readonly HashSet<string> _warned = new(StringComparer.Ordinal);
     private readonly Lock _writing = new();
     private long _written;
@@ -37,12 +42,17 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private ReleaseNumber? _release;
     private bool _refers;
     private long _lookedAt;
+    private HostsRevision? _revision;
+    private bool _isSuspended;
 
     /// <summary>How containerd's hosts stand.</summary>
     public HostsState State => _state;
 
     /// <summary>Files of certs.d written since start.</summary>
     public long Written => Interlocked.Read(ref _written);
+
+    /// <summary>The revision on disk, each time that the files were read or written.</summary>
+    public ChannelReader<HostsRevision> Revisions => _revisions.Reader;
 
     /// <summary>Completes after the first write, also if it failed or the node is released.</summary>
     public Task WaitForFirstWriteAsync(CancellationToken cancellationToken) => _firstWrite.Task.WaitAsync(cancellationToken);
@@ -75,11 +85,78 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         {
             // First the mark: whatever ends this process now, nobody writes the hosts again.
             HostsTarget.SetReleased(options.StatePath, released: true);
-            var changes = _hosts.Cleanup(Read(HostRoot.Own, _release).Folders);
+            _reverted.Clear();
+            var changes = Restore();
             _state = new HostsState(HostsStep.Released, null);
             LogReleased(options.HostsDirectory!);
             return [.. changes.Where(change => change.Action == HostsAction.Left).Select(change => $"{change.Path}: {change.Remark}")];
         }
+    }
+
+    /// <summary>Restores the original files and runs the control. If it reaches the registry they stay, otherwise ours are written again.</summary>
+    /// <param name="revision">The revision with which a miss did not reach the registry.</param>
+    /// <param name="control">Runs the same pull again.</param>
+    /// <returns>The result of the control; unknown if the files have changed meanwhile.</returns>
+    /// <exception cref="IOException">A file cannot be written.</exception>
+    public async Task<MissResult> RevertIfAsync(HostsRevision revision, Func<Task<MissResult>> control)
+    {
+        try
+        {
+            lock (_writing)
+            {
+                if (revision != _revision)
+                {
+                    return MissResult.Unknown;
+                }
+
+                _isSuspended = true;
+                Restore();
+            }
+
+            var result = await control();
+            if (result == MissResult.Reached)
+            {
+                _reverted.Save(revision);
+            }
+
+            return result;
+        }
+        finally
+        {
+            lock (_writing)
+            {
+                (_isSuspended, _settled) = (false, null);
+                Keep();
+
+                // The guard has just tested this revision. An immediate repeat would be a busy loop.
+                if (_revision == revision)
+                {
+                    _revisions.Reader.TryRead(out _);
+                }
+            }
+        }
+    }
+
+    private IReadOnlyList<HostsChange> Restore()
+    {
+        _revision = null;
+        return _hosts.Cleanup(Read(HostRoot.Own, _release).Folders);
+    }
+
+    private HostsState KeepReverted()
+    {
+        // `configure` may have written them again.
+        if (HostsDirectory.Recorded(options.StatePath) is not null)
+        {
+            Restore();
+        }
+
+        if (_state.Step != HostsStep.Reverted)
+        {
+            LogReverted(_reverted.Reason);
+        }
+
+        return new HostsState(HostsStep.Reverted, _reverted.Reason);
     }
 
     private async Task KeepWhenVersionIsKnownAsync(CancellationToken cancellationToken)
@@ -114,7 +191,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     /// Whether to wait for containerd's version. Without it, files would get a form for all releases, which agents of 0.1.0 cannot read. Nothing is pulled meanwhile, and
     /// files that this agent wrote earlier are kept.
     /// </summary>
-    private bool IsWaitingForVersion => watcher.State.Version is null && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null);
+    private bool IsWaitingForVersion => watcher.State.Version is null && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null
+        || _reverted.Exists);
 
     private static string ConfigOf(string? flavor, FlavorCatalog flavors) => (flavor is null ? null : flavors.Get(flavor).Paths.Config) ?? flavors.Unknown.Paths.Config!;
 
@@ -130,7 +208,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 return new HostsState(HostsStep.Released, null);
             }
 
-            if (IsWaitingForVersion)
+            if (IsWaitingForVersion || _isSuspended)
             {
                 return _state.Step == HostsStep.Released ? new HostsState(HostsStep.Pending, null) : _state;
             }
@@ -148,6 +226,13 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             var reading = Read(host, release).On(options.Flavor);
             var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
             var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
+            var revision = HostsRevision.Of(options.HostsDirectory!, settings, edits, HostsTarget.AgentUrl(options.RegistryAddress));
+            if (revision is not null && _reverted.Contains(revision))
+            {
+                return KeepReverted();
+            }
+
+            _reverted.Clear();
             foreach (var warning in edits.Warnings.Where(_warned.Add))
             {
                 LogWarning(warning);
@@ -162,6 +247,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             foreach (var reason in edits.Skipped.Where(_warned.Add))
             {
                 LogSkipped(reason);
+            }
+
+            _revision = revision;
+            if (revision is not null)
+            {
+                _revisions.Writer.TryWrite(revision);
             }
 
             _settled = edits.Files.Count + edits.Authorities.Count == 0 ? host : null;
@@ -182,6 +273,9 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     [LoggerMessage(EventId = 124, Level = LogLevel.Error, Message = "{Reason}")]
     private partial void LogSkipped(string reason);
+
+    [LoggerMessage(EventId = 125, Level = LogLevel.Error, Message = "{Reason}")]
+    private partial void LogReverted(string reason);
 
     [LoggerMessage(EventId = 123, Level = LogLevel.Information, Message = "Released the node and restored {Directory}")]
     private partial void LogReleased(string directory);

@@ -14,4 +14,7 @@ internal enum HostsStep
 
     /// <summary>They cannot be written.</summary>
     Failed,
+
+    /// <summary>They are as they were found, because containerd did not reach the registry with ours.</summary>
+    Reverted,
 }

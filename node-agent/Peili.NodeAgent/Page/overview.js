@@ -43,6 +43,7 @@ function verdictOf({ agent, hosts, hostsFailure }) {
     return { level: 'bad', title: 'The node’s name is taken', text: `The agent at ${agent.overlay.nameTakenBy} has this node’s name too; give one of them another --node-name.` };
   }
   if (hosts === 'Failed') return { level: 'bad', title: 'containerd’s hosts cannot be written', text: hostsFailure ?? 'the reason is not known' };
+  if (hosts === 'Reverted') return { level: 'bad', title: 'The hosts files were reverted', text: hostsFailure };
   if (hosts === 'Released') return { level: 'warn', title: 'Left by the operator', text: 'containerd’s hosts are as they were found; this node pulls from upstream.' };
   const findings = check?.findings.filter((finding) => finding.severity !== 'Information') ?? [];
   if (findings.length) {

@@ -92,10 +92,13 @@ internal sealed partial class ContainerdProcess : IAsyncDisposable
     }
 
     /// <summary>Starts one with a CRI and without a network, whose log tells whom it asks for images.</summary>
-    public static async Task<ContainerdProcess> StartAloneAsync(string release)
+    public static Task<ContainerdProcess> StartAloneAsync(string release) => StartWithCriAsync(release, isAlone: true);
+
+    /// <summary>Starts one with a CRI that reads <see cref="HostsDirectory"/>. Unless it is alone, it shares the test's loopback.</summary>
+    public static async Task<ContainerdProcess> StartWithCriAsync(string release, bool isAlone = false)
     {
         SkipUnlessAvailable(release);
-        var containerd = new ContainerdProcess(release, isAlone: true);
+        var containerd = new ContainerdProcess(release, isAlone);
         await File.WriteAllTextAsync(
             Path.Combine(containerd._directory, "config.toml"),
             $"""
