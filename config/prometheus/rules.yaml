@@ -35,12 +35,12 @@ spec:
         summary: 'The agent on {{ $labels.node }} does not reach containerd'
         runbook_url: docs/operations.md#peilicontainerddisconnected
     - alert: PeiliHostsNotWritten
-      expr: 'peili_agent_hosts_state{state="failed"} == 1'
+      expr: 'peili_agent_hosts_state{state=~"failed|reverted"} == 1'
       for: 5m
       labels:
         severity: critical
       annotations:
-        summary: 'The agent on {{ $labels.node }} cannot write certs.d'
+        summary: 'The agent on {{ $labels.node }} cannot write certs.d, or has reverted its changes'
         runbook_url: docs/operations.md#peilihostsnotwritten
     - alert: PeiliHostsRewritten
       expr: 'increase(peili_agent_hosts_written_total[1h]) > 30'
@@ -66,6 +66,14 @@ spec:
       annotations:
         summary: '{{ $value }} nodes of flavor {{ $labels.flavor }} are not ready'
         runbook_url: docs/operations.md#peilinodesnotready
+    - alert: PeiliUpstreamDown
+      expr: 'max by (registry) (peili_operator_upstream_down_nodes) > 0'
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: 'Registry {{ $labels.registry }} is down for {{ $value }} nodes'
+        runbook_url: docs/operations.md#peiliupstreamdown
     - alert: PeiliWrongBytes
       expr: 'increase(peili_agent_digest_mismatches_total[15m]) > 0'
       for: 0m

@@ -43,6 +43,11 @@ public sealed class OperatorMetricsTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(
             async () => (scraped = await ScrapeAsync(scene)).ContainsKey("peili_operator_image_set_nodes"), "the ImageSet is counted", () => scene.KubectlAsync("get", "imageset", "-o", "yaml").Result);
 
+        agent.Change(each => each.Differs = reply => reply.Upstreams.Add(new AgentApi.UpstreamRegistry { Host = "docker.io", Down = true }));
+        await Eventually.IsTrueAsync(
+            async () => (scraped = await ScrapeAsync(scene)).ContainsKey("peili_operator_upstream_down_nodes"), "the outage is counted");
+        Value(scraped, "peili_operator_upstream_down_nodes", ("registry", "docker.io")).ShouldBe(1);
+
         agent.Change(each => each.FromPeers += 5_000_000);
         await Eventually.IsTrueAsync(
             async () => Value(scraped = await ScrapeAsync(scene), "peili_operator_pulled_bytes_total", ("source", "peer")) == 5_000_000, "what its agent got is counted at once");

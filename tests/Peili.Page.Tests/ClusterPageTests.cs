@@ -1,5 +1,7 @@
 using Microsoft.Playwright;
+using Peili.Crds;
 using Peili.NodeAgent.Tests.Support;
+using Peili.Operator.Mirrors;
 using Peili.Operator.Page;
 using Peili.Page.Tests.Support;
 
@@ -51,6 +53,30 @@ public sealed class ClusterPageTests(Browser browser)
         await Assertions.Expect(visit["#details"]).ToBeHiddenAsync();
         (await visit["img"].CountAsync()).ShouldBe(0);
         (await visit.Page.TitleAsync()).ShouldBe("Peili cluster");
+        visit.Faults.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Outage_of_a_registry_is_shown_for_the_cluster_and_for_a_node()
+    {
+        var since = DateTimeOffset.UtcNow;
+        var outage = new RegistryOutage { Host = "docker.io", Nodes = 1, Since = since, Reason = "RateLimited", Message = "a: 429" };
+        var upstream = new UpstreamStatus { Host = "docker.io", State = UpstreamState.Down, Since = since, Reason = "RateLimited", Message = "429" };
+        var view = ClusterScene.Cluster(1);
+        var (mirror, node) = (view.Mirrors.Single(), view.Statuses.Single());
+        view = view with
+        {
+            Mirrors = [mirror with { Status = mirror.Status! with { Outages = [outage], Conditions = [RegistryOutages.ConditionOf([outage])] } }],
+            Statuses = [node with { Status = node.Status! with { Upstreams = [upstream] } }],
+        };
+        await using var cluster = await ClusterScene.StartAsync(() => view);
+        await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
+
+        await visit.SeesAsync("#verdict", "docker.io is down for 1 node since");
+        await visit.SeesAsync("#mirrors-list", "RateLimited: a: 429");
+        await visit.PictureAsync("cluster-outage");
+        await visit["#nodes-map button"].PressAsync("Enter");
+        await visit.SeesAsync("#details[open] #details-body", "RateLimited: 429");
         visit.Faults.ShouldBeEmpty();
     }
 

@@ -178,6 +178,47 @@ spec:
                       - Unknown
                       - Mirrored
                       - NotMirrored
+              upstreams:
+                description: >-
+                  State of the upstream registries that the agent has tested, those that are down first. Changes are written for 5 nodes a second
+                  at most; status.outages of the RegistryMirror does not wait for that. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - host
+                items:
+                  description: "State of an upstream registry as a node sees it."
+                  type: object
+                  required:
+                  - host
+                  properties:
+                    host:
+                      description: "Registry as in image names, such as docker.io."
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                    state:
+                      description: >-
+                        State of the registry. Up: it responds. Down: it fails, or limits the rate of pulls.
+                      type: string
+                      enum:
+                      - Up
+                      - Down
+                    since:
+                      description: "Time of the last change of state."
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reason:
+                      description: >-
+                        Cause of the outage in CamelCase, such as RateLimited. Empty if the registry is up.
+                      type: string
+                      maxLength: 64
+                    message:
+                      description: "Error of the failed request. Empty if the registry is up."
+                      type: string
+                      maxLength: 512
               podSecurity:
                 description: "Whether the namespace admits the agent pod."
                 type: object
@@ -525,6 +566,47 @@ spec:
                       - Unknown
                       - Mirrored
                       - NotMirrored
+              upstreams:
+                description: >-
+                  State of the upstream registries that the agent has tested, those that are down first. Changes are written for 5 nodes a second
+                  at most; status.outages of the RegistryMirror does not wait for that. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - host
+                items:
+                  description: "State of an upstream registry as a node sees it."
+                  type: object
+                  required:
+                  - host
+                  properties:
+                    host:
+                      description: "Registry as in image names, such as docker.io."
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                    state:
+                      description: >-
+                        State of the registry. Up: it responds. Down: it fails, or limits the rate of pulls.
+                      type: string
+                      enum:
+                      - Up
+                      - Down
+                    since:
+                      description: "Time of the last change of state."
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reason:
+                      description: >-
+                        Cause of the outage in CamelCase, such as RateLimited. Empty if the registry is up.
+                      type: string
+                      maxLength: 64
+                    message:
+                      description: "Error of the failed request. Empty if the registry is up."
+                      type: string
+                      maxLength: 512
               podSecurity:
                 description: "Whether the namespace admits the agent pod."
                 type: object

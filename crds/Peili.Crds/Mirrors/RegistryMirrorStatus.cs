@@ -13,7 +13,7 @@ public sealed record RegistryMirrorStatus
     /// <summary>
     /// Conditions of the RegistryMirror. Ready: the spec is accepted and the agents are rolled out. Stalled: the spec is invalid and must be edited. Progressing: a change is being
     /// rolled out. Degraded: something is wrong; the message describes it. Conflicted: another RegistryMirror owns nodes that this one selects. PodSecurityReady: the namespace
-    /// admits agents. At most 16.
+    /// admits agents. UpstreamAvailable: no node reports an outage of an upstream registry. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];
@@ -24,6 +24,10 @@ public sealed record RegistryMirrorStatus
     /// <summary>Selected nodes by flavor and verdict, with the remedy. At most 64.</summary>
     [Items(64, Keys = ["name", "verdict"])]
     public IReadOnlyList<FlavorStatus> Flavors { get; init => field = Bounded.List(value, 64); } = [];
+
+    /// <summary>Upstream registries that are down, the one with the most nodes first. At most 32.</summary>
+    [Items(32, Keys = ["host"])]
+    public IReadOnlyList<RegistryOutage> Outages { get; init => field = Bounded.List(value, 32); } = [];
 
     /// <summary>Pod Security of the operator's namespace.</summary>
     public PodSecurityStatus? PodSecurity { get; init; }

@@ -34,6 +34,13 @@ public sealed record NodeMirrorStatusStatus
     [Items(256, Keys = ["host"])]
     public IReadOnlyList<RegistryStatus> Registries { get; init => field = Bounded.List(value, 256); } = [];
 
+    /// <summary>
+    /// State of the upstream registries that the agent has tested, those that are down first. Changes are written for 5 nodes a second
+    /// at most; <c>status.outages</c> of the RegistryMirror does not wait for that. At most 16.
+    /// </summary>
+    [Items(16, Keys = ["host"])]
+    public IReadOnlyList<UpstreamStatus> Upstreams { get; init => field = Bounded.List(value, 16); } = [];
+
     /// <summary>Whether the namespace admits the agent pod.</summary>
     public NodePodSecurityStatus? PodSecurity { get; init; }
 

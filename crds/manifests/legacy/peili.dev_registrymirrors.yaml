@@ -791,7 +791,8 @@ spec:
                 description: >-
                   Conditions of the RegistryMirror. Ready: the spec is accepted and the agents are rolled out. Stalled: the spec is invalid and
                   must be edited. Progressing: a change is being rolled out. Degraded: something is wrong; the message describes it. Conflicted:
-                  another RegistryMirror owns nodes that this one selects. PodSecurityReady: the namespace admits agents. At most 16.
+                  another RegistryMirror owns nodes that this one selects. PodSecurityReady: the namespace admits agents. UpstreamAvailable: no
+                  node reports an outage of an upstream registry. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -926,6 +927,46 @@ spec:
                       description: "Remedy for the finding. Empty if nothing has to be done."
                       type: string
                       maxLength: 4096
+              outages:
+                description: >-
+                  Upstream registries that are down, the one with the most nodes first. At most 32.
+                type: array
+                maxItems: 32
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - host
+                items:
+                  description: "An upstream registry that is down for at least one node."
+                  type: object
+                  required:
+                  - host
+                  properties:
+                    host:
+                      description: "Registry as in image names, such as docker.io."
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                    nodes:
+                      description: >-
+                        Number of nodes for which the registry is down. A node finds out when it pulls from the registry.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    since:
+                      description: "Time at which the first of these nodes found the registry down."
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reason:
+                      description: >-
+                        Cause that most of these nodes report, in CamelCase, such as RateLimited.
+                      type: string
+                      maxLength: 64
+                    message:
+                      description: "Name of one node with this cause, and its error."
+                      type: string
+                      maxLength: 1024
               podSecurity:
                 description: "Pod Security of the operator's namespace."
                 type: object

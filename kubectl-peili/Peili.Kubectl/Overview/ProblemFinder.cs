@@ -14,7 +14,7 @@ internal static class ProblemFinder
     public static IReadOnlyList<Problem> Find(
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
     {
-        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfImageSets(sets), .. OfNodes(nodes)];
+        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now), .. OfImageSets(sets), .. OfNodes(nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
@@ -88,6 +88,15 @@ internal static class ProblemFinder
             }
         }
     }
+
+    private static IEnumerable<Problem> OfOutages(IReadOnlyList<RegistryMirror> mirrors, DateTimeOffset now) =>
+        from mirror in mirrors
+        from outage in mirror.Status?.Outages ?? []
+        select new Problem(
+            true,
+            $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes of RegistryMirror {mirror.Metadata.Name}, "
+            + $"since {Age.Of(outage.Since, now)} ago, {outage.Reason}. {outage.Message.ReplaceLineEndings(" ")}",
+            "docs/operations.md, PeiliUpstreamDown");
 
     private static IEnumerable<Problem> OfImageSets(IReadOnlyList<ImageSet> sets) => sets
         .Select(set => (set.Metadata.Name, Degraded: Of(set.Status?.Conditions ?? [], "Degraded"))).Where(set => set.Degraded is { Status: "True" })

@@ -13,6 +13,9 @@ internal sealed class AgentReports
     /// <summary>Told the node's name when something about its agent changed.</summary>
     public Action<string>? Changed { get; set; }
 
+    /// <summary>Raised when a node's outages of upstream registries have changed.</summary>
+    public Action? OutagesChanged { get; set; }
+
     /// <summary>The members as one of the agents sees them, by node name.</summary>
     public IReadOnlyDictionary<string, Member> Members => _members;
 
@@ -28,8 +31,15 @@ internal sealed class AgentReports
     /// <summary>Takes an answer, or that there was none.</summary>
     public void Set(string node, AgentReport report)
     {
+        var before = Of(node);
         _reports[node] = report;
         Changed?.Invoke(node);
+
+        // The first report replaces what the node's stored status has.
+        if (before is null || !before.Outages.SequenceEqual(report.Outages))
+        {
+            OutagesChanged?.Invoke();
+        }
     }
 
     /// <summary>Forgets a node that has no agent any more.</summary>

@@ -155,6 +155,7 @@ internal sealed partial class Controllers(
         cache.ServiceAccounts.Subscribe(_ => LookAtAllSoon());
         cache.Namespaces.Subscribe(_ => LookAtAllSoon());
         reports.Changed = _nodes.Add;
+        reports.OutagesChanged = LookAtMirrorsSoon;
         refusals.Changed = LookAtMirrorsSoon;
     }
 

@@ -54,6 +54,8 @@ internal sealed class OperatorMetrics : IDisposable
             "How long the first of them has waited.");
         meter.CreateObservableGauge("peili.operator.nodes", () => CountNodes(cache), "{node}", "Selected nodes by flavor, by verdict, and by whether they are ready.");
         meter.CreateObservableGauge("peili.operator.mirrors", () => CountMirrors(cache), "{mirror}", "RegistryMirrors by whether they are ready.");
+        meter.CreateObservableGauge(
+            "peili.operator.upstream.down.nodes", () => CountOutages(cache), "{node}", "Nodes for which an upstream registry is down.");
         meter.CreateObservableGauge("peili.operator.image.set.nodes", () => CountImageSets(cache), "{node}", "Nodes of each ImageSet: wanted, ready, pulling, failed and unavailable.");
     }
 
@@ -65,6 +67,10 @@ internal sealed class OperatorMetrics : IDisposable
 
     private static IEnumerable<Measurement<long>> CountMirrors(ClusterCache cache) => s_truths.Select(ready => new Measurement<long>(
         cache.Mirrors.Items.Values.Count(mirror => IsReady(mirror.Status?.Conditions ?? []) == ready), new KeyValuePair<string, object?>("ready", ready)));
+
+    private static IEnumerable<Measurement<long>> CountOutages(ClusterCache cache) => cache.Mirrors.Items.Values
+        .SelectMany(mirror => mirror.Status?.Outages ?? []).GroupBy(outage => outage.Host)
+        .Select(outages => new Measurement<long>(outages.Sum(outage => outage.Nodes), new KeyValuePair<string, object?>("registry", outages.Key)));
 
     private static IEnumerable<Measurement<long>> CountImageSets(ClusterCache cache) => cache.ImageSets.Items.Values.Where(set => set.Status is not null)
         .SelectMany(set => new[] { ("wanted", set.Status!.Nodes.Wanted), ("ready", set.Status.Nodes.Ready), ("pulling", set.Status.Nodes.Pulling), ("failed", set.Status.Nodes.Failed), ("unavailable", set.Status.Nodes.Unavailable) }

@@ -13,13 +13,15 @@ internal static class MirrorConditions
     public const string Degraded = "Degraded";
     public const string Conflicted = "Conflicted";
     public const string PodSecurityReady = "PodSecurityReady";
+    public const string UpstreamAvailable = "UpstreamAvailable";
 
     /// <summary>All of them, on top of those there were.</summary>
     public static IReadOnlyList<Condition> Of(MirrorObservation seen, DateTimeOffset now)
     {
         IReadOnlyList<Condition> conditions = seen.Mirror.Status?.Conditions ?? [];
         var (degraded, progressing, conflicted, security) = (DegradedOf(seen), ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
-        foreach (var condition in new[] { ReadyOf(seen, degraded, now), StalledOf(seen), progressing, degraded, conflicted, security })
+        var upstream = RegistryOutages.ConditionOf(seen.Outages);
+        foreach (var condition in new[] { ReadyOf(seen, degraded, now), StalledOf(seen), progressing, degraded, conflicted, security, upstream })
         {
             conditions = (condition with { ObservedGeneration = seen.Mirror.Metadata.Generation }).In(conditions, now);
         }

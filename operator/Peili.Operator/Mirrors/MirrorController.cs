@@ -5,6 +5,7 @@ using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Commands;
 using Peili.Operator.Nodes;
@@ -21,6 +22,7 @@ internal sealed partial class MirrorController(
     ClusterWriter writer,
     AppliedObjects applied,
     NodeAssignments assignments,
+    AgentReports reports,
     FlavorCatalog flavors,
     Remediation remediation,
     Refusals refusals,
@@ -106,6 +108,7 @@ internal sealed partial class MirrorController(
             cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "")
         {
             Refused = [.. refusals.Of(name), .. refusedPods],
+            Outages = RegistryOutages.Of(has.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Item3))),
             Tainted = [.. has.Select(node => (node.Node.Name, Why: taint.WhyItStays(node.Node) ?? "")).Where(node => node.Why.Length > 0).OrderBy(node => node.Name, StringComparer.Ordinal)],
         };
         await KeepStatusAsync(seen, cancellationToken);
@@ -257,9 +260,14 @@ internal sealed partial class MirrorController(
         }
     }
 
-    /// <summary>An Event for each condition that became another one and that a person must know of.</summary>
+    /// <summary>Records an event for each change of an outage, and of a condition that a person must know of.</summary>
     private void TellOfChanges(RegistryMirror mirror, RegistryMirrorStatus? before, RegistryMirrorStatus status)
     {
+        foreach (var (isWarning, reason, note) in RegistryOutages.EventsOf(before?.Outages ?? [], status.Outages))
+        {
+            events.Record(CrdKinds.RegistryMirror, mirror, isWarning, reason, "Reconcile", note);
+        }
+
         foreach (var condition in status.Conditions)
         {
             var old = before?.Conditions.FirstOrDefault(other => other.Type == condition.Type);

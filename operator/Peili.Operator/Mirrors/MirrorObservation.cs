@@ -37,6 +37,9 @@ internal sealed record MirrorObservation(
     /// <summary>Nodes whose startup taint nobody may remove, each with the server's words.</summary>
     public IReadOnlyList<(string Node, string Why)> Tainted { get; init; } = [];
 
+    /// <summary>Upstream registries that are down for some of its nodes.</summary>
+    public IReadOnlyList<RegistryOutage> Outages { get; init; } = [];
+
     /// <summary>Whether something is refused that all nodes need.</summary>
     public bool IsRefused => Refused.Any(refusal => !refusal.IsOfNodes);
 }

@@ -28,6 +28,7 @@ internal static class MirrorStatusReport
                     .OrderBy(group => group.Key.Name, StringComparer.Ordinal).ThenBy(group => group.Key.Verdict)
                     .Select(group => FlavorOf(group.Key.Name, group.Key.Verdict, [.. group])),
             ],
+            Outages = seen.Outages,
             PodSecurity = new PodSecurityStatus { Namespace = seen.Namespace, Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
         };
     }

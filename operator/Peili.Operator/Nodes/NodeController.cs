@@ -34,7 +34,7 @@ internal sealed class NodeController(
         reassignment.Forget(node.Name);
         try
         {
-            await statuses.UpdateAsync(node, assignment, report, cancellationToken);
+            again = Sooner(again, await statuses.UpdateAsync(node, assignment, report, cancellationToken));
         }
         finally
         {

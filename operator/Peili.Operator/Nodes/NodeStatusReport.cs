@@ -25,6 +25,7 @@ internal static class NodeStatusReport
             Verdict = verdict,
             Findings = findings,
             Registries = reply is null ? before?.Registries ?? [] : [.. reply.Registries.Select(RegistryOf)],
+            Upstreams = seen.Report is { IsReachable: true } ? [.. reply!.Upstreams.Select(UpstreamOf)] : [],
             PodSecurity = new NodePodSecurityStatus { Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
             Agent = reply is null ? before?.Agent is { } known ? known with { Ready = false } : null : AgentOf(reply, seen.Report!.IsReachable),
             Overlay = reply?.Overlay is { } overlay ? OverlayOf(overlay) : before?.Overlay,
@@ -42,9 +43,19 @@ internal static class NodeStatusReport
         };
     }
 
-    /// <summary>The same without what only counts, which is written less often.</summary>
+    /// <summary>The same without counters and upstream registries, which are written less often.</summary>
     public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) =>
-        status with { Bytes = null, LastMirroredAt = null, Overlay = null };
+        status with { Bytes = null, LastMirroredAt = null, Overlay = null, Upstreams = [] };
+
+    /// <summary>A registry as the status has it.</summary>
+    public static UpstreamStatus UpstreamOf(UpstreamRegistry registry) => new()
+    {
+        Host = registry.Host,
+        State = registry.Down ? UpstreamState.Down : UpstreamState.Up,
+        Since = DateTimeOffset.FromUnixTimeSeconds(registry.Since / 1000),
+        Reason = registry.Reason,
+        Message = registry.Message,
+    };
 
     private static Verdict VerdictOf(NodeObservation seen, StatusReply? reply, NodeMirrorStatusStatus? before) =>
         seen.Assignment.Flavor.Verdict == FlavorVerdict.Unsupported ? Verdict.Unsupported

@@ -18,11 +18,16 @@ internal sealed class NodeStatusWriter(
 
     private static readonly TimeSpan s_overlayPeriod = TimeSpan.FromMinutes(1);
 
+    /// <summary>An outage changes all nodes at once. Its writes get a quarter of the operator's budget.</summary>
+    public static readonly TimeSpan UpstreamInterval = TimeSpan.FromMilliseconds(200);
+
+    private readonly WritePacer _upstreams = new(UpstreamInterval);
     private readonly ConcurrentDictionary<string, DateTimeOffset> _countersWritten = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, (string Over, NodeMirrorStatusStatus Status)> _written = new(StringComparer.Ordinal);
 
     /// <summary>Writes the status of a node that belongs to a RegistryMirror.</summary>
-    public async Task UpdateAsync(Node node, NodeAssignment assignment, AgentReport? report, CancellationToken cancellationToken)
+    /// <returns>The time after which a postponed write is due; null if none is.</returns>
+    public async Task<TimeSpan?> UpdateAsync(Node node, NodeAssignment assignment, AgentReport? report, CancellationToken cancellationToken)
     {
         var standing = StatusOf(node.Name);
         var before = standing?.Status;
@@ -43,7 +48,7 @@ internal sealed class NodeStatusWriter(
         // just begun knows less than the one before it: what that one wrote stands so long.
         if (assignment.HasAgent && report is null && addresses.Of(node) is not null)
         {
-            return;
+            return null;
         }
 
         var now = time.GetUtcNow();
@@ -51,15 +56,25 @@ internal sealed class NodeStatusWriter(
         var seen = new NodeObservation(
             node, assignment, assignment.HasAgent ? report : null, reports.Members.GetValueOrDefault(node.Name), reports.Count, cache.AgentPodOn(node.Name), enforce);
         var status = NodeStatusReport.Of(seen, before, now);
-        if (before is not null && !IsWorthWriting(node.Name, before, status, now))
+        if (before is null || IsWorthWriting(node.Name, before, status, now))
         {
-            return;
+            _upstreams.Expire(node.Name, now);
+        }
+        else if (UpstreamsOf(before).SequenceEqual(UpstreamsOf(status)))
+        {
+            _upstreams.Expire(node.Name, now);
+            return null;
+        }
+        else if (_upstreams.TryAcquire(node.Name, now) is { } wait)
+        {
+            return wait;
         }
 
         var over = (standing ?? await writer.ApplyAsync(CrdKinds.NodeMirrorStatus, new NodeMirrorStatus { Metadata = OwnedBy(node) }, cancellationToken, mirror: assignment.Mirror)).Metadata.ResourceVersion!;
         await writer.ApplyStatusAsync(CrdKinds.NodeMirrorStatus, node.Name, status, CrdJson.Default.NodeMirrorStatusStatus, cancellationToken, assignment.Mirror);
         _written[node.Name] = (over, status);
         _countersWritten[node.Name] = now;
+        return null;
     }
 
     /// <summary>Deletes the NodeMirrorStatus of a node that belongs to no RegistryMirror any more.</summary>
@@ -67,6 +82,7 @@ internal sealed class NodeStatusWriter(
     {
         _countersWritten.TryRemove(name, out _);
         _written.TryRemove(name, out _);
+        _upstreams.Expire(name, DateTimeOffset.MaxValue);
         if (StatusOf(name) is { } status)
         {
             await writer.DeleteAsync(CrdKinds.NodeMirrorStatus, status.Key, cancellationToken);
@@ -88,6 +104,11 @@ internal sealed class NodeStatusWriter(
             || (isSmall && age >= s_overlayPeriod && before.Overlay != status.Overlay)
             || age >= s_counterPeriod;
     }
+
+    /// <summary>The fields whose change causes a write. Errors differ with each request. In a large cluster, registries that are up cause none.</summary>
+    private IEnumerable<UpstreamStatus> UpstreamsOf(NodeMirrorStatusStatus status) => status.Upstreams
+        .Where(registry => registry.State == UpstreamState.Down || reports.Count <= AgentPoller.SmallCluster)
+        .Select(registry => registry with { Message = "" });
 
     private static bool Same(NodeMirrorStatusStatus one, NodeMirrorStatusStatus other) => StatusJson.Same(one, other, CrdJson.Default.NodeMirrorStatusStatus);
 

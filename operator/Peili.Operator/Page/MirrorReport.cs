@@ -9,5 +9,11 @@ namespace Peili.Operator.Page;
 /// <param name="Nodes">Its nodes, counted.</param>
 /// <param name="Flavors">Its nodes by flavor and verdict, with remedies.</param>
 /// <param name="Rollouts">Its agents, by flavor.</param>
+/// <param name="Outages">Upstream registries that are down.</param>
 internal sealed record MirrorReport(
-    string Name, IReadOnlyList<Condition> Conditions, NodeCounts Nodes, IReadOnlyList<FlavorStatus> Flavors, IReadOnlyList<RolloutReport> Rollouts);
+    string Name,
+    IReadOnlyList<Condition> Conditions,
+    NodeCounts Nodes,
+    IReadOnlyList<FlavorStatus> Flavors,
+    IReadOnlyList<RolloutReport> Rollouts,
+    IReadOnlyList<RegistryOutage> Outages);

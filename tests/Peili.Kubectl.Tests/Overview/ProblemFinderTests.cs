@@ -73,6 +73,18 @@ public sealed class ProblemFinderTests
         (problem.IsWrong, problem.What, problem.Next).ShouldBe((true, "ImageSet base, ErrImagePull: redis:7: 401", "kubectl describe imageset base"));
     }
 
+    [Fact]
+    public void Outage_is_reported_with_its_nodes_age_and_cause()
+    {
+        var outage = new RegistryOutage { Host = "docker.io", Nodes = 2, Since = s_now.AddMinutes(-20), Reason = "RateLimited", Message = "a: 429" };
+        var mirror = s_mirror with { Status = s_mirror.Status! with { Nodes = new NodeCounts { Selected = 3 }, Outages = [outage] } };
+
+        Find(s_operator, [mirror]).ShouldHaveSingleItem().ShouldBe(new Problem(
+            true,
+            "Registry docker.io is down for 2 of 3 nodes of RegistryMirror default, since 20m ago, RateLimited. a: 429",
+            "docs/operations.md, PeiliUpstreamDown"));
+    }
+
     private static IReadOnlyList<Problem> Find(OperatorOverview @operator, RegistryMirror[] mirrors, params NodeMirrorStatus[] nodes) =>
         ProblemFinder.Find("peili-system", @operator, [], mirrors, [], nodes, s_now);
 

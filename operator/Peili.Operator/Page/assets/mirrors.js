@@ -1,6 +1,7 @@
 import { byId, h, renderList, setText } from './dom.js';
 import { drawFacts } from './facts.js';
 import { number, plural } from './format.js';
+import { drawUpstreams } from './upstreams.js';
 
 /** Conditions of which True is bad. */
 const negative = ['Degraded', 'Conflicted'];
@@ -11,7 +12,7 @@ export function showMirrors(mirrors) {
   renderList(byId('mirrors-list'), mirrors, (mirror) => mirror.name, () => h('article', { class: 'mirror' }), (article, mirror) => article.replaceChildren(...draw(mirror)));
 }
 
-function draw({ name, conditions, nodes, rollouts }) {
+function draw({ name, conditions, nodes, rollouts, outages }) {
   return [
     h('h3', {}, name),
     drawFacts([
@@ -20,6 +21,7 @@ function draw({ name, conditions, nodes, rollouts }) {
     ], 'six'),
     rollouts.some((rollout) => !rollout.isDone) ? h('div', { class: 'rollouts' }, h('h4', {}, 'Agents being rolled out'), ...rollouts.map(drawRollout)) : null,
     conditions.length ? h('ul', { class: 'conditions' }, ...conditions.map(drawCondition)) : h('p', { class: 'muted' }, 'The operator has not looked at it yet.'),
+    drawUpstreams(outages.map((outage) => ({ ...outage, state: 'Down' }))),
   ].filter(Boolean);
 }
 

@@ -6,6 +6,7 @@ import { drawFinding } from './findings.js';
 import { bytes, number } from './format.js';
 import { dot } from './node-map.js';
 import { stateOf } from './node-states.js';
+import { drawUpstreams } from './upstreams.js';
 
 /** Opens what the operator knows of a node: its NodeMirrorStatus, asked for now. */
 export async function openNode(node) {
@@ -33,6 +34,7 @@ function draw({ node, status }) {
       ['To other nodes', bytes(Number(status.bytes?.toPeers ?? 0))],
     ]),
     status.conditions?.length ? h('ul', { class: 'conditions' }, ...status.conditions.map(drawCondition)) : null,
+    drawUpstreams(status.upstreams),
     status.findings?.length ? h('ul', { class: 'findings' }, ...status.findings.map(drawFinding)) : null,
   ];
 }
