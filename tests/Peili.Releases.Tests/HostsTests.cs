@@ -7,6 +7,7 @@ namespace Peili.Releases.Tests;
 /// host. Whatever else a later version writes there, it puts the host back byte for byte.
 /// If the file `containerd` names a release, the command is `serve` beside that containerd: only `serve` writes the host `/upstream`.
 /// </summary>
+[Tier(Tier.Integration)]
 public sealed class HostsTests
 {
     private const string State = "var/lib/peili/registry.secret";

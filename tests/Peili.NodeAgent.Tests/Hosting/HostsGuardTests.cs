@@ -12,6 +12,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Hosting;
 
 /// <summary>The agent tests its hosts files by a pull of a real containerd, and reverts them if a miss no longer reaches the registry.</summary>
+[Tier(Tier.Integration)]
 public sealed class HostsGuardTests : IDisposable
 {
     private readonly TestDirectory _directory = new();
