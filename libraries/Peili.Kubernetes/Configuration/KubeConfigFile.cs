@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
+using Peili.Shared;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -13,6 +14,7 @@ namespace Peili.Kubernetes.Configuration;
 /// </summary>
 internal static class KubeConfigFile
 {
+    /// <summary>Above the default, because a kubeconfig can hold the certificates of hundreds of clusters.</summary>
     private const int MaxLength = 16 * 1024 * 1024;
 
     /// <exception cref="KubeConfigException">It cannot be read, or is no kubeconfig.</exception>
@@ -21,8 +23,7 @@ internal static class KubeConfigFile
         try
         {
             return Directory.Exists(path) ? throw new KubeConfigException($"{path}: is a folder: name a kubeconfig in it")
-                : new FileInfo(path).Length > MaxLength ? throw new KubeConfigException($"{path}: is longer than {MaxLength} bytes: it is no kubeconfig")
-                : Parse(path, File.ReadAllText(path));
+                : Parse(path, BoundedYamlParser.ReadFile(path, MaxLength));
         }
         catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -46,17 +47,12 @@ internal static class KubeConfigFile
         var yaml = new YamlStream();
         try
         {
-            yaml.Load(new StringReader(text));
+            yaml.Load(new BoundedYamlParser(text));
         }
         catch (YamlException exception)
         {
             var (line, reason) = Explain(exception, text.Split('\n'));
             throw new KubeConfigException($"{path}:{line}: is not YAML: {reason}", exception);
-        }
-        catch (InvalidOperationException exception)
-        {
-            // YamlDotNet throws it, without a place, at brackets that are never closed.
-            throw new KubeConfigException($"{path}: is not YAML: {exception.Message}", exception);
         }
 
         // kubectl reads the first document, too.

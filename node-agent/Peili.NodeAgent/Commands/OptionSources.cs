@@ -37,7 +37,10 @@ internal static class OptionSources
     private static IEnumerable<string> ValuesOf(Option option, Func<string, string?> environment, ConfigurationFile? file) =>
         environment(VariableOf(option.Name)) is { Length: > 0 } value
             ? option.Arity.MaximumNumberOfValues > 1 ? value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [value]
-            : file?.ValuesOf(option.Name.TrimStart('-')) ?? [];
+            : (file?.ValuesOf(option.Name.TrimStart('-')) ?? []).Select(text => FromYaml(option, text));
+
+    private static string FromYaml(Option option, string text) =>
+        option is Option<bool> && YamlWords.ParseBoolean(text) is { } flag ? flag.ToString() : text;
 
     private static IReadOnlyCollection<string> KnownOptions(Command root) =>
         [.. root.Subcommands.SelectMany(command => command.Options).Select(option => option.Name.TrimStart('-'))];

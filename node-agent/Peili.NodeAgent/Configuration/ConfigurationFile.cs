@@ -24,7 +24,7 @@ internal sealed class ConfigurationFile
     public static ConfigurationFile Read(string path)
     {
         var file = new ConfigurationFile(path);
-        if (file._yaml.Load(path) is { } root)
+        if (file._yaml.Load(path) is { } root && !YamlFile.IsNothing(root))
         {
             file.Add(root);
         }
@@ -54,7 +54,7 @@ internal sealed class ConfigurationFile
         foreach (var (key, value) in mapping)
         {
             var option = _yaml.Scalar(key);
-            _values[option] = value is YamlSequenceNode list ? [.. list.Select(item => ValueOf(option, item))] : [ValueOf(option, value)];
+            _values[option] = [.. YamlFile.List(value).Where(item => !YamlFile.IsNothing(item)).Select(item => ValueOf(option, item))];
         }
     }
 

@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Commands;
+using Peili.Shared;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -11,18 +12,7 @@ namespace Peili.NodeAgent.Configuration;
 /// <param name="name">The option and the file, for messages.</param>
 internal sealed class GoYaml(string name)
 {
-    private const int MaxLength = 1024 * 1024;
-    private const int MaxDepth = 100;
-
-    /// <summary>Aliases may name each other, so that a short file is a huge one.</summary>
-    private const int MaxEntries = 100_000;
-
-    private static readonly string[] s_nothing = ["", "~", "null", "Null", "NULL"];
-    private static readonly string[] s_true = ["y", "Y", "yes", "Yes", "YES", "true", "True", "TRUE", "on", "On", "ON"];
-    private static readonly string[] s_false = ["n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF"];
-
-    private readonly Dictionary<AnchorName, GoYamlNode?> _anchors = [];
-    private int _entries;
+    private readonly Dictionary<AnchorName, GoYamlNode> _anchors = [];
 
     /// <summary>Reads the file's first document; null when it is empty.</summary>
     /// <exception cref="UsageException">It is not there, or not YAML.</exception>
@@ -30,15 +20,9 @@ internal sealed class GoYaml(string name)
     {
         try
         {
-            if (new FileInfo(path).Length > MaxLength)
-            {
-                throw new UsageException($"{name}: must be at most {MaxLength} bytes");
-            }
-
-            using var reader = new StreamReader(path);
-            var parser = new Parser(reader);
+            var parser = new BoundedYamlParser(BoundedYamlParser.ReadFile(path));
             parser.Consume<StreamStart>();
-            return parser.TryConsume<DocumentStart>(out _) ? Read(parser, MaxDepth) : null;
+            return parser.TryConsume<DocumentStart>(out _) ? Read(parser) : null;
         }
         catch (YamlException exception)
         {
@@ -67,11 +51,6 @@ internal sealed class GoYaml(string name)
         for (var at = 0; at < node.Items.Count; at += 2)
         {
             var (key, value) = (node.Items[at], node.Items[at + 1]);
-            if (++_entries > MaxEntries)
-            {
-                throw Wrong(key, "the file's aliases make it too long");
-            }
-
             if (key is not { Text: "<<", IsPlain: true })
             {
                 yield return (key, value);
@@ -99,12 +78,12 @@ internal sealed class GoYaml(string name)
     /// <summary>True or false; false where there is nothing.</summary>
     /// <exception cref="UsageException">It is neither.</exception>
     public bool Flag(GoYamlNode node) =>
-        !IsNothing(node) && (node is { IsPlain: true, Text: { } text } && (s_true.Contains(text) || s_false.Contains(text))
-            ? s_true.Contains(text)
+        !IsNothing(node) && (node is { IsPlain: true, Text: { } text } && YamlWords.ParseBoolean(text) is { } flag
+            ? flag
             : throw Wrong(node, node.Text is { } other ? $"must be true or false, not {(node.IsPlain ? other : $"the text \"{other}\"")}" : "must be true or false"));
 
     /// <summary>Whether there is nothing, or a word for it.</summary>
-    public static bool IsNothing(GoYamlNode node) => node is { IsPlain: true, Text: { } text } && s_nothing.Contains(text);
+    public static bool IsNothing(GoYamlNode node) => node is { IsPlain: true, Text: { } text } && YamlWords.IsNull(text);
 
     /// <summary>What is wrong with a node.</summary>
     public UsageException Wrong(GoYamlNode node, string message) => Wrong(node.Start, message);
@@ -114,11 +93,11 @@ internal sealed class GoYaml(string name)
 
     private UsageException Wrong(Mark at, string message) => new($"{name}:{at.Line}:{at.Column}: {message}");
 
-    private GoYamlNode Read(Parser parser, int depth)
+    private GoYamlNode Read(IParser parser)
     {
         if (parser.TryConsume<AnchorAlias>(out var alias))
         {
-            return _anchors.GetValueOrDefault(alias.Value) ?? throw Wrong(alias.Start, _anchors.ContainsKey(alias.Value) ? $"*{alias.Value} contains itself" : $"there is no &{alias.Value}");
+            return _anchors[alias.Value];
         }
 
         if (parser.TryConsume<Scalar>(out var scalar))
@@ -128,21 +107,10 @@ internal sealed class GoYaml(string name)
 
         var isMapping = parser.Accept<MappingStart>(out _);
         var start = isMapping ? parser.Consume<MappingStart>() : (NodeEvent)parser.Consume<SequenceStart>();
-        if (depth == 0)
-        {
-            throw Wrong(start.Start, $"is nested more than {MaxDepth} deep");
-        }
-
-        // Known, and not there yet: an alias within would contain itself.
-        if (!start.Anchor.IsEmpty)
-        {
-            _anchors[start.Anchor] = null;
-        }
-
         var items = new List<GoYamlNode>();
         while (!parser.Accept<MappingEnd>(out _) && !parser.Accept<SequenceEnd>(out _))
         {
-            items.Add(Read(parser, depth - 1));
+            items.Add(Read(parser));
         }
 
         parser.MoveNext();

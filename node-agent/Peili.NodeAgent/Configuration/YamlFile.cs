@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Commands;
+using Peili.Shared;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -8,32 +9,19 @@ namespace Peili.NodeAgent.Configuration;
 /// <param name="name">The option and the file, for messages.</param>
 internal sealed class YamlFile(string name)
 {
-    private const int MaxLength = 1024 * 1024;
-
     /// <summary>Reads the file's first document; null when it is empty.</summary>
     /// <exception cref="UsageException">It is not there, or not YAML.</exception>
     public YamlNode? Load(string path)
     {
         try
         {
-            if (new FileInfo(path).Length > MaxLength)
-            {
-                throw new UsageException($"{name}: must be at most {MaxLength} bytes");
-            }
-
-            using var reader = new StreamReader(path);
             var yaml = new YamlStream();
-            yaml.Load(reader);
+            yaml.Load(new BoundedYamlParser(BoundedYamlParser.ReadFile(path)));
             return yaml.Documents is [{ RootNode: var root }, ..] ? root : null;
         }
         catch (YamlException exception)
         {
             throw new UsageException($"{name}:{exception.Start.Line}:{exception.Start.Column}: {exception.Message}");
-        }
-        catch (InvalidOperationException)
-        {
-            // What YamlDotNet throws, without a place, where the text ends within brackets.
-            throw new UsageException($"{name}: a bracket or brace is never closed");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -74,22 +62,15 @@ internal sealed class YamlFile(string name)
     /// <summary>A list's values, or the value that stands there alone; none where there is nothing.</summary>
     public static IReadOnlyList<YamlNode> List(YamlNode node) => IsNothing(node) ? [] : node is YamlSequenceNode list ? [.. list] : [node];
 
-    /// <summary>The values of a list of plain values.</summary>
-    public string[] Scalars(YamlNode node) => [.. List(node).Select(Scalar)];
-
     /// <summary>A plain value.</summary>
     public string Scalar(YamlNode node) => node is YamlScalarNode { Value: { } value } ? value : throw Wrong(node, "must be a plain value");
 
-    /// <summary>true or false.</summary>
-    public bool Boolean(YamlNode node) => Scalar(node) switch
-    {
-        "true" => true,
-        "false" => false,
-        var other => throw Wrong(node, $"must be true or false, not \"{other}\""),
-    };
+    /// <summary>A boolean; false for null.</summary>
+    public bool Boolean(YamlNode node) =>
+        !IsNothing(node) && (YamlWords.ParseBoolean(Scalar(node)) ?? throw Wrong(node, $"must be true or false, not \"{Scalar(node)}\""));
 
     /// <summary>What is wrong with a node.</summary>
     public UsageException Wrong(YamlNode node, string message) => new($"{name}:{node.Start.Line}:{node.Start.Column}: {message}");
 
-    private static bool IsNothing(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" };
+    public static bool IsNothing(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain } scalar && YamlWords.IsNull(scalar.Value);
 }

@@ -160,6 +160,37 @@ public sealed class OptionSourcesTests : IDisposable
         mirrors[1].CaPem.ShouldBeNull();
     }
 
+    [Theory]
+    [InlineData("True", true)]
+    [InlineData("TRUE", true)]
+    [InlineData("yes", true)]
+    [InlineData("On", true)]
+    [InlineData("False", false)]
+    [InlineData("no", false)]
+    [InlineData("", false)]
+    public void Booleans_have_every_spelling_of_YAML(string text, bool expected)
+    {
+        var file = Write($"hosts-dir: /certs.d\nno-upstream: {text}\nzone: no\nmirror:\n- url: https://a.test\n  skip-verify: {text}\n");
+
+        var options = Bind("--insecure", "--config", file);
+
+        options.Hosts.Upstream.ShouldBe(!expected);
+        options.Hosts.Mirrors.ShouldHaveSingleItem().SkipVerify.ShouldBe(expected);
+        options.Zone.ShouldBe("no");
+    }
+
+    [Theory]
+    [InlineData("---\n")]
+    [InlineData("seed:\nmirror: ~\nstate-path: Null\n")]
+    [InlineData("seed:\n-\n")]
+    public void Empty_entries_leave_the_defaults(string yaml)
+    {
+        var options = Bind("--insecure", "--config", Write(yaml));
+
+        options.Seeds.ShouldBeEmpty();
+        options.StatePath.ShouldBe("/var/lib/peili");
+    }
+
     private string Write(string yaml)
     {
         var path = Path.Combine(_directory.FullName, "agent.yaml");

@@ -46,7 +46,7 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("node-name: \"open\n", 1, 12)]
     [InlineData("node-name: a\n\tseed: b\n", 1, 12)]
     [InlineData("node-name: a\nnode-name: b\n", 2, 1)]
-    [InlineData("seed: *nowhere\n", 1, 1)]
+    [InlineData("seed: *nowhere\n", 1, 7)]
     public void A_file_of_the_wrong_form_is_refused_with_line_and_column(string yaml, int line, int column)
     {
         var message = Should.Throw<UsageException>(() => Read(yaml)).Message;
