@@ -49,7 +49,7 @@ internal static class ClusterOptions
         },
     };
 
-    static ClusterOptions() => s_context.CompletionSources.Add(context => Completion.Of(() => ContextNames(context.ParseResult.GetValue(s_kubeConfig))));
+    static ClusterOptions() => s_context.CompletionSources.Add(Completion.Of(parsed => ContextNames(parsed.GetValue(s_kubeConfig))));
 
     public static IReadOnlyList<Option> All { get; } = [s_kubeConfig, s_context, s_namespace, s_timeout];
 

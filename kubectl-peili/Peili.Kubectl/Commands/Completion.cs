@@ -47,15 +47,19 @@ internal static class Completion
     /// <summary>Offers the names of objects of the cluster that the command line so far names.</summary>
     public static Func<CompletionContext, IEnumerable<CompletionItem>> Names<T>(Func<Installation, CancellationToken, Task<IReadOnlyList<T>>> read)
         where T : KubernetesObject =>
-        context => Of(() =>
+        Of(parsed =>
         {
-            using var installation = ClusterOptions.Connect(context.ParseResult, s_patience);
+            using var installation = ClusterOptions.Connect(parsed, s_patience);
             using var bound = new CancellationTokenSource(s_patience);
             return [.. read(installation, bound.Token).GetAwaiter().GetResult().Select(item => item.Metadata.Name ?? "")];
         });
 
-    /// <summary>Offers names; none where they cannot be had: at a prompt nobody wants to read why.</summary>
-    public static IEnumerable<CompletionItem> Of(Func<IEnumerable<string>> read)
+    /// <summary>Offers names at a prompt only. Help also queries completion sources, but without a command line.</summary>
+    public static Func<CompletionContext, IEnumerable<CompletionItem>> Of(Func<ParseResult, IEnumerable<string>> read) =>
+        context => context is TextCompletionContext ? TryRead(() => read(context.ParseResult)) : [];
+
+    /// <summary>Returns no names on failure, because an error message would garble the prompt.</summary>
+    private static IEnumerable<CompletionItem> TryRead(Func<IEnumerable<string>> read)
     {
         try
         {

@@ -17,6 +17,12 @@ internal static class AgentCommandLine
         }
 
         var parsed = root.Parse(arguments);
+        if (parsed.Action is HelpWithExamples)
+        {
+            // Before the configuration is read: help is needed most when that is wrong.
+            return await parsed.InvokeAsync();
+        }
+
         try
         {
             arguments = OptionSources.Complete(parsed, arguments, Environment.GetEnvironmentVariable);
@@ -27,7 +33,7 @@ internal static class AgentCommandLine
             return Refuse(exception.Message);
         }
 
-        if (parsed.Action is not HelpWithExamples && parsed.Errors.Count > 0)
+        if (parsed.Errors.Count > 0)
         {
             return Refuse(
                 parsed.UnmatchedTokens is [var unknown, ..] ? $"unknown command or option {Given(unknown, arguments)}; see --help"
