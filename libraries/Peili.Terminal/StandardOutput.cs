@@ -46,8 +46,18 @@ public static partial class StandardOutput
     private static bool IsDumb => Environment.GetEnvironmentVariable("TERM") is null or "" or "dumb";
 
     /// <summary>Asked of the kernel: asking <see cref="Console"/> has it write to the terminal first.</summary>
-    private static (int Width, int Height) SizeOf(int descriptor) =>
-        Ask(descriptor, GetWindowSize, out var size) == 0 && size is { Columns: > 0, Rows: > 0 } ? (size.Columns, size.Rows) : (UsualWidth, UsualHeight);
+    private static (int Width, int Height) SizeOf(int descriptor)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            // macOS has another request number, and on arm64 another calling convention for variadic functions.
+            return Console.WindowWidth > 0 && Console.WindowHeight > 0 ? (Console.WindowWidth, Console.WindowHeight) : (UsualWidth, UsualHeight);
+        }
+
+        return Ask(descriptor, GetWindowSize, out var size) == 0 && size is { Columns: > 0, Rows: > 0 }
+            ? (size.Columns, size.Rows)
+            : (UsualWidth, UsualHeight);
+    }
 
     [LibraryImport("libc", EntryPoint = "ioctl")]
     private static partial int Ask(int descriptor, nuint request, out WindowSize size);
