@@ -12,6 +12,7 @@ paths:
   config: /etc/containerd/config.toml
   hosts: /etc/containerd/certs.d
   root: /var/lib/containerd
+  alternateRoot: /mnt/aks/containers # node pools with kubeletDiskType Temporary
   state: /run/containerd
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'

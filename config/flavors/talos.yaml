@@ -19,6 +19,7 @@ remediation:
 verdict: NeedsConfiguration
 why: 'Layers are discarded after unpacking, and Talos deletes hosts.toml files that it did not write.'
 registryAuth: none
+hostsAccess: read
 podSecurity: 'Enforces the level baseline. The namespace needs the level privileged.'
 steps:
 - finding: LayersDiscarded

@@ -33,6 +33,9 @@ public sealed record Flavor
     /// <summary>Whether the agent's secret can stand in hosts.toml; false where the platform writes these files.</summary>
     public required bool RegistryAuth { get; init; }
 
+    /// <summary>Whether the platform mounts its hosts directory read-only. The agent does not try to write there.</summary>
+    public bool HostsAreReadOnly { get; init; }
+
     /// <summary>What pod security asks for.</summary>
     public required string PodSecurity { get; init; }
 

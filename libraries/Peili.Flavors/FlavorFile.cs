@@ -51,6 +51,12 @@ public static class FlavorFile
                 "none" => false,
                 _ => throw fields.Wrong("registryAuth", "must be header or none"),
             },
+            HostsAreReadOnly = fields.Optional("hostsAccess") switch
+            {
+                null or "write" => false,
+                "read" => true,
+                _ => throw fields.Wrong("hostsAccess", "must be read or write"),
+            },
             PodSecurity = fields.Required("podSecurity"),
             StepTemplates = [.. fields.Mappings("steps").SelectMany(ReadSteps)],
             Confidence = fields.RequiredOneOf<FlavorConfidence>("confidence"),
@@ -69,7 +75,10 @@ public static class FlavorFile
     {
         var paths = new FlavorPaths(
             ReadPath(fields, "socket"), ReadPath(fields, "config"), ReadPath(fields, "dropIns"), ReadPath(fields, "hosts"), ReadPath(fields, "root"),
-            ReadPath(fields, "state"), ReadPath(fields, "units"), ReadPath(fields, "moreHosts"));
+            ReadPath(fields, "state"), ReadPath(fields, "units"), ReadPath(fields, "moreHosts"))
+        {
+            AlternateRoot = ReadPath(fields, "alternateRoot"),
+        };
         fields.Done();
         return paths;
     }

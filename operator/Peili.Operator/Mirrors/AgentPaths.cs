@@ -8,13 +8,19 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
 {
     private const string ContentStore = "io.containerd.content.v1.content";
 
+    /// <summary>The content store on nodes whose root the platform has moved. One DaemonSet serves both kinds of nodes.</summary>
+    private string? AlternateContent { get; init; }
+
     public static AgentPaths Of(ContainerdSpec spec, Flavor flavor, Flavor unknown) => new(
         Said(spec.SocketPath) ?? flavor.Paths.Socket ?? unknown.Paths.Socket!,
         Said(spec.ContentPath) ?? $"{flavor.Paths.Root ?? unknown.Paths.Root}/{ContentStore}",
         Said(spec.HostsPath) ?? flavor.Paths.Hosts ?? unknown.Paths.Hosts!,
         Said(spec.ConfigPath) ?? flavor.Paths.Config ?? unknown.Paths.Config!,
         flavor.Paths.Units,
-        flavor.Paths.MoreHosts);
+        flavor.Paths.MoreHosts)
+    {
+        AlternateContent = spec.ContentPath.Length == 0 && flavor.Paths.AlternateRoot is { } root ? $"{root}/{ContentStore}" : null,
+    };
 
     /// <summary>
     /// The folders of the host that the pod needs at the same place, the read-only ones told apart. The folder of the socket, for a bound file goes stale when containerd
@@ -28,7 +34,8 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
             return
             [
                 .. writable.Select(path => (path, false)),
-                .. new[] { Content, Parent(Config), Units, MoreHosts }.OfType<string>().Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal).Select(path => (path, true)),
+                .. new[] { Content, AlternateContent, Parent(Config), Units, MoreHosts }.OfType<string>()
+                    .Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal).Select(path => (path, true)),
             ];
         }
     }

@@ -75,6 +75,19 @@ public sealed class AgentDaemonSetTests
         (paths.MoreHosts is null || mounts[paths.MoreHosts]).ShouldBeTrue("what the second folder of config_path has is to be copied");
     }
 
+    [Theory]
+    [InlineData("", new[] { "/var/lib/containerd/io.containerd.content.v1.content", "/mnt/aks/containers/io.containerd.content.v1.content" })]
+    [InlineData("/data/content", new[] { "/data/content" })]
+    public void AKS_agent_can_read_the_content_store_on_either_disk(string contentPath, string[] expected)
+    {
+        var pod = Pod(Render("aks", new RegistryMirrorSpec { Containerd = new ContainerdSpec { ContentPath = contentPath } }));
+
+        Container(pod)["volumeMounts"]!.AsArray().Where(mount => (bool?)mount!["readOnly"] == true)
+            .Select(mount => (string)mount!["mountPath"]!)
+            .Where(path => path.EndsWith("content", StringComparison.Ordinal))
+            .ShouldBe(expected);
+    }
+
     /// <summary>A configuration file that nobody named is the one that containerd was started with, which the agent sees on the node.</summary>
     [Fact]
     public void The_agent_finds_out_which_configuration_file_containerd_reads()
