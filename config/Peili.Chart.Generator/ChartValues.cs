@@ -27,6 +27,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("agentImage.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
         Own("imagePullSecrets", "Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.", Schemas.List, new JsonArray()),
         Own("logLevel", "Log level of the operator. Defaults to Information.", Schemas.OneOf("", "Debug", "Information", "Warning", "Error"), ""),
+        Own("logFormat", "Log format of the operator. Defaults to logfmt.", Schemas.OneOf("", "logfmt", "json"), ""),
         Own("startupTaint", "Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.", Schemas.Text("^(([-a-z0-9.]+/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"), ""),
         Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
         Of("resources", "Resource requests and limits of the operator.", Schemas.Resources),

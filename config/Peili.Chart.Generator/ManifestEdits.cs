@@ -66,6 +66,7 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         spec["replicas"] = Inline("replicas", spec["replicas"]);
         var container = spec["template"]!["spec"]!["containers"]![0]!;
         container["args"]!.AsArray().Add(text.Item(".Values.logLevel", "--log-level={{ . }}"));
+        container["args"]!.AsArray().Add(text.Item(".Values.logFormat", "--log-format={{ . }}"));
         container["args"]!.AsArray().Add(text.Item(".Values.startupTaint", "--startup-taint={{ . }}"));
         var agent = container["env"]!.AsArray().Single(variable => (string)variable!["name"]! == "PEILI_AGENT_IMAGE")!;
         agent["value"] = Image("agentImage", (string)agent["value"]!);

@@ -30,6 +30,9 @@ imagePullSecrets: []
 # Log level of the operator. Defaults to Information.
 logLevel: ""
 
+# Log format of the operator. Defaults to logfmt.
+logFormat: ""
+
 # Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.
 startupTaint: ""
 

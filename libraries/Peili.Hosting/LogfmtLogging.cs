@@ -23,4 +23,18 @@ public static class LogfmtLogging
         });
         logging.Services.AddSingleton<ConsoleFormatter, LogfmtFormatter>();
     }
+
+    /// <summary>Selects the format of the log that <see cref="AddLogfmt"/> has set up.</summary>
+    public static void UseLogFormat(this IServiceCollection services, LogFormat format)
+    {
+        if (format == LogFormat.Json)
+        {
+            services.Configure<ConsoleLoggerOptions>(console => console.FormatterName = ConsoleFormatterNames.Json);
+            services.Configure<JsonConsoleFormatterOptions>(json =>
+            {
+                json.UseUtcTimestamp = true;
+                json.TimestampFormat = "yyyy-MM-dd'T'HH':'mm':'ss.fff'Z'";
+            });
+        }
+    }
 }

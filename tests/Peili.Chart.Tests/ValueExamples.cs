@@ -24,6 +24,7 @@ internal static class ValueExamples
         ("agentImage.digest", $"\"sha256:{new string('b', 64)}\"", [Operator]),
         ("imagePullSecrets", """[{"name":"login"}]""", [Operator, Release]),
         ("logLevel", "\"Debug\"", [Operator]),
+        ("logFormat", "\"json\"", [Operator]),
         ("startupTaint", "\"example.com/starting\"", [Operator, Release]),
         ("crds.install", "false", ["CustomResourceDefinition registrymirrors.peili.dev", "CustomResourceDefinition nodemirrorstatuses.peili.dev", "CustomResourceDefinition imagesets.peili.dev"]),
         ("resources", """{"limits":{"memory":"1Gi"}}""", [Operator, Release]),

@@ -57,6 +57,9 @@ spec:
         {{- with .Values.logLevel }}
         - --log-level={{ . }}
         {{- end }}
+        {{- with .Values.logFormat }}
+        - --log-format={{ . }}
+        {{- end }}
         {{- with .Values.startupTaint }}
         - --startup-taint={{ . }}
         {{- end }}

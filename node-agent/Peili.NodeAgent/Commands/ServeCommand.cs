@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using Peili.Hosting;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Upstream;
 using Peili.Terminal;
@@ -37,7 +38,7 @@ internal static class ServeCommand
         ThreadPool.SetMinThreads(MinPoolThreads, MinPoolThreads);
         SystemAuthorities.HideFromRuntime();
         var options = ServeOptions.Bind(parsed);
-        await using var agent = AgentHost.Build(options);
+        await using var agent = AgentHost.Build(options, services => services.UseLogFormat(options.LogFormat));
         try
         {
             await agent.StartAsync(cancellationToken);

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Peili.Containerd;
 using Peili.Flavors;
+using Peili.Hosting;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Registry;
 using Peili.Overlay;
@@ -35,6 +36,16 @@ internal static class ServeOptions
         Description = "containerd's gRPC socket.",
         HelpName = "PATH",
         DefaultValueFactory = _ => "/run/containerd/containerd.sock",
+        Validators =
+        {
+            result =>
+            {
+                if (result.Tokens is [{ Value: var path }] && !path.StartsWith('/'))
+                {
+                    result.AddError($"--containerd-socket must be an absolute path, not \"{path}\"");
+                }
+            },
+        },
     };
 
     private static readonly Option<string> ContainerdNamespace = new("--containerd-namespace")
@@ -111,6 +122,9 @@ internal static class ServeOptions
         LogLevel.Information,
         ("Debug", LogLevel.Debug), ("Information", LogLevel.Information), ("Warning", LogLevel.Warning), ("Error", LogLevel.Error));
 
+    private static readonly Option<Word<LogFormat>> Format = WordOption.Create(
+        "--log-format", "Format of log lines.", LogFormat.Logfmt, ("logfmt", LogFormat.Logfmt), ("json", LogFormat.Json));
+
     private static readonly Option<string?> ClusterKeyFile = new("--cluster-key-file")
     {
         Description = "File with the keys for UDP between agents: one base64-encoded 256-bit key per line. The first encrypts, all decrypt (reloaded on change).",
@@ -148,6 +162,7 @@ internal static class ServeOptions
             CommonOptions.OperationsAddress, Seeds, SeedFile, CommonOptions.Registries, Filters, ResolveTags, PrivateImagePolicy, PublicImages, CommonOptions.RegistryAuthentication,
             ClusterKeyFile, TlsAuthorities, TlsCertificate, TlsKey, CommonOptions.StatePath,
             CommonOptions.HostsDirectory, HostsOptions.Mirrors, HostsOptions.RegistriesYaml, HostsOptions.ReplaceExisting, HostsOptions.NoUpstream, Level, Insecure,
+            Format,
         }.Concat(RelayArguments.All).Concat(MetricsArguments.All))
         {
             command.Options.Add(option);
@@ -197,6 +212,7 @@ internal static class ServeOptions
             MetricsFiles = metrics?.Files ?? new MetricsFiles(null, null, null),
             OtlpEndpoint = MetricsArguments.BindOtlp(parsed),
             LogLevel = parsed.GetRequiredValue(Level).Value,
+            LogFormat = parsed.GetRequiredValue(Format).Value,
         };
     }
 

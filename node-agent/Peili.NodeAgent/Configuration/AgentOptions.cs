@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using Peili.Hosting;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Registry;
 
@@ -80,4 +81,6 @@ internal sealed record AgentOptions
     public Uri? OtlpEndpoint { get; init; }
 
     public required LogLevel LogLevel { get; init; }
+
+    public LogFormat LogFormat { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Peili.Hosting;
 
 namespace Peili.Operator.Commands;
 
@@ -27,4 +28,6 @@ internal sealed record OperatorOptions
     public string? StartupTaint { get; init; }
 
     public required LogLevel LogLevel { get; init; }
+
+    public LogFormat LogFormat { get; init; }
 }

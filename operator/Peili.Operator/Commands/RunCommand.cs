@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
 using System.Net.Sockets;
+using Peili.Hosting;
 using Peili.Operator.Hosting;
 using Peili.Operator.Resources;
 
@@ -67,6 +68,12 @@ internal static class RunCommand
         DefaultValueFactory = _ => LogLevel.Information,
     };
 
+    private static readonly Option<LogFormat> s_logFormat = new("--log-format")
+    {
+        Description = "Format of log lines: logfmt (the default) or json.",
+        HelpName = "FORMAT",
+    };
+
     public static Command Create()
     {
         var command = new Command(
@@ -74,6 +81,7 @@ internal static class RunCommand
             "Run the operator until SIGTERM. Replicas elect a leader through a Lease; the others stand by. Exit status 75: lost leadership, restart the process.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_namespace, s_agentImage, s_probeAddress, s_metricsAddress, s_pageAddress, s_startupTaint, s_logLevel,
+            s_logFormat,
         };
         command.SetAction(RunAsync);
         return command;
@@ -92,6 +100,7 @@ internal static class RunCommand
             MetricsAddress = parsed.GetRequiredValue(s_metricsAddress),
             StartupTaint = parsed.GetValue(s_startupTaint) ?? Variable("PEILI_STARTUP_TAINT"),
             LogLevel = parsed.GetRequiredValue(s_logLevel),
+            LogFormat = parsed.GetValue(s_logFormat),
         };
         await using var host = OperatorHost.Build(options, ApiServerOptions.Read(parsed));
         var leadership = host.Services.GetRequiredService<Leadership>();

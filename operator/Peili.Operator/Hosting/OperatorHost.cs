@@ -40,6 +40,7 @@ internal static class OperatorHost
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddLogfmt(options.LogLevel);
+        builder.Services.UseLogFormat(options.LogFormat);
         builder.Services.AddSingleton<RecentProblems>();
         builder.Services.AddSingleton<ILoggerProvider>(provider => provider.GetRequiredService<RecentProblems>());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>

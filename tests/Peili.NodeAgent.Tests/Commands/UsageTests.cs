@@ -29,6 +29,8 @@ public sealed class UsageTests
     [InlineData("serve --insecure --public-image docker.io/library/redis:7", "--public-image")]
     [InlineData("serve --insecure --registry-auth basic", "--registry-auth")]
     [InlineData("serve --insecure --log-level loud", "--log-level")]
+    [InlineData("serve --insecure --log-format xml", "--log-format")]
+    [InlineData("serve --insecure --containerd-socket containerd.sock", "--containerd-socket")]
     [InlineData("serve --insecure --node-name a --node-name b", "--node-name")]
     [InlineData("serve --insecure --config", "--config")]
     [InlineData("serve --insecure --config /nonexistent.yaml", "--config")]
