@@ -45,8 +45,8 @@ chart: crds ## Make the Helm chart in config/chart, and config/legacy for Kubern
 
 manifests: chart ## Build dist/install.yaml, and dist/install-legacy.yaml for Kubernetes before 1.25
 	@mkdir -p dist
-	@kubectl kustomize config/default >dist/install.yaml
-	@kubectl kustomize config/legacy >dist/install-legacy.yaml
+	@scripts/manifests default >dist/install.yaml
+	@scripts/manifests legacy >dist/install-legacy.yaml
 
 images: programs ## Pack agent and operator as OCI archives in artifacts/images, without Docker (ARCHITECTURE=arm64; BASE_IMAGE= for another base than Debian's packages)
 	@ARCHITECTURE=$(ARCHITECTURE) scripts/build-images

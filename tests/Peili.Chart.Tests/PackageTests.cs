@@ -19,22 +19,62 @@ public sealed class PackageTests : IDisposable
         Assert.SkipUnless(File.Exists(Checkout.PathOf("artifacts", "bin", "kubectl-peili")), "artifacts/bin has no programs (make programs)");
         Assert.SkipWhen(Helm.Three.WhyNot is not null, Helm.Three.WhyNot ?? "");
         var dist = Path.Combine(_folder, "dist");
-        var packing = await Command.RunAsync("env", [$"DIST={dist}", "REGISTRY=registry.example:5000/team", Checkout.PathOf("scripts", "package")], "", Cancellation);
+        string[] variables = [$"DIST={dist}", "REGISTRY=registry.example:5000/team", "REPOSITORY_URL=https://git.example/team/peili"];
+        var packing = await Command.RunAsync("env", [.. variables, Checkout.PathOf("scripts", "package")], "", Cancellation);
         Assert.SkipWhen(packing.ExitCode == 69, packing.Error);
         packing.OutputOrThrow("scripts/package");
 
         var manifest = await File.ReadAllTextAsync(Path.Combine(dist, "install.yaml"), Cancellation);
-        var chart = await Helm.Three.RunAsync(["template", "peili", Directory.GetFiles(dist, "peili-*.tgz").Single(file => !file.Contains("agent", StringComparison.Ordinal))], Cancellation);
+        var archive = Directory.GetFiles(dist, "peili-*.tgz").ShouldHaveSingleItem();
+        var chart = await Helm.Three.RunAsync(["template", "peili", archive, "--set", "metrics.prometheusRules.enabled=true"], Cancellation);
         foreach (var text in new[] { manifest, chart.OutputOrThrow("helm template") })
         {
             text.ShouldContain("image: registry.example:5000/team/peili-operator:");
             text.ShouldContain("value: registry.example:5000/team/peili-agent:");
             text.ShouldNotContain("peili.dev/peili-");
+            text.ShouldContain("imagePullPolicy: IfNotPresent");
         }
+
+        var version = typeof(PackageTests).Assembly.GetName().Version!.ToString(3);
+        chart.Output.ShouldContain($"runbook_url: \"https://git.example/team/peili/blob/v{version}/docs/operations.md#peiliagentdown\"");
+        (await File.ReadAllTextAsync(Path.Combine(dist, "krew.yaml"), Cancellation))
+            .ShouldContain($"uri: https://git.example/team/peili/releases/download/v{version}/kubectl-peili-{version}-linux-");
 
         (await Command.RunAsync("kubectl", ["kustomize", dist], "", Cancellation)).OutputOrThrow("kubectl kustomize").ShouldContain("image: registry.example:5000/team/peili-operator:");
         (await Command.RunAsync("sh", ["-c", "cd \"$0\" && sha256sum --check --quiet SHA256SUMS && tar -xzf peili-agent-*.tar.gz && ./peili-agent version", dist], "", Cancellation))
             .OutputOrThrow("the agent's archive").ShouldNotBeEmpty();
+    }
+
+    [Fact]
+    public async Task Manifests_without_a_registry_use_imported_images_and_never_pull_the_operator()
+    {
+        Assert.SkipWhen(Kubectl.WhyNot is not null, Kubectl.WhyNot ?? "");
+
+        var result = await Command.RunAsync("env", ["REGISTRY=", Checkout.PathOf("scripts", "manifests")], "", Cancellation);
+
+        result.OutputOrThrow("scripts/manifests").ShouldMatch(@"image: peili\.dev/peili-operator:\S+\s+imagePullPolicy: Never");
+    }
+
+    [Theory]
+    [InlineData("99.0", 0, "")]
+    [InlineData("2.3", 1, "needs glibc 2.")]
+    public async Task Release_check_refuses_a_program_that_needs_a_newer_glibc(string supported, int status, string error)
+    {
+        var result = await Command.RunAsync("env", [$"GLIBC={supported}", Checkout.PathOf("scripts", "check-glibc"), "/bin/sh"], "", Cancellation);
+
+        result.ExitCode.ShouldBe(status, result.Error);
+        result.Error.ShouldContain(error);
+    }
+
+    [Fact]
+    public async Task Krew_manifest_lists_the_plugin_for_every_platform()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "kubectl-peili-1.0.0-rc.1-darwin-arm64.tar.gz"), "", Cancellation);
+        await File.WriteAllTextAsync(Path.Combine(_folder, "kubectl-peili-1.0.0-rc.1-linux-amd64.tar.gz"), "", Cancellation);
+
+        var result = await Command.RunAsync(Checkout.PathOf("scripts", "krew-manifest"), [_folder, "1.0.0-rc.1"], "", Cancellation);
+
+        result.OutputOrThrow("krew-manifest").ShouldMatch(@"(?s)os: darwin\s+arch: arm64\n.*os: linux\s+arch: amd64\n");
     }
 
     [Fact]
