@@ -27,6 +27,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
+    private readonly bool _isReadOnly = options.Flavor is { } name && FlavorCatalog.Load().Get(name).HostsAreReadOnly;
 
     private readonly RevertedHosts _reverted = new(options.StatePath);
     private readonly Channel<HostsRevision> _revisions =
@@ -199,6 +200,13 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private HostsReading Read(HostRoot host, ReleaseNumber? release) => HostsReading.Find(
         host, options.ContainerdConfig ?? DaemonStartup.Find(HostRoot.Own, options.ContainerdSocket)?.ConfigFile ?? _usualConfigFile, options.HostsDirectory!, release);
 
+    /// <summary>The platform writes the files, and <c>check</c> reports whether they name the agent.</summary>
+    private HostsState ReadOnlyState() => options.Hosts is { Mirrors.Count: 0, Upstream: true, ReplaceExisting: false, Registries: null }
+        ? new HostsState(HostsStep.Mirrored, null)
+        : new HostsState(
+            HostsStep.Failed,
+            $"{options.HostsDirectory} is read-only on {options.Flavor}: set other mirrors and the upstream fallback in the machine configuration");
+
     private HostsState TryKeep()
     {
         try
@@ -206,6 +214,11 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             if (HostsTarget.IsReleased(options.StatePath))
             {
                 return new HostsState(HostsStep.Released, null);
+            }
+
+            if (_isReadOnly)
+            {
+                return ReadOnlyState();
             }
 
             if (IsWaitingForVersion || _isSuspended)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Tests.Support;
 
@@ -60,10 +61,28 @@ public sealed class HostsKeeperTests : IDisposable
         (Written, keeper.State.Step).ShouldBe(($"{ours}# edited since\n", HostsStep.Pending));
     }
 
-    private (HostsKeeper Keeper, ManualTimeProvider Time) Start()
+    [Theory]
+    [InlineData(true, "Mirrored")]
+    [InlineData(false, "Failed")]
+    public void Agent_on_Talos_writes_nothing_and_fails_only_for_options_that_it_cannot_apply(bool hasFallback, string step)
+    {
+        var before = Written;
+        var (keeper, time) = Start(options => options with { Flavor = "talos", Registries = ["docker.io"], Hosts = new() { Upstream = hasFallback } });
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        keeper.Acquire();
+
+        keeper.State.Step.ToString().ShouldBe(step);
+        Directory.GetFileSystemEntries(_directory.PathOf("certs.d")).ShouldHaveSingleItem();
+        keeper.Release().ShouldBeEmpty();
+        Written.ShouldBe(before);
+    }
+
+    private (HostsKeeper Keeper, ManualTimeProvider Time) Start(Func<AgentOptions, AgentOptions>? change = null)
     {
         var time = new ManualTimeProvider();
         var options = TestOptions.Default with { HostsDirectory = _directory.PathOf("certs.d"), StatePath = _directory.PathOf("state"), RegistryAddress = new(System.Net.IPAddress.Loopback, 29950) };
+        options = change?.Invoke(options) ?? options;
         return (AgentHost.Build(options, services => services.AddSingleton<TimeProvider>(time)).Services.GetRequiredService<HostsKeeper>(), time);
     }
 }
