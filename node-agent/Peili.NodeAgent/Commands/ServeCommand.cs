@@ -41,19 +41,13 @@ internal static class ServeCommand
         await using var agent = AgentHost.Build(options, services => services.UseLogFormat(options.LogFormat));
         try
         {
-            await agent.StartAsync(cancellationToken);
-            await agent.WaitForShutdownAsync(cancellationToken);
+            await agent.RunUntilStoppedAsync(cancellationToken);
             return Environment.ExitCode;
         }
         catch (SocketException exception) when (!agent.Lifetime.ApplicationStarted.IsCancellationRequested)
         {
             throw new IOException(
                 $"cannot listen on {string.Join(", ", new[] { options.RegistryAddress, options.PeerAddress, options.OperationsAddress, options.MetricsAddress }.OfType<IPEndPoint>())}: {exception.Message}. {Advice(exception.SocketErrorCode)}", exception);
-        }
-        finally
-        {
-            // After a failed start, the host would log each service that its disposal cancels as a crash.
-            agent.Lifetime.StopApplication();
         }
     }
 

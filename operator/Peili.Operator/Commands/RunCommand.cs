@@ -104,17 +104,7 @@ internal static class RunCommand
         };
         await using var host = OperatorHost.Build(options, ApiServerOptions.Read(parsed));
         var leadership = host.Services.GetRequiredService<Leadership>();
-        try
-        {
-            await host.StartAsync(cancellationToken);
-            await host.WaitForShutdownAsync(cancellationToken);
-        }
-        finally
-        {
-            // After a failed start, the host would log each service that its disposal cancels as a crash.
-            host.Lifetime.StopApplication();
-        }
-
+        await host.RunUntilStoppedAsync(cancellationToken);
         return leadership.IsLost ? LeadershipLost : Environment.ExitCode;
     }
 
