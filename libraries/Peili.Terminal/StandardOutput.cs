@@ -51,7 +51,9 @@ public static partial class StandardOutput
         if (!OperatingSystem.IsLinux())
         {
             // macOS has another request number, and on arm64 another calling convention for variadic functions.
-            return Console.WindowWidth > 0 && Console.WindowHeight > 0 ? (Console.WindowWidth, Console.WindowHeight) : (UsualWidth, UsualHeight);
+            return Console.WindowWidth > 0 && Console.WindowHeight > 0
+                ? (Console.WindowWidth, Console.WindowHeight)
+                : (UsualWidth, UsualHeight);
         }
 
         return Ask(descriptor, GetWindowSize, out var size) == 0 && size is { Columns: > 0, Rows: > 0 }

@@ -122,7 +122,9 @@ internal sealed class BoundedYamlParser(string text) : IParser
     }
 
     private (int Nodes, int Height) Resolve(AnchorName anchor) =>
-        _anchors.TryGetValue(anchor, out var size) ? size ?? throw Error($"*{anchor} contains itself") : throw Error($"there is no &{anchor}");
+        _anchors.TryGetValue(anchor, out var size)
+            ? size ?? throw Error($"*{anchor} contains itself")
+            : throw Error($"there is no &{anchor}");
 
     private YamlException Error(string message) => new(Current!.Start, Current.End, message);
 

@@ -33,7 +33,8 @@ public sealed partial class DeployTests
 
         result.ExitCode.ShouldBe(0, result.Output + result.Error);
         result.Output.ShouldMatch(@"node1 +default +\w+ +Compatible +True");
-        var pods = await cluster.KubectlAsync(["get", "pods", "-n", "peili-system", "-o", "jsonpath={.items[*].spec.containers[*].image}"], Cancellation);
+        var pods = await cluster.KubectlAsync(
+            ["get", "pods", "-n", "peili-system", "-o", "jsonpath={.items[*].spec.containers[*].image}"], Cancellation);
         pods.OutputOrThrow("kubectl get pods").Split(' ').Select(image => image[..image.LastIndexOf(':')]).Distinct()
             .ShouldBe([$"{UpstreamRegistry.Host}/team/peili-agent", $"{UpstreamRegistry.Host}/team/peili-operator"], ignoreOrder: true);
     }

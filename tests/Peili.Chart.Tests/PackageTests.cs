@@ -26,7 +26,8 @@ public sealed class PackageTests : IDisposable
 
         var manifest = await File.ReadAllTextAsync(Path.Combine(dist, "install.yaml"), Cancellation);
         var archive = Directory.GetFiles(dist, "peili-*.tgz").ShouldHaveSingleItem();
-        var chart = await Helm.Three.RunAsync(["template", "peili", archive, "--set", "metrics.prometheusRules.enabled=true"], Cancellation);
+        var chart = await Helm.Three.RunAsync(
+            ["template", "peili", archive, "--set", "metrics.prometheusRules.enabled=true"], Cancellation);
         foreach (var text in new[] { manifest, chart.OutputOrThrow("helm template") })
         {
             text.ShouldContain("image: registry.example:5000/team/peili-operator:");
@@ -60,7 +61,8 @@ public sealed class PackageTests : IDisposable
     [InlineData("2.3", 1, "needs glibc 2.")]
     public async Task Release_check_refuses_a_program_that_needs_a_newer_glibc(string supported, int status, string error)
     {
-        var result = await Command.RunAsync("env", [$"GLIBC={supported}", Checkout.PathOf("scripts", "check-glibc"), "/bin/sh"], "", Cancellation);
+        var result = await Command.RunAsync(
+            "env", [$"GLIBC={supported}", Checkout.PathOf("scripts", "check-glibc"), "/bin/sh"], "", Cancellation);
 
         result.ExitCode.ShouldBe(status, result.Error);
         result.Error.ShouldContain(error);

@@ -44,8 +44,8 @@ public sealed class HelpTests : IDisposable
 
     private async Task<string> HelpAsync(string program, string[] command, string[] environment)
     {
-        var result = await Command.RunAsync(
-            "env", [$"HOME={_home}", .. environment, Programs.Find(program)!, .. command, "--help"], "", TestContext.Current.CancellationToken);
+        string[] arguments = [$"HOME={_home}", .. environment, Programs.Find(program)!, .. command, "--help"];
+        var result = await Command.RunAsync("env", arguments, "", TestContext.Current.CancellationToken);
 
         var call = string.Join(' ', [.. environment, program, .. command]);
         result.Error.ShouldBeEmpty(call);

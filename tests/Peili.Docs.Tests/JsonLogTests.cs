@@ -46,7 +46,8 @@ public sealed class JsonLogTests : IDisposable
     private async Task AssertJsonAsync(string program, string arguments)
     {
         // timeout ends the program if this process is killed.
-        using var process = Process.Start(new ProcessStartInfo("timeout", ["120", Programs.Find(program)!, .. arguments.Split(' '), "--log-format", "json"])
+        string[] command = ["120", Programs.Find(program)!, .. arguments.Split(' '), "--log-format", "json"];
+        using var process = Process.Start(new ProcessStartInfo("timeout", command)
         {
             WorkingDirectory = _folder,
             RedirectStandardError = true,
@@ -60,7 +61,8 @@ public sealed class JsonLogTests : IDisposable
             var entry = JsonNode.Parse(line)!;
             ((string?)entry["Message"]).ShouldNotBeNullOrEmpty();
             ((string?)entry["LogLevel"]).ShouldNotBeNullOrEmpty();
-            DateTimeOffset.Parse((string)entry["Timestamp"]!, CultureInfo.InvariantCulture).ShouldBe(DateTimeOffset.UtcNow, TimeSpan.FromMinutes(10));
+            DateTimeOffset.Parse((string)entry["Timestamp"]!, CultureInfo.InvariantCulture)
+                .ShouldBe(DateTimeOffset.UtcNow, TimeSpan.FromMinutes(10));
         }
         finally
         {

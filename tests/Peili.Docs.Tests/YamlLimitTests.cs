@@ -3,7 +3,7 @@ using Peili.LocalCluster.Processes;
 
 namespace Peili.Docs.Tests;
 
-/// <summary>Every YAML file that users supply has the limits that docs/agent.md names. The programs run as processes: stacks may overflow.</summary>
+/// <summary>Every YAML file that users supply has the limits that docs/agent.md names.</summary>
 public sealed class YamlLimitTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("peili-yaml-").FullName;

@@ -72,5 +72,6 @@ internal sealed class YamlFile(string name)
     /// <summary>What is wrong with a node.</summary>
     public UsageException Wrong(YamlNode node, string message) => new($"{name}:{node.Start.Line}:{node.Start.Column}: {message}");
 
-    public static bool IsNothing(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain } scalar && YamlWords.IsNull(scalar.Value);
+    public static bool IsNothing(YamlNode node) =>
+        node is YamlScalarNode { Style: ScalarStyle.Plain } scalar && YamlWords.IsNull(scalar.Value);
 }

@@ -205,7 +205,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         ? new HostsState(HostsStep.Mirrored, null)
         : new HostsState(
             HostsStep.Failed,
-            $"{options.HostsDirectory} is read-only on {options.Flavor}: set other mirrors and the upstream fallback in the machine configuration");
+            $"{options.HostsDirectory} is read-only on {options.Flavor}: set mirrors and fallback in the machine configuration");
 
     private HostsState TryKeep()
     {

@@ -35,7 +35,8 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
             [
                 .. writable.Select(path => (path, false)),
                 .. new[] { Content, AlternateContent, Parent(Config), Units, MoreHosts }.OfType<string>()
-                    .Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal).Select(path => (path, true)),
+                    .Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal)
+                    .Select(path => (path, true)),
             ];
         }
     }

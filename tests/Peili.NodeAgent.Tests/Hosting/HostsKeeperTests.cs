@@ -67,7 +67,8 @@ public sealed class HostsKeeperTests : IDisposable
     public void Agent_on_Talos_writes_nothing_and_fails_only_for_options_that_it_cannot_apply(bool hasFallback, string step)
     {
         var before = Written;
-        var (keeper, time) = Start(options => options with { Flavor = "talos", Registries = ["docker.io"], Hosts = new() { Upstream = hasFallback } });
+        var (keeper, time) = Start(
+            options => options with { Flavor = "talos", Registries = ["docker.io"], Hosts = new() { Upstream = hasFallback } });
 
         time.Advance(TimeSpan.FromMinutes(1));
         keeper.Acquire();

@@ -76,7 +76,8 @@ public sealed class AgentDaemonSetTests
     }
 
     [Theory]
-    [InlineData("", new[] { "/var/lib/containerd/io.containerd.content.v1.content", "/mnt/aks/containers/io.containerd.content.v1.content" })]
+    [InlineData(
+        "", new[] { "/var/lib/containerd/io.containerd.content.v1.content", "/mnt/aks/containers/io.containerd.content.v1.content" })]
     [InlineData("/data/content", new[] { "/data/content" })]
     public void AKS_agent_can_read_the_content_store_on_either_disk(string contentPath, string[] expected)
     {
