@@ -213,6 +213,7 @@ public sealed class UpstreamRegistry : IAsyncDisposable
                      server { listen {{MarkAddress}}; return 204; }
                      server {
                          listen {{listen}};
+                         client_max_body_size 0;
                          access_log {{directory}}/access.log requests;
                          proxy_http_version 1.1;
                          proxy_set_header Connection "";
