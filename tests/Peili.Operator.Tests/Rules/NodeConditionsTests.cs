@@ -47,6 +47,14 @@ public sealed class NodeConditionsTests
     }))).ShouldContain("Ready=False/HostsFailed");
 
     [Fact]
+    public void Reverted_hosts_files_are_reported_with_the_agents_explanation()
+    {
+        var ready = Conditions(Seen(Report(reply => (reply.Registries[0].State, reply.Registries[0].Message) = ("Reverted", "why"))))[0];
+
+        (ready.Status, ready.Reason, ready.Message).ShouldBe(("False", "HostsReverted", "why"));
+    }
+
+    [Fact]
     public void An_agent_that_was_never_asked_is_unknown() => Reasons(Seen(null)).ShouldStartWith("Ready=Unknown/NotAsked");
 
     [Fact]
