@@ -10,6 +10,10 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     /// <summary>Whether nothing more is to be expected of this pod.</summary>
     public bool IsSettled => IsPulled || Reason is not null;
 
-    /// <summary>Whether the registry does not have the image, in the words of containerd.</summary>
-    public bool IsNotFound => Reason is not null && (Message.Contains("code = NotFound", StringComparison.Ordinal) || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
+    /// <summary>
+    /// Whether the registry does not have the image, in the words of containerd. If a download fails after the name was resolved,
+    /// containerd reports the agent's 404 whatever the registry's reason was.
+    /// </summary>
+    public bool IsNotFound => Reason is not null && Message.Contains("failed to resolve", StringComparison.Ordinal)
+        && (Message.Contains("code = NotFound", StringComparison.Ordinal) || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
 }
