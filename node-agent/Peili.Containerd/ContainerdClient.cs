@@ -93,6 +93,22 @@ public sealed class ContainerdClient : IDisposable
         return images;
     }
 
+    /// <summary>Returns the time of an image's last pull or import; null if there is no such image.</summary>
+    public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(string name, TimeSpan timeout, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
+            return response.Image?.UpdatedAt is { } at
+                ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
+                : null;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Lists the committed blobs. Those not named by SHA-256 are left out.</summary>
     public async IAsyncEnumerable<ContentInfo> ListContentAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

@@ -164,7 +164,7 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
     }
 
     [Fact]
-    public async Task With_upstream_on_a_pull_by_digest_costs_it_one_question()
+    public async Task With_upstream_on_a_pull_by_digest_costs_it_one_question_and_one_probe()
     {
         await PrepareAsync();
         await using var front = await StartFrontAsync();
@@ -174,8 +174,7 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
 
         await PullAsync(Nodes.Second, image.ByDigest);
 
-        var asked = front.Requests.Skip(before).Where(request => request.Path != "/v2/").ToArray();
-        asked.ShouldHaveSingleItem().Method.ShouldBe("HEAD", string.Join('\n', asked.AsEnumerable()));
+        ShouldBeOneHeadAndProbe([.. front.Requests.Skip(before).Where(request => request.Path != "/v2/")]);
     }
 
     [Theory]
@@ -276,6 +275,13 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         var before = front.Requests.Count;
         (await node.Containerd.PullAsync(reference, Patience, Cancelled)).Succeeded.ShouldBeFalse(reference);
         return [.. front.Requests.Skip(before).Where(request => request.Path != "/v2/")];
+    }
+
+    /// <summary>There is no probe if the agent has sent one in the last five seconds.</summary>
+    private static void ShouldBeOneHeadAndProbe(FrontRequest[] asked)
+    {
+        asked.Length.ShouldBeInRange(1, 2, string.Join('\n', asked.AsEnumerable()));
+        asked.ShouldAllBe(request => request.Method == "HEAD");
     }
 
     /// <summary>Leaves a node as it was before there was an agent.</summary>

@@ -77,9 +77,12 @@ public sealed record RegistryHost(string Url)
     /// <param name="agent">Host and port of the agent.</param>
     public static RegistryHost? FindReferred(IEnumerable<RegistryHost> hosts, string agent) =>
         hosts.FirstOrDefault(host => host.Resolves && (host.Url.Length == 0 || GoUrl.Authority(host.Url) != agent)) is { } found
-            && !found.Headers.Keys.Any(header => s_credentials.Contains(header, StringComparer.OrdinalIgnoreCase))
+            && !found.Headers.Keys.Any(IsCredential)
             ? found
             : null;
+
+    /// <summary>Returns true for a header that containerd drops when it follows a redirect to another host.</summary>
+    public static bool IsCredential(string header) => s_credentials.Contains(header, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>This host with the certificates and headers of another one.</summary>
     public RegistryHost WithSettingsOf(RegistryHost other) =>

@@ -49,7 +49,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
                 }
 
                 // Who has lost all above it goes upstream early, while those below still wait: otherwise all would give up at the same moment.
-                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause || (_roundsWithoutParent > 1 && services.Peers.Policy.IsUp(content.Registry))))
+                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause || (_roundsWithoutParent > 1 && services.Peers.Policy.CanFallBack(_clock, content.Registry))))
                 {
                     return null;
                 }
@@ -104,7 +104,7 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
             }
 
             using var cut = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var patience = services.Peers.Policy.OpeningOf(content.Registry);
+            var patience = services.Peers.Policy.OpeningOf(content);
             cut.CancelAfter(patience);
             var answer = await services.Client.SendAsync(
                 HttpMethod.Get, peer, content, new ByteRange(offset, end - 1), cut.Token, new RelayQuestion(services.Options.NodeName, lease!.Ordinal, Wait), patience / 2);

@@ -190,7 +190,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     private async ValueTask<Grant> AskAsync(long offset, GrantReason reason, TimeSpan patience, CancellationToken cancellationToken)
     {
         // A tracker would name a holder that failed for another blob again and again. Without upstream that is right: it may be back in a moment.
-        var failed = services.Peers.Policy.IsUp(content.Registry) ? [.. _search.Failed.Union(overlay.GetAvoided(), StringComparer.Ordinal)] : _search.Failed;
+        var failed = services.Peers.Policy.CanFallBack(_clock, content.Registry) ? [.. _search.Failed.Union(overlay.GetAvoided(), StringComparer.Ordinal)] : _search.Failed;
         try
         {
             var grant = await overlay.AskRoleAsync(
@@ -229,7 +229,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     {
         // In the middle of a transfer those that are ahead have the byte already.
         var wait = isFirst || left < TransferLimits.OpenTimeout ? left : TransferLimits.OpenTimeout;
-        if (_search.HasMore && left > SignOfLife && !services.Peers.Policy.IsDown(content.Registry))
+        if (_search.HasMore && left > SignOfLife && !services.Peers.Policy.IsDown(content))
         {
             // A node that waits for a byte is as silent as one that hangs. So it is first asked not to wait. Without upstream, a busy node is not given up so soon.
             var start = services.Time.GetTimestamp();
@@ -260,7 +260,7 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
         var question = new RelayQuestion(services.Options.NodeName, lease.Ordinal, wait);
         var answer = await services.Client.SendAsync(
             HttpMethod.Get, peer, content, offset == 0 && end is null ? null : new ByteRange(offset, end - 1), cut.Token, IsSmall ? null : question,
-            handshake: services.Peers.Policy.OpeningOf(content.Registry) / 2);
+            handshake: services.Peers.Policy.OpeningOf(content) / 2);
         LogAnswer(services.Logger, peer, lease.Digest, offset, answer.Outcome, answer.Reason, new NameList(answer.Instead), new NameList(answer.Path));
         return answer;
     }

@@ -17,7 +17,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
     public WatchReply Watch(WatchRequest request)
     {
         _request = request;
-        kept.Set(request.Kept.Select(NameOf));
+        kept.Set(request.Kept.Select(NameOf), request.Images.Select(NameOf));
         return new WatchReply();
     }
 

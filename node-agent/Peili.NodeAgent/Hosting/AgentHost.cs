@@ -82,10 +82,12 @@ internal static class AgentHost
         services.AddSingleton(new RegistryAccess(
             options.RegistryAuthentication == RegistryAuthentication.Header ? RegistrySecretFile.ReadOrCreate(options.StatePath) : null));
         services.AddSingleton(provider => new ContainerdProxy(options, HostRoot.Own, ContainerdProxy.OfThisProcess(), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(provider => new UpstreamClient(provider.GetRequiredService<ContainerdProxy>()));
+        services.AddSingleton<RegistryClient>();
+        services.AddSingleton<ContainerdProbe>();
+        services.AddSingleton<IHostProbe, HostProbe>();
         services.AddSingleton<UpstreamRoutes>();
         services.AddSingleton<KnownRegistries>();
-        services.AddSingleton<UpstreamProbe>();
+        services.AddSingleton<RegistryHealth>();
         services.AddSingleton<ResolutionPolicy>();
         services.AddSingleton<Referrals>();
         services.AddSingleton<ReferralEndpoint>();
@@ -93,6 +95,8 @@ internal static class AgentHost
         services.AddSingleton<RegistryTags>();
         services.AddSingleton<KeptImages>();
         services.AddSingleton<NamedPulls>();
+        services.AddSingleton<LocalTags>();
+        services.AddSingleton<TagSelection>();
         services.AddSingleton<ReferrerIndex>();
         services.AddSingleton<ListEndpoint>();
         services.AddSingleton<ProbeLog>();
@@ -107,6 +111,7 @@ internal static class AgentHost
         services.AddSingleton<LocalSender>();
         services.AddSingleton<PeerOpener>();
         services.AddSingleton<PullPolicy>();
+        services.AddSingleton<PullRetries>();
         services.AddSingleton<PeerServices>();
         services.AddSingleton<WrongContent>();
         services.AddSingleton<BufferedRelay>();

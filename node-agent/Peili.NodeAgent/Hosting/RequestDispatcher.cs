@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Hosting;
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
     RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
-    MissProbe miss, ILogger<RequestDispatcher> logger)
+    MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger)
 {
     public async Task HandleAsync(HttpContext http)
     {
@@ -25,6 +25,7 @@ internal sealed partial class RequestDispatcher(
                 Listener.Peer when http.Request.Path.StartsWithSegments(OwnCopies.Path, StringComparison.Ordinal, out var digest) => copies.HandleAsync(http, digest.Value ?? string.Empty),
                 Listener.Peer when ControlEndpoint.Has(http.Request.Path) => control.HandleAsync(http),
                 Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
+                Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
                 Listener.Registry when http.Request.Path.StartsWithSegments(Referrals.Path, StringComparison.Ordinal, out var path) => referrals.HandleAsync(http, path.Value ?? string.Empty),
                 var listener => registry.HandleAsync(http, listener),
             });

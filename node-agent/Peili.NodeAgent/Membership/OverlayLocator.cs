@@ -8,7 +8,7 @@ using Peili.Overlay;
 namespace Peili.NodeAgent.Membership;
 
 /// <summary>Finds holders in the overlay's directory.</summary>
-internal sealed class OverlayLocator(ClusterOverlay overlay, UpstreamProbe upstream, AgentMeters meters, TimeProvider time) : IPeerLocator
+internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upstream, AgentMeters meters, TimeProvider time) : IPeerLocator
 {
     /// <summary>Who lives answers in milliseconds; a new connection costs three round trips.</summary>
     private static readonly TimeSpan ReachPatience = TimeSpan.FromMilliseconds(500);

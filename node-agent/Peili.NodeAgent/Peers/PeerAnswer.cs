@@ -35,6 +35,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>What the peer says the content's digest is.</summary>
     public Digest? Digest { get; private init; }
 
+    /// <summary>The value of <see cref="Registry.TagVersion.ResponseHeader"/>; null if the peer sent none.</summary>
+    public string? TagVersion { get; private init; }
+
     /// <summary>The nodes that the bytes come through, from their origin down to the peer; none when the peer holds the whole content.</summary>
     public IReadOnlyList<string> Path { get; private init; } = [];
 
@@ -96,6 +99,7 @@ internal sealed class PeerAnswer : IDisposable
             TotalLength = totalLength,
             Offset = offset,
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
+            TagVersion = response.Headers.TryGetValues(Registry.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
             Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Containerd.Digest.TryParse(values.First(), out var digest)
                 ? digest

@@ -42,8 +42,10 @@ internal sealed class PeerClient : IDisposable
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="relay">What this node says of itself where a content that is still on its way will do; null where it will not.</param>
     /// <param name="handshake">How long a new connection under TLS may take, which needs both nodes' processors; null for half a second.</param>
+    /// <param name="architecture">This node's architecture, to get a <see cref="TagVersion"/> with the answer for a tag; null for none.</param>
     public async ValueTask<PeerAnswer> SendAsync(
-        HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken, RelayQuestion? relay = null, TimeSpan? handshake = null)
+        HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken,
+        RelayQuestion? relay = null, TimeSpan? handshake = null, string? architecture = null)
     {
         using var request = new HttpRequestMessage(method, UriOf(peer.Address, content.PathAndQuery)) { Version = HttpVersion.Version11 };
         request.Options.Set(HandshakeTimeout, handshake ?? ConnectTimeout);
@@ -55,6 +57,11 @@ internal sealed class PeerClient : IDisposable
         if (relay is { } question)
         {
             request.Headers.TryAddWithoutValidation(RelayQuestion.Header, question.ToString());
+        }
+
+        if (architecture is not null)
+        {
+            request.Headers.TryAddWithoutValidation(TagVersion.RequestHeader, architecture);
         }
 
         try

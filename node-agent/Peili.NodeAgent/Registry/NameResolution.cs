@@ -8,14 +8,15 @@ namespace Peili.NodeAgent.Registry;
 /// The question that containerd begins a pull with: what does a name mean? Its answer also says that this pull may have the image. It is asked by HEAD, or by
 /// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
 /// </summary>
-internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, Referrals referrals, UpstreamProbe probe, PeerServices peers)
+internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, PeerServices peers)
 {
     /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
     public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
         : request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } };
 
-    /// <summary>Whether this is a question that the registry was asked before the agent.</summary>
-    public bool WasReferred(MirrorRequest request) => IsQuestion(request) && referrals.Find(request.Content) is not null;
+    /// <summary>Returns true if a 404 would hide the registry's error, or make the operator report an image as deleted.</summary>
+    public bool WouldHideError(MirrorRequest request) => referrals.NotFoundHidesErrors
+        && (WasReferred(request) || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
 
     /// <summary>Why containerd has to ask the registry; null when the cluster answers, or when this is no such question.</summary>
     /// <param name="request">The request, after <see cref="Read"/>.</param>
@@ -28,23 +29,21 @@ internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, R
             return null;
         }
 
-        if (policy.MayAnswer(question))
+        if (policy.NodesResolve(RegistryVerdict.Outage, question))
         {
             // Only for what the cluster holds does it matter whether the registry answers.
-            var wasReferred = WasReferred(request);
+            var isSuspect = WasReferred(request) || IsSecondQuestion(request);
             if (!isHere && (await peers.LocateAsync(question, request.Http.RequestAborted)).Count == 0)
             {
-                if (wasReferred)
+                if (isSuspect && question.Registry is { } registry)
                 {
-                    probe.Look(question.Registry!);
+                    health.ProbeInBackground(registry, question.Path);
                 }
 
                 return Left(question, "no node of this cluster holds it");
             }
 
-            // Before containerd asks for a digest, the registry is asked for nothing in particular: one HEAD a pull is enough.
-            var isThorough = question.Digest is null || wasReferred || IsSecondQuestion(request);
-            if (await policy.IsClustersAsync(question, isThorough, request.Http.RequestAborted) || await kept.AreServedAsync(question, request.Http.RequestAborted))
+            if (await policy.IsOutageAsync(question, isSuspect, request.Http.RequestAborted) || await kept.AreServedAsync(question, request.Http.RequestAborted))
             {
                 return null;
             }
@@ -53,7 +52,14 @@ internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, R
         return Left(question, $"what it means, and who may have it, is left to {question.Registry} (--resolve-tags, --private-images)");
     }
 
+    /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
+    public bool IsTagInOutage(MirrorRequest request) =>
+        request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } } && (policy.IsShared || health.IsDown(registry));
+
     private static Answer Left(ContentRequest question, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(question.Path, reason));
+
+    /// <summary>Whether this is a question that the registry was asked before the agent.</summary>
+    private bool WasReferred(MirrorRequest request) => IsQuestion(request) && referrals.Find(request.Content) is not null;
 
     /// <summary>A layer is no question: who asks for one by HEAD learns what GET would give.</summary>
     private bool IsQuestion(MirrorRequest request) => policy.IsShared && request is { Listener: Listener.Registry, IsNamed: false }

@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
@@ -9,7 +8,8 @@ namespace Peili.NodeAgent.Registry;
 /// Pulls of clients that name the registry in the path (<see cref="NamedRegistry"/>). containerd asks the registry itself what a tag means; these clients ask
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
-internal sealed class NamedPulls(ResolutionPolicy policy, KeptImages kept, RegistryAccess access, UpstreamProbe probe, RegistryTags registries, LocalContent local, PeerServices peers)
+internal sealed class NamedPulls(
+    ResolutionPolicy policy, KeptImages kept, RegistryAccess access, RegistryTags registries, LocalContent local, PeerServices peers)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,
@@ -43,21 +43,23 @@ internal sealed class NamedPulls(ResolutionPolicy policy, KeptImages kept, Regis
             return (request, null);
         }
 
-        if (!await probe.IsUpAsync(registry, question.Path, request.Http.RequestAborted))
+        var aborted = request.Http.RequestAborted;
+        var answer = await policy.IsOutageAsync(question, isSuspect: false, aborted) ? null
+            : await registries.ResolveAsync(registry, question.Path, aborted);
+        if (answer is null || (answer.IsOutage && await policy.IsOutageAsync(question, isSuspect: true, aborted)))
         {
-            return (request, policy.MayAnswer(question) ? null : Answer.Missing(question.Path, $"{registry} does not answer, and it alone resolves this tag (--resolve-tags, --private-images)"));
+            return (request, policy.NodesResolve(RegistryVerdict.Outage, question) ? null
+                : Answer.Missing(question.Path, $"{registry} does not answer, and it alone resolves this tag (--resolve-tags, --private-images)"));
         }
 
-        var answer = await registries.ResolveAsync(registry, question.Path, request.Http.RequestAborted);
-        return answer.Digest is { } digest
-            ? (request with { Content = question.At(digest) with { Registry = null } }, null)
-            : answer.Status == HttpStatusCode.NotFound && kept.Contains(question) && policy.MayAnswer(question) ? (request, null)
+        return answer.Digest is { } digest ? (request with { Content = question.At(digest) with { Registry = null } }, null)
+            : answer.Outcome == HostOutcome.Missing && kept.MayServe(question) ? (request, null)
             : (request, Refuse(question, answer));
     }
 
-    private static Answer Refuse(ContentRequest question, TagAnswer answer) => answer.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+    private static Answer Refuse(ContentRequest question, HostAnswer answer) => answer.Status is 401 or 403
         ? new Answer(RequestOutcome.Refused, RegistryError.Denied($"{question.Registry} refuses {question.Path.Repository}:{question.Path.Reference} to clients without credentials; pull it by digest"))
-        : Answer.Missing(question.Path, $"{question.Registry} did not resolve it: {answer.Reason}");
+        : Answer.Missing(question.Path, $"{question.Registry} did not resolve it: {answer.Message}");
 
     private async Task<bool> IsHeldAsync(ContentRequest question, CancellationToken cancellationToken)
     {

@@ -15,12 +15,15 @@ internal sealed partial class RegistryEndpoint(
     KnownRegistries known,
     NameResolution names,
     NamedPulls named,
+    TagSelection tags,
+    LocalTags localTags,
     ListEndpoint lists,
     LocalContent local,
     LocalSender sender,
     BlobRelay relay,
     RelayServer relayServer,
     RefusalCheck refusals,
+    PullRetries retries,
     Leases leases,
     TransferStatistics statistics,
     RequestCounters requests,
@@ -49,7 +52,7 @@ internal sealed partial class RegistryEndpoint(
             if (error is not null)
             {
                 Log(listener, http.Request, error);
-                if (error.Status == HttpStatusCode.NotFound && request is not null && names.WasReferred(request))
+                if (error.Status == HttpStatusCode.NotFound && request is not null && names.WouldHideError(request))
                 {
                     // containerd already has the registry's own error, and reports it unless another host answers. Abort resets the connection:
                     // containerd 2.4 would repeat a request whose connection is closed normally.
@@ -192,6 +195,11 @@ internal sealed partial class RegistryEndpoint(
             }
         }
 
+        if (request is { Listener: Listener.Registry, IsHead: true, Content.Path.Kind: ContentKind.Manifest })
+        {
+            retries.OnResolution(request.Content);
+        }
+
         if (request.Listener == Listener.Registry)
         {
             await refusals.WaitForRefusedAsync(request);
@@ -203,8 +211,29 @@ internal sealed partial class RegistryEndpoint(
             return left;
         }
 
+        if (names.IsTagInOutage(request)
+            && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected && selected != found?.Digest)
+        {
+            request = request with { Content = request.Content.At(selected) };
+            using var other = await local.OpenAsync(request.Content, request.Http.RequestAborted);
+            return await SendAsync(request, other);
+        }
+
+        return await SendAsync(request, found);
+    }
+
+    /// <summary>Sends this node's copy, or else another node's.</summary>
+    private async Task<Answer> SendAsync(MirrorRequest request, LocalBlob? found)
+    {
         if (found is not null)
         {
+            if (request is { Listener: Listener.Peer, Content.Digest: null }
+                && (string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
+            {
+                var version = await localTags.DescribeAsync(request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
+                request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
+            }
+
             return Answer.Of(await sender.SendAsync(request, found));
         }
 

@@ -99,7 +99,7 @@ internal sealed class BlobFetch : IDisposable
             if (Offset < End && _peers.Policy.IsSlow(behind, _registry, body.IsGrowing) && behind > _thoughtAt)
             {
                 _thoughtAt = behind + Thought;
-                await ReconsiderAsync(body, behind, cancellationToken);
+                await ReconsiderAsync(body, cancellationToken);
             }
             else if (behind == TimeSpan.Zero)
             {
@@ -154,7 +154,7 @@ internal sealed class BlobFetch : IDisposable
         var successor = (ended as SplitBody)?.Successor;
         ended.Dispose();
         _body = null;
-        if (cancellationToken.IsCancellationRequested || _peers.Policy.IsOver(_clock.Behind, _registry, ended.IsGrowing))
+        if (cancellationToken.IsCancellationRequested || _peers.Policy.IsOver(_clock, _registry, ended.IsGrowing))
         {
             return;
         }
@@ -168,8 +168,8 @@ internal sealed class BlobFetch : IDisposable
 
         // A holder closes its connections when certificates are rotated. If upstream does not answer, a holder that sent bytes is the last resort. Behind a full
         // link it can seem gone, and the first new connection can time out: the link still delivers what was sent before.
-        var isLastResort = !ended.IsGrowing && _contributors.Contains(ended.Peer) && (ended.WasClosed || (ended.IsGone && _peers.Policy.IsDown(_registry)));
-        while (isLastResort && body is null && !cancellationToken.IsCancellationRequested && !_peers.Policy.IsUp(_registry) && _lastAttempts++ < LastAttempts)
+        var isLastResort = !ended.IsGrowing && _contributors.Contains(ended.Peer) && (ended.WasClosed || (ended.IsGone && _peers.Policy.IsDown(_content)));
+        while (isLastResort && body is null && !cancellationToken.IsCancellationRequested && !_peers.Policy.CanFallBack(_clock, _registry) && _lastAttempts++ < LastAttempts)
         {
             body = await _peers.OpenPartAsync(_content, ended.Peer, Offset, End, cancellationToken);
         }
@@ -179,7 +179,7 @@ internal sealed class BlobFetch : IDisposable
     }
 
     /// <summary>A source is slow: another node is better, or else upstream.</summary>
-    private async ValueTask ReconsiderAsync(BodyStream slow, TimeSpan behind, CancellationToken cancellationToken)
+    private async ValueTask ReconsiderAsync(BodyStream slow, CancellationToken cancellationToken)
     {
         _clock.Begin();
         var better = slow is SplitBody ? null : await _sources.InsteadOfAsync(slow, Offset, End, cancellationToken);
@@ -189,7 +189,7 @@ internal sealed class BlobFetch : IDisposable
             slow.Dispose();
             Take(better, slow.Peer);
         }
-        else if (_peers.Policy.IsOver(behind, _registry, slow.IsGrowing) && await _sources.MayLeaveAsync(slow, Offset, cancellationToken))
+        else if (_peers.Policy.IsOver(_clock, _registry, slow.IsGrowing) && await _sources.MayLeaveAsync(slow, Offset, cancellationToken))
         {
             slow.Dispose();
             _body = null;

@@ -10,10 +10,27 @@ namespace Peili.NodeAgent.Transfers;
 /// Answers a request of this node's containerd with other nodes' bytes. Where containerd has opened an ingest for the blob, others may be fetching it as well, and
 /// when nobody has it this node is who fetches it for them; whatever else is asked for comes from nodes that hold it.
 /// </summary>
-internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces, Salvage salvage, RefusalCheck refusals)
+internal sealed class BlobRelay(
+    PeerServices peers, ColdStartServices coldStart, BufferedRelay buffered, StreamingRelay streaming, PieceRelay pieces, Salvage salvage,
+    RefusalCheck refusals, PullRetries retries)
 {
     /// <summary>Finds somebody and sends what it has. When the result is <see cref="TransferOutcome.NotFound"/> nothing was written yet, and containerd goes upstream.</summary>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)
+    {
+        var outcome = await RelayAsync(request);
+
+        // Only containerd opens an ingest.
+        if (outcome == TransferOutcome.NotFound && request is { IsHead: false, IsAbandoned: false, Content.Digest: { } digest }
+            && coldStart.Blobs.Find(digest) is not null)
+        {
+            var hasLeftHolder = peers.Policy.HasLostTime(request.Content) || peers.Policy.IsLeftToUpstream(digest) || peers.Health.IsDoubtful(digest);
+            retries.AddMiss(request.Content, digest, hasLeftHolder);
+        }
+
+        return outcome;
+    }
+
+    private async Task<TransferOutcome> RelayAsync(MirrorRequest request)
     {
         // A digest says what a content is only from its first byte on. So what is asked for whole is answered whole, with 200, also when it was asked for as a range.
         request = request.Range is { IsWhole: true } ? request with { Range = null } : request;
@@ -29,7 +46,9 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
             return salvaged;
         }
 
-        if (peers.Policy.IsLeftToUpstream(digest) || (peers.Health.IsDoubtful(digest) && peers.Policy.IsUp(request.Content.Registry)))
+        var clock = peers.Policy.ClockOf(request.Content);
+        if ((peers.Policy.IsLeftToUpstream(digest) && !clock.IsRetry)
+            || (peers.Health.IsDoubtful(digest) && peers.Policy.CanFallBack(clock, request.Content.Registry)))
         {
             return TransferOutcome.NotFound;
         }
@@ -41,7 +60,6 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
 
         var offset = request.Range?.First ?? 0;
         var sources = SourcesOf(request, digest, ingest);
-        var clock = peers.Policy.ClockOf(request.Content);
         Opening first;
         if (request.Range is { } range && ingest is null)
         {
@@ -105,7 +123,7 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
         clock.Begin();
         var holders = await peers.LocateAsync(request.Content, request.Http.RequestAborted);
         var opening = holders.Count == 0 ? default
-            : await peers.Opener.OpenAsync(method, request.Content, range, holders, request.Http.RequestAborted, timeout: peers.Policy.OpeningOf(request.Content.Registry));
+            : await peers.Opener.OpenAsync(method, request.Content, range, holders, request.Http.RequestAborted, timeout: peers.Policy.OpeningOf(request.Content));
         clock.End(opening.Body is null ? TimeSpan.Zero : paid);
         return opening;
     }
@@ -120,7 +138,7 @@ internal sealed class BlobRelay(PeerServices peers, ColdStartServices coldStart,
         var outcome = await buffered.SendAsync(request, digest, body, sources);
 
         // This ends, for who sent wrong bytes is not among the holders any more.
-        return outcome == TransferOutcome.WrongDigest ? await SendAsync(request) : outcome;
+        return outcome == TransferOutcome.WrongDigest ? await RelayAsync(request) : outcome;
     }
 
     /// <summary>Manifests, tags, and whether somebody has a content.</summary>

@@ -18,6 +18,9 @@ internal sealed class PullClock(TimeProvider time)
     private TimeSpan _sinceUpstream;
     private TimeSpan _stage;
 
+    /// <summary>True if upstream has already failed to deliver a blob of this image. The pull then stays with its holders.</summary>
+    public bool IsRetry { get; init; }
+
     /// <summary>Time that this pull has lost.</summary>
     public TimeSpan Behind
     {

@@ -12,7 +12,7 @@ namespace Peili.NodeAgent.Transfers;
 /// containerd goes on upstream, at the byte where it is. A source is kept in spite of that only while upstream does not answer; one that is itself fetching from
 /// upstream is kept until a tracker agrees, so that not all leave it at once.
 /// </summary>
-internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, TimeProvider time)
+internal sealed class PullPolicy(AgentOptions options, RegistryHealth upstream, TimeProvider time)
 {
     /// <summary>An agent may cost a pull 2 s in all. The rest goes by before somebody is seen to be silent, and until upstream answers.</summary>
     public static readonly TimeSpan MostBehind = TimeSpan.FromSeconds(1.4);
@@ -85,6 +85,19 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
         return _pulls.AddOrUpdate(name, _ => new PullClock(time), (_, before) => before.Idle < Memory ? before : new PullClock(time));
     }
 
+    /// <summary>Upstream has failed to deliver a blob: the image gets a new budget, and its holders are not left again.</summary>
+    public void BeginRetry(ContentRequest content)
+    {
+        var name = $"{content.Registry}/{content.Path.Repository}";
+        if (_pulls.Count < Most || _pulls.ContainsKey(name))
+        {
+            _pulls[name] = new PullClock(time) { IsRetry = true };
+        }
+    }
+
+    /// <summary>Returns true if the pull of an image has waited for other nodes long enough to leave them, or is a retry.</summary>
+    public bool HasLostTime(ContentRequest content) => ClockOf(content) is var clock && (clock.IsRetry || clock.Behind > MostBehind / 2);
+
     /// <summary>What upstream would have taken for bytes that another node sent.</summary>
     /// <param name="registry">Where they would have come from.</param>
     /// <param name="bytes">How many.</param>
@@ -104,16 +117,16 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
     }
 
     /// <summary>Whether an image has lost so much that nobody is asked for it any more.</summary>
-    public bool IsSpent(PullClock clock, string? registry) => clock.Behind > MostBehind && IsUp(registry);
+    public bool IsSpent(PullClock clock, string? registry) => clock.Behind > MostBehind && CanFallBack(clock, registry);
 
     /// <summary>How long holders may take to begin an answer. A busy one is better than a registry that is down, where the pull would fail or hang.</summary>
-    public TimeSpan OpeningOf(string? registry) => IsDown(registry) ? WithoutUpstream : TransferLimits.OpenTimeout;
+    public TimeSpan OpeningOf(ContentRequest content) => IsDown(content) ? WithoutUpstream : TransferLimits.OpenTimeout;
 
     /// <summary>Silence of a source after which another one is asked.</summary>
     public TimeSpan SilenceOf(PullClock clock, string? registry, bool isGrowing)
     {
         var half = (MostOf(registry, isGrowing) - clock.Behind) / 2;
-        var least = IsUp(registry) ? ShortestSilence : WithoutUpstream;
+        var least = CanFallBack(clock, registry) ? ShortestSilence : WithoutUpstream;
         return half > least ? half : least;
     }
 
@@ -121,8 +134,9 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
     public bool IsSlow(TimeSpan behind, string? registry, bool isGrowing) => behind > MostOf(registry, isGrowing) / 2;
 
     /// <summary>Whether it is time for containerd to go on upstream, and whether that is there.</summary>
-    public bool IsOver(TimeSpan behind, string? registry, bool isGrowing) =>
-        behind > MostOf(registry, isGrowing) && (IsUp(registry) || (isGrowing && behind > MostOf(registry, isGrowing) + (2 * WithoutUpstream)));
+    public bool IsOver(PullClock clock, string? registry, bool isGrowing) =>
+        clock.Behind - MostOf(registry, isGrowing) is { Ticks: > 0 } excess
+        && (CanFallBack(clock, registry) || (isGrowing && excess > 2 * WithoutUpstream));
 
     /// <summary>containerd goes upstream for a blob: its next requests are answered 404. Where upstream is not there, they are answered as before.</summary>
     public void LeaveToUpstream(Digest digest, string? registry, bool isGrowing)
@@ -140,11 +154,14 @@ internal sealed class PullPolicy(AgentOptions options, UpstreamProbe upstream, T
         _left[digest] = time.GetTimestamp();
     }
 
+    /// <summary>Returns true if containerd is expected to get the rest of an image from upstream.</summary>
+    public bool CanFallBack(PullClock clock, string? registry) => !clock.IsRetry && IsUp(registry);
+
     /// <summary>Whether a registry answered when it was asked last.</summary>
     public bool IsUp(string? registry) => registry is not null && upstream.IsUp(registry);
 
-    /// <summary>Whether a registry was asked and did not answer. Before the first answer it is neither up nor down.</summary>
-    public bool IsDown(string? registry) => registry is not null && upstream.IsDown(registry);
+    /// <summary>Whether a content's registry has failed, or has failed to deliver this image. Before the first answer it is neither up nor down.</summary>
+    public bool IsDown(ContentRequest content) => content.Registry is { } registry && (upstream.IsDown(registry) || ClockOf(content).IsRetry);
 
     /// <summary>Whether a blob was left to upstream a moment ago.</summary>
     public bool IsLeftToUpstream(Digest digest) => _left.TryGetValue(digest, out var at) && time.GetElapsedTime(at) < LeftAlone;

@@ -3,7 +3,7 @@ using Peili.Containerd;
 namespace Peili.NodeAgent.Transfers;
 
 /// <summary>Counts what containerd got elsewhere, once it has it.</summary>
-internal sealed class UpstreamBytes(ImageStoreWatcher watcher, TransferStatistics statistics)
+internal sealed class UpstreamBytes(ImageStoreWatcher watcher, TransferStatistics statistics, PullRetries retries)
 {
     /// <summary>Follows containerd's image store until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -11,6 +11,7 @@ internal sealed class UpstreamBytes(ImageStoreWatcher watcher, TransferStatistic
         await foreach (var snapshot in watcher.WatchAsync(cancellationToken))
         {
             statistics.Missed.Settle(snapshot);
+            retries.Settle(snapshot);
         }
     }
 }

@@ -34,7 +34,10 @@ internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? 
     }
 
     /// <summary>Returns true if the agent may probe a registry.</summary>
-    public bool Contains(string registry) => _containerds.ContainsKey(registry) || (images?.Current is { } current && HasImages(current, registry)) || routes.HasOwn(registry);
+    public bool Contains(string registry) => _containerds.ContainsKey(registry) || HasImagesOf(registry) || routes.HasOwn(registry);
+
+    /// <summary>Returns true if this node has an image of a registry.</summary>
+    public bool HasImagesOf(string registry) => images?.Current is { } current && HasImages(current, registry);
 
     /// <summary>
     /// Finds a registry by image names, and by the labels of blobs, which omit the port. An image has no name before its first pull ends.

@@ -18,9 +18,9 @@ internal sealed class RegistryConnection : IDisposable
     private readonly HttpMessageInvoker _http;
 
     /// <param name="settings">The host in hosts.toml.</param>
-    /// <param name="proxy">containerd's proxies.</param>
+    /// <param name="proxy">containerd's proxies; null for none.</param>
     /// <exception cref="IOException">A file that hosts.toml names cannot be read.</exception>
-    public RegistryConnection(RegistryHost settings, IWebProxy proxy)
+    public RegistryConnection(RegistryHost settings, IWebProxy? proxy)
     {
         _settings = settings;
         foreach (var file in settings.Authorities)
@@ -31,6 +31,8 @@ internal sealed class RegistryConnection : IDisposable
         var handler = new SocketsHttpHandler
         {
             Proxy = proxy,
+            UseProxy = proxy is not null,
+            ConnectCallback = DualStack.ConnectAsync,
             AllowAutoRedirect = false,
             UseCookies = false,
             ActivityHeadersPropagator = null,
@@ -41,10 +43,16 @@ internal sealed class RegistryConnection : IDisposable
         _http = new HttpMessageInvoker(handler);
     }
 
-    /// <summary>Adds the host's own headers, and a token.</summary>
-    public void AddHeaders(HttpRequestMessage request, string? token)
+    /// <summary>True if a certificate was rejected only because its CA is unknown here.</summary>
+    public bool SawUnknownCa { get; private set; }
+
+    /// <summary>Adds the headers of hosts.toml, and a token.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="isOwnHost">False after a redirect to another host, which gets none of these headers.</param>
+    /// <param name="token">The token; null for none.</param>
+    public void AddHeaders(HttpRequestMessage request, bool isOwnHost, string? token)
     {
-        foreach (var (name, values) in _settings.Headers)
+        foreach (var (name, values) in _settings.Headers.Where(_ => isOwnHost))
         {
             request.Headers.TryAddWithoutValidation(name, values);
         }
@@ -58,16 +66,19 @@ internal sealed class RegistryConnection : IDisposable
     /// <summary>Sends a request; redirects are the caller's.</summary>
     public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => _http.SendAsync(request, cancellationToken);
 
-    /// <summary>Fetches a token for a client without credentials; null if none is issued.</summary>
-    public async Task<string?> ReadTokenAsync(BearerChallenge challenge, CancellationToken cancellationToken)
+    /// <summary>Fetches a token for a client without credentials. The token is null if none is issued.</summary>
+    public async Task<(string? Token, int Status)> ReadTokenAsync(BearerChallenge challenge, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, challenge.TokenUrl);
         using var response = await _http.SendAsync(request, cancellationToken);
-        if (!response.IsSuccessStatusCode)
-        {
-            return null;
-        }
+        return (response.IsSuccessStatusCode ? await ReadTokenAsync(response, cancellationToken) : null, (int)response.StatusCode);
+    }
 
+    /// <inheritdoc/>
+    public void Dispose() => _http.Dispose();
+
+    private static async Task<string?> ReadTokenAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
         var body = new byte[MaxToken];
         await using var stream = await response.Content.ReadAsStreamAsync(cancellationToken);
         var length = await stream.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, cancellationToken);
@@ -83,9 +94,6 @@ internal sealed class RegistryConnection : IDisposable
             return null;
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
 
     /// <summary>Trusts the system's authorities and those of hosts.toml, as containerd does.</summary>
     private bool IsTrusted(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
@@ -109,7 +117,9 @@ internal sealed class RegistryConnection : IDisposable
         try
         {
             own.ChainPolicy.CustomTrustStore.AddRange(system);
-            return own.Build(server);
+            var isTrusted = own.Build(server);
+            SawUnknownCa |= !isTrusted && !own.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid));
+            return isTrusted;
         }
         finally
         {

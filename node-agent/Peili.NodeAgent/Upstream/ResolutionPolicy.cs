@@ -4,26 +4,41 @@ using Peili.NodeAgent.Registry;
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// Decides who tells containerd what a name means, and thereby whether this pull may have the image. A pull begins with that question;
-/// whatever it fetches afterwards it fetches by digest.
+/// Decides whether the registry or the nodes resolve an image's name, and thereby whether a pull may have the image. A pull begins with
+/// that request, and fetches everything else by digest.
 /// </summary>
-internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries known, UpstreamProbe probe)
+internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries known, RegistryHealth health)
 {
     /// <summary>Whether registries have a say; otherwise the cluster answers whatever it holds.</summary>
     public bool IsShared => options.ResolveTags != TagResolution.Always;
 
-    /// <summary>Whether the cluster may answer while the registry does not.</summary>
-    public bool MayAnswer(ContentRequest question) =>
-        (question.Digest is not null || options.ResolveTags != TagResolution.Never) && (options.PrivateImages == PrivateImages.Serve || IsPublic(question));
+    /// <summary>Returns true if the nodes resolve an image that they hold. docs/concepts.md has the same table.</summary>
+    /// <param name="verdict">What the registry does.</param>
+    /// <param name="resolveTags">The setting of that name.</param>
+    /// <param name="isTag">True for a tag, false for a digest.</param>
+    /// <param name="isRestricted">True if <c>privateImages</c> is <c>Refuse</c> and <c>publicImages</c> does not list the image.</param>
+    public static bool NodesResolve(RegistryVerdict verdict, TagResolution resolveTags, bool isTag, bool isRestricted) =>
+        (verdict, resolveTags) switch
+        {
+            _ when isRestricted => false,
+            (_, TagResolution.Always) => true,
+            (RegistryVerdict.Answers, _) => false,
+            (RegistryVerdict.Outage or RegistryVerdict.DeletedKeptImage, TagResolution.Never) => !isTag,
+            _ => true,
+        };
 
-    /// <summary>Whether the cluster is to answer now: as long as the registry answers, it alone does.</summary>
-    /// <param name="question">The question, for something that the cluster holds.</param>
-    /// <param name="isThorough">Whether the registry is to be asked for just this, rather than whether it is there.</param>
-    /// <param name="cancellationToken">Gives up waiting for the registry.</param>
-    public async ValueTask<bool> IsClustersAsync(ContentRequest question, bool isThorough, CancellationToken cancellationToken) =>
+    /// <summary>Returns true if the nodes resolve an image while its registry has this verdict.</summary>
+    public bool NodesResolve(RegistryVerdict verdict, ContentRequest question) => NodesResolve(
+        verdict, options.ResolveTags, question.Digest is null, options.PrivateImages == PrivateImages.Refuse && !IsPublic(question));
+
+    /// <summary>Returns true if an image's registry has an outage now.</summary>
+    /// <param name="question">The request, for something that the cluster holds.</param>
+    /// <param name="isSuspect">True if containerd has already asked the registry in vain.</param>
+    /// <param name="cancellationToken">Cancels the wait for the registry.</param>
+    public async ValueTask<bool> IsOutageAsync(ContentRequest question, bool isSuspect, CancellationToken cancellationToken) =>
         // The cluster holds a tag under its registry's name, and a digest under none.
         question.Registry is not { } registry
-        || ((question.Digest is null || known.Contains(registry)) && !await probe.IsUpAsync(registry, isThorough ? question.Path : null, cancellationToken));
+        || ((question.Digest is null || known.Contains(registry)) && !await health.IsUpAsync(registry, question.Path, isSuspect, cancellationToken));
 
     private bool IsPublic(ContentRequest question) =>
         question.Registry is { } registry && options.PublicImages.Any(group => ImageName.IsIn(group, registry, question.Path.Repository));

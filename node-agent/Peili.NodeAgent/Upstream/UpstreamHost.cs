@@ -1,5 +1,6 @@
-using Peili.Containerd;
+using System.Text.RegularExpressions;
 using Peili.NodeAgent.Registry;
+using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;
 
@@ -8,23 +9,50 @@ namespace Peili.NodeAgent.Upstream;
 /// <param name="IsRegistry">Whether it is the registry itself, which is not told whose images are meant.</param>
 internal sealed record UpstreamHost(string Url, bool IsRegistry)
 {
+    private static readonly TimeSpan s_rewriteTimeout = TimeSpan.FromMilliseconds(100);
+
     /// <summary>What hosts.toml says of it.</summary>
-    public Containerd.Hosts.RegistryHost Settings { get; private init; } = new(string.Empty);
+    public RegistryHost Settings { get; private init; } = new(string.Empty);
+
+    /// <summary>The headers that containerd keeps when it is redirected to this host: all but credentials.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> ForwardedHeaders =>
+        Settings.Headers.Where(header => !RegistryHost.IsCredential(header.Key)).ToDictionary(StringComparer.Ordinal);
+
+    /// <summary>True if hosts.toml has credentials in this host's headers.</summary>
+    public bool HasCredentials => Settings.Headers.Keys.Any(RegistryHost.IsCredential);
 
     /// <summary>A host of a hosts.toml.</summary>
-    public static UpstreamHost Of(Containerd.Hosts.RegistryHost host, string registry) => new(host.Endpoint(registry), host.Is(registry)) { Settings = host };
+    public static UpstreamHost Of(RegistryHost host, string registry) => new(host.Endpoint(registry), host.Is(registry)) { Settings = host };
 
-    /// <summary>The question whether a host has a content, as containerd asks it: without the types, registries say that they lack what they would have to convert.</summary>
-    public static HttpRequestMessage Question(Uri url)
-    {
-        var question = new HttpRequestMessage(HttpMethod.Head, url);
-        question.Headers.TryAddWithoutValidation("Accept", [.. MediaTypes.All, "*/*"]);
-        return question;
-    }
+    /// <summary>This host as containerd tries it first: by HTTPS if it has TLS settings, even if its URL begins with http.</summary>
+    public UpstreamHost AsSecured() =>
+        Settings.IsSecured && Uri.TryCreate(Url, UriKind.Absolute, out var url) && url.Scheme == Uri.UriSchemeHttp && url.Port != 80
+            ? this with { Url = $"https{Url["http".Length..]}" }
+            : this;
 
     /// <summary>URL of a manifest or blob, as containerd asks this host for it.</summary>
-    /// <param name="path">Repository, kind, and tag or digest.</param>
+    /// <param name="path">Repository, kind, and tag or digest; null for the base of the API.</param>
     /// <param name="registry">The registry as image names have it.</param>
-    public string UrlOf(RegistryPath path, string registry) =>
-        $"{Url}{path.ToString()["/v2".Length..]}{(IsRegistry ? string.Empty : $"?ns={Uri.EscapeDataString(registry)}")}";
+    public string UrlOf(RegistryPath? path, string registry) => path is null ? $"{Url}/"
+        : Url + (path with { Repository = RepositoryOf(path) }).ToString()["/v2".Length..]
+            + (IsRegistry ? string.Empty : $"?ns={Uri.EscapeDataString(registry)}");
+
+    /// <summary>The repository at this host: k3s and RKE2 apply the first <c>rewrite</c> that changes the name.</summary>
+    public string RepositoryOf(RegistryPath path) => Settings.Rewrites
+        .Select(rewrite => Rewrite(path.Repository, rewrite.Key, rewrite.Value))
+        .FirstOrDefault(name => name != path.Repository, path.Repository);
+
+    private static string Rewrite(string repository, string pattern, string replacement)
+    {
+        try
+        {
+            var named = pattern.Replace("(?P<", "(?<", StringComparison.Ordinal);
+            return Regex.Replace(repository, named, replacement, RegexOptions.CultureInvariant, s_rewriteTimeout);
+        }
+        catch (Exception exception) when (exception is ArgumentException or RegexMatchTimeoutException)
+        {
+            // k3s skips an invalid pattern too.
+            return repository;
+        }
+    }
 }

@@ -49,10 +49,8 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
             return null;
         }
 
-        var found = UpstreamHost.Of(next, registry);
-        return next.IsSecured && Uri.TryCreate(found.Url, UriKind.Absolute, out var url) && url.Scheme == Uri.UriSchemeHttp && !url.Authority.EndsWith(":80", StringComparison.Ordinal)
-            ? found with { Url = $"https{found.Url["http".Length..]}" }
-            : found;
+        // Only the containerd of k3s and RKE2 applies a rewrite, so the URL of such a host is not certain.
+        return next.Rewrites.Count == 0 ? UpstreamHost.Of(next, registry).AsSecured() : null;
     }
 
     private HostsInForce Read(string registry)

@@ -1,8 +1,6 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
-using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Transfers;
 
@@ -13,9 +11,11 @@ public sealed class PullPolicyTests : IDisposable
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(500);
 
     private readonly ManualTimeProvider _time = new();
-    private readonly UpstreamClient _client = new();
+    private readonly HealthWithoutCri _upstream;
 
-    public void Dispose() => _client.Dispose();
+    public PullPolicyTests() => _upstream = new HealthWithoutCri(_time);
+
+    public void Dispose() => _upstream.Dispose();
 
     /// <summary>Rule: one number for the whole image. Without it each of its layers waits anew.</summary>
     [Theory]
@@ -169,10 +169,6 @@ public sealed class PullPolicyTests : IDisposable
         policy.ClockOf(Registry, "waiting").ShouldBeSameAs(waiting);
     }
 
-    private PullPolicy Create(RelayOptions? relay = null)
-    {
-        var routes = new UpstreamRoutes(TestOptions.Default);
-        var probe = new UpstreamProbe(routes, new KnownRegistries(routes), _client, _time, NullLogger<UpstreamProbe>.Instance);
-        return new PullPolicy(TestOptions.Default with { Relay = relay ?? new RelayOptions() }, probe, _time);
-    }
+    private PullPolicy Create(RelayOptions? relay = null) =>
+        new(TestOptions.Default with { Relay = relay ?? new RelayOptions() }, _upstream.Health, _time);
 }

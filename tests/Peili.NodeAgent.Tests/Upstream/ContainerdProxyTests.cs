@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
 using Peili.Containerd.Daemon;
 using Peili.NodeAgent.Tests.Support;
@@ -36,11 +35,9 @@ public sealed class ContainerdProxyTests : IAsyncDisposable
     {
         Write(DropIn, $"[Service]\nEnvironment=\"HTTP_PROXY=http://{_proxy.Address}\" \"NO_PROXY=10.0.0.0/8\"\n");
         Write("etc/containerd/certs.d/hidden.test/hosts.toml", "server = \"http://hidden.test\"\n\n[host]\n");
-        using var client = new UpstreamClient(Proxies(string.Empty));
-        var routes = new UpstreamRoutes(TestOptions.Default with { HostsDirectory = _host.PathOf("etc/containerd/certs.d") });
-        var probe = new UpstreamProbe(routes, new KnownRegistries(routes), client, TimeProvider.System, NullLogger<UpstreamProbe>.Instance);
+        using var agent = new HealthWithoutCri(TimeProvider.System, _host.PathOf("etc/containerd/certs.d"), Proxies(string.Empty));
 
-        (await probe.IsUpAsync("hidden.test", null, TestContext.Current.CancellationToken)).ShouldBeTrue();
+        (await agent.Health.IsUpAsync("hidden.test", null, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
 
         _proxy.Requests.ShouldHaveSingleItem().Target.ShouldBe("http://hidden.test/v2/");
     }

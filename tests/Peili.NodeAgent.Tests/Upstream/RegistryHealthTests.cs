@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Microsoft.Extensions.Logging.Abstractions;
+using System.Net;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Registry;
@@ -8,25 +8,26 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Upstream;
 
-/// <summary>With a registry on a bare socket that answers, or not, what a test says.</summary>
-public sealed class UpstreamProbeTests : IAsyncDisposable
+/// <summary>With a registry on a bare socket and the agent's own requests. Peili.Pulls.Tests has those of containerd.</summary>
+public sealed class RegistryHealthTests : IAsyncDisposable
 {
     private readonly ManualTimeProvider _time = new();
-    private readonly UpstreamClient _client = new();
+    private readonly List<HealthWithoutCri> _agents = [];
     private readonly FakePeer _upstream;
     private readonly KnownRegistries _known;
-    private readonly UpstreamProbe _probe;
+    private readonly RegistryHealth _probe;
     private Func<FakeExchange, Task> _behaviour = exchange => exchange.SendEmptyAsync(200);
 
-    public UpstreamProbeTests()
+    public RegistryHealthTests()
     {
         _upstream = new FakePeer(exchange => Volatile.Read(ref _behaviour)(exchange));
-        var routes = new UpstreamRoutes(TestOptions.Default);
-        _known = new KnownRegistries(routes);
-        _probe = new UpstreamProbe(routes, _known, _client, _time, NullLogger<UpstreamProbe>.Instance);
+        _agents.Add(new HealthWithoutCri(_time));
+        (_known, _probe) = (_agents[0].Known, _agents[0].Health);
     }
 
     private string Registry => $"{_upstream.Address}";
+
+    private List<FakeRequest> ForTag => [.. _upstream.Requests.Where(request => request.Target == $"{Tag}")];
 
     private static RegistryPath Tag { get; } = Parse("/v2/team/app/manifests/1");
 
@@ -34,8 +35,8 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _agents.ForEach(agent => agent.Dispose());
         await _upstream.DisposeAsync();
-        _client.Dispose();
     }
 
     [Theory]
@@ -52,10 +53,89 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
     {
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(status));
 
-        (await AskAsync(null)).ShouldBe(isUp);
-        _time.Advance(TimeSpan.FromSeconds(2));
         (await AskAsync(Tag)).ShouldBe(isUp);
-        _upstream.Requests.Select(request => $"{request.Method} {request.Target}").ShouldBe(["HEAD /v2/team/app/manifests/1"]);
+        ForTag.Select(request => request.Method).ShouldBe(["HEAD"]);
+        (await AskAsync(null)).ShouldBe(isUp);
+    }
+
+    [Theory]
+    [InlineData(200, 200, true)]
+    [InlineData(200, 401, true)]
+    [InlineData(200, 429, false)]
+    [InlineData(403, 200, true)]
+    [InlineData(503, 200, false)]
+    public async Task A_failure_behind_the_token_is_an_outage(int tokenStatus, int manifestStatus, bool isUp)
+    {
+        Volatile.Write(ref _behaviour, async exchange =>
+        {
+            if (exchange.Request.Target.StartsWith("/token", StringComparison.Ordinal))
+            {
+                await exchange.SendHeadAsync(tokenStatus, ("Content-Length", "13"));
+                await exchange.SendAsync("""{"token":"t"}"""u8.ToArray());
+                return;
+            }
+
+            await (exchange.Request.Authorization is not null ? exchange.SendEmptyAsync(manifestStatus)
+                : exchange.SendEmptyAsync(401, ("WWW-Authenticate", $"Bearer realm=\"http://{Registry}/token\"")));
+        });
+
+        (await AskAsync(Tag)).ShouldBe(isUp);
+    }
+
+    /// <summary>A filter answers everything with a page. A proxy in front of a registry may refuse one image with a page.</summary>
+    [Theory]
+    [InlineData(200, true, false)]
+    [InlineData(403, true, false)]
+    [InlineData(404, true, false)]
+    [InlineData(403, false, true)]
+    [InlineData(401, true, true)]
+    public async Task A_web_page_in_place_of_the_registry_is_an_outage(int status, bool isBasePage, bool isUp)
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.Request.IsProbe && !isBasePage
+            ? exchange.SendEmptyAsync(200)
+            : exchange.SendEmptyAsync(status, ("Content-Type", "text/html; charset=utf-8")));
+
+        (await AskAsync(Tag)).ShouldBe(isUp);
+    }
+
+    [Fact]
+    public async Task A_rewrite_of_k3s_applies_to_the_probe()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(
+            exchange.Request.Target.StartsWith("/v2/cache/app/", StringComparison.Ordinal) ? 200 : 404));
+        using var hosts = new TestDirectory();
+        var mirror = $"host.\"http://{_upstream.Address}\"";
+        var probe = CreateProbe(
+            hosts, $"server = \"http://{await FakePeer.RefusingAsync()}\"\n[{mirror}]\n[{mirror}.rewrite]\n\"^team/(.*)\" = \"cache/$1\"\n");
+
+        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task A_failed_registry_is_probed_with_backoff_and_its_recovery_is_reported_without_a_pull()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(429));
+        (await AskAsync(Tag)).ShouldBeFalse();
+        _probe.Snapshot().ShouldHaveSingleItem().Reason.ShouldBe("RateLimited");
+        var start = _time.GetUtcNow();
+
+        await AdvanceUntilAsync(() => ForTag.Count == 6);
+        (_time.GetUtcNow() - start).TotalSeconds.ShouldBeGreaterThanOrEqualTo(1 + 2 + 4 + 8 + 16);
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
+        await AdvanceUntilAsync(() => !_probe.IsDown(Registry));
+
+        _probe.Snapshot().ShouldHaveSingleItem().IsUp.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task The_outage_of_a_registry_that_nothing_uses_is_forgotten()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(503));
+        (await AskAsync(Tag)).ShouldBeFalse();
+
+        await AdvanceUntilAsync(() => _probe.Snapshot().Count == 0, TimeSpan.FromSeconds(10));
+
+        _probe.IsDown(Registry).ShouldBeFalse();
     }
 
     /// <summary>With a mirror in front, whose file names the registry as the last host.</summary>
@@ -73,7 +153,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
         using var hosts = new TestDirectory();
         var probe = CreateProbe(hosts, $"server = \"http://{_upstream.Address}\"\n[host.\"http://{cache.Address}\"]\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)).ShouldBe(isUp);
+        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBe(isUp);
     }
 
     /// <summary>containerd has the certificate; the agent has not, and must not take the registry for away.</summary>
@@ -84,7 +164,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
     {
         using var folder = new TestDirectory();
         using var authority = new CertificateAuthority();
-        var (certificate, key) = authority.Issue();
+        var (certificate, key) = authority.Issue(identity: null, address: IPAddress.Loopback);
         var address = FreePort.Find();
         using var server = Process.Start(new ProcessStartInfo(
             "openssl", ["s_server", "-accept", $"{address}", "-cert", folder.Write("cert.pem", certificate), "-key", folder.Write("key.pem", key), "-Verify", "1", "-verify_return_error", "-www", version])
@@ -97,7 +177,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
 
             var probe = CreateProbe(folder, $"server = \"https://{address}\"\n");
 
-            (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)).ShouldBeTrue();
+            (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
         }
         finally
         {
@@ -120,7 +200,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_registry_that_answered_is_not_asked_again_for_five_seconds_unless_for_a_tag()
+    public async Task A_registry_that_answered_is_not_asked_again_for_five_seconds()
     {
         await AskAsync(null);
         await AskAsync(null);
@@ -129,9 +209,9 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
         await AskAsync(Tag);
         _time.Advance(TimeSpan.FromSeconds(2));
         await AskAsync(Tag);
-        _upstream.Requests.Count.ShouldBe(2);
+        _upstream.Requests.ShouldBeEmpty();
 
-        _time.Advance(TimeSpan.FromSeconds(6));
+        _time.Advance(TimeSpan.FromSeconds(4));
         await AskAsync(null);
         _upstream.Probes.ShouldBe(2);
     }
@@ -149,7 +229,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
             (await AskAsync(Tag)).ShouldBe(status == 401);
         }
 
-        _upstream.Requests.Count.ShouldBe(1);
+        ForTag.Count.ShouldBe(1);
     }
 
     /// <summary>A proxy project whose own upstream is down, in a registry that works.</summary>
@@ -185,7 +265,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
         using var hosts = new TestDirectory();
         var probe = CreateProbe(hosts, $"server = \"http://{_upstream.Address}\"\n[host.\"http://{cache.Address}\"]\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken).WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeTrue();
+        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken).WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeTrue();
     }
 
     /// <summary>What was known an hour ago decides nothing: the first pull after it gets the registry's word.</summary>
@@ -200,7 +280,7 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
 
         (await AskAsync(Tag)).ShouldBeTrue();
-        _upstream.Requests.Count.ShouldBe(2);
+        ForTag.Count.ShouldBeGreaterThanOrEqualTo(2);
     }
 
     [Fact]
@@ -213,8 +293,8 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
             exchange.Reset();
             return Task.CompletedTask;
         });
-        (await AskAsync(Tag)).ShouldBeFalse();
-        _probe.IsSilent(Registry).ShouldBeFalse();
+        (await _probe.IsUpAsync(Registry, Tag, isSuspect: true, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        _probe.OutageOf(Registry).ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Unreachable);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
         _time.Advance(TimeSpan.FromSeconds(2));
         (await AskAsync(Tag)).ShouldBeTrue();
@@ -226,24 +306,28 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
         Volatile.Write(ref _behaviour, exchange => exchange.HangAsync());
 
         (await WaitAsync()).ShouldBeInRange(2.9, 15);
-        _probe.IsSilent(Registry).ShouldBeTrue();
+        _probe.OutageOf(Registry).ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Timeout);
 
         // The same pull asks twice, and the pod has other images.
-        (await AskAsync(Tag)).ShouldBeFalse();
+        var next = AskAsync(OtherTag);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        (await next.WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeFalse();
         (await AskAsync(OtherTag)).ShouldBeFalse();
-        _time.Advance(TimeSpan.FromSeconds(2));
-        (await WaitAsync()).ShouldBeInRange(0.5, 1.5);
     }
 
     [Fact]
     public async Task Two_questions_to_a_silent_registry_wait_for_it_together()
     {
         Volatile.Write(ref _behaviour, exchange => exchange.HangAsync());
-        _probe.Look(Registry);
+        _known.Add(Registry);
+        _probe.ProbeInBackground(Registry, null);
         await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
         _time.Advance(TimeSpan.FromSeconds(2.5));
+        var question = AskAsync(Tag);
 
-        (await WaitAsync()).ShouldBeInRange(0.4, 2.5);
+        _time.Advance(TimeSpan.FromSeconds(0.5));
+
+        (await question.WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeFalse();
     }
 
     /// <summary>A cache that asks a slow registry first.</summary>
@@ -254,11 +338,11 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
     {
         if (afterFailure)
         {
-            Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(502));
+            Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(exchange.Request.Target == $"{OtherTag}" ? 502 : 404));
             (await AskAsync(OtherTag)).ShouldBeFalse();
+            await Eventually.IsTrueAsync(() => _upstream.Requests.Count == 2, "the scope of the outage is checked");
         }
 
-        var asked = _upstream.Requests.Count;
         var answers = new TaskCompletionSource();
         Volatile.Write(ref _behaviour, async exchange =>
         {
@@ -266,11 +350,11 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
             await exchange.SendEmptyAsync(200);
         });
         var question = AskAsync(Tag);
-        await Eventually.IsTrueAsync(() => _upstream.Requests.Count == asked + 1, "it is asked for the tag");
+        await Eventually.IsTrueAsync(() => ForTag.Count == 1, "it is asked for the tag");
         _time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
         _time.Advance(TimeSpan.FromSeconds(1));
-        await Task.Delay(100, TestContext.Current.CancellationToken);
+        await Task.Delay(500, TestContext.Current.CancellationToken);
         _time.Advance(TimeSpan.FromSeconds(10));
 
         question.IsCompleted.ShouldBeFalse();
@@ -335,20 +419,30 @@ public sealed class UpstreamProbeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_registry_that_makes_no_URL_is_left_to_containerd() => (await _probe.IsUpAsync("registry.test:99999", Tag, CancellationToken.None)).ShouldBeTrue();
+    public async Task A_registry_that_makes_no_URL_is_left_to_containerd() => (await _probe.IsUpAsync("registry.test:99999", Tag, isSuspect: false, CancellationToken.None)).ShouldBeTrue();
 
     private static RegistryPath Parse(string text) => RegistryPath.TryParse(text, out var path, out _) ? path : throw new InvalidOperationException(text);
 
     /// <summary>Creates a probe that reads a certs.d with one hosts.toml.</summary>
-    private UpstreamProbe CreateProbe(TestDirectory hosts, string toml, string folder = "_default")
+    private RegistryHealth CreateProbe(TestDirectory hosts, string toml, string folder = "_default")
     {
         Directory.CreateDirectory(hosts.PathOf(folder));
         hosts.Write($"{folder}/hosts.toml", toml);
-        var routes = new UpstreamRoutes(TestOptions.Default with { HostsDirectory = hosts.Path });
-        return new UpstreamProbe(routes, new KnownRegistries(routes), _client, _time, NullLogger<UpstreamProbe>.Instance);
+        _agents.Add(new HealthWithoutCri(_time, hosts.Path));
+        return _agents[^1].Health;
     }
 
-    private Task<bool> AskAsync(RegistryPath? path) => _probe.IsUpAsync(Registry, path, TestContext.Current.CancellationToken);
+    private async Task AdvanceUntilAsync(Func<bool> condition, TimeSpan? step = null)
+    {
+        using var deadline = new CancellationTokenSource(FaultScenario.Bounded);
+        while (!condition())
+        {
+            _time.Advance(step ?? TimeSpan.FromMilliseconds(250));
+            await Task.Delay(2, deadline.Token);
+        }
+    }
+
+    private Task<bool> AskAsync(RegistryPath? path) => _probe.IsUpAsync(Registry, path, isSuspect: false, TestContext.Current.CancellationToken);
 
     /// <summary>Seconds, by the clock that stands still, until a question is answered with no.</summary>
     private async Task<double> WaitAsync()

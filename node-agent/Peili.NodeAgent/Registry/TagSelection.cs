@@ -1,0 +1,74 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Transfers;
+
+namespace Peili.NodeAgent.Registry;
+
+/// <summary>
+/// Resolves a tag in an outage, when its holders may disagree: to the digest that the registry named last, among those that are
+/// complete for this node's platform. Every node compares the same holders, so all get the same digest.
+/// </summary>
+internal sealed class TagSelection(LocalTags localTags, PeerServices peers, PeerClient client, OtherMembers members, TimeProvider time)
+{
+    /// <summary>The most holders that one lookup returns. Fewer are all there are.</summary>
+    private const int LookupSize = 3;
+
+    /// <summary>In clusters up to this size every member is asked.</summary>
+    private const int MaxMembersAsked = 64;
+
+    /// <summary>In larger clusters each lookup draws another sample of the holders.</summary>
+    private const int SampleLookups = 16;
+
+    /// <summary>A live peer responds within milliseconds, also over a new connection.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the digest; null if no holder responds.</summary>
+    /// <param name="request">The request for a tag.</param>
+    /// <param name="local">The tag's digest on this node; null if it has none.</param>
+    /// <param name="cancellationToken">Fires when the client leaves.</param>
+    public async Task<Digest?> SelectAsync(ContentRequest request, Digest? local, CancellationToken cancellationToken)
+    {
+        var holders = await FindHoldersAsync(request, cancellationToken);
+        using var deadline = new CancellationTokenSource(s_timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var answers = Task.WhenAll(holders.Select(holder => AskAsync(holder, request, either.Token)));
+        var own = local is { } digest
+            ? await localTags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
+            : null;
+        if (TagVersion.Choose([.. (await answers).Append(own).OfType<TagVersion>()]) is not { } chosen)
+        {
+            return null;
+        }
+
+        localTags.Adopt(request.QualifiedName, chosen);
+        return chosen.Digest;
+    }
+
+    private async Task<IReadOnlyCollection<Peer>> FindHoldersAsync(ContentRequest request, CancellationToken cancellationToken)
+    {
+        var holders = new HashSet<Peer>(await peers.LocateAsync(request, cancellationToken));
+        if (holders.Count < LookupSize)
+        {
+            return holders;
+        }
+
+        var live = members().Where(member => member.IsLive).Take(MaxMembersAsked + 1).ToList();
+        if (live.Count <= MaxMembersAsked)
+        {
+            holders.UnionWith(live.Select(member => new Peer(member.Name, member.Address.ToEndPoint())));
+            return holders;
+        }
+
+        var samples = Enumerable.Range(0, SampleLookups).Select(_ => peers.LocateAsync(request, cancellationToken).AsTask());
+        holders.UnionWith((await Task.WhenAll(samples)).SelectMany(sample => sample));
+        return holders;
+    }
+
+    private async Task<TagVersion?> AskAsync(Peer peer, ContentRequest request, CancellationToken cancellationToken)
+    {
+        using var answer = await client.SendAsync(
+            HttpMethod.Head, peer, request, range: null, cancellationToken, handshake: s_timeout, architecture: PlatformContent.NodeArchitecture);
+        return answer is { Outcome: PeerOutcome.Found, Digest: { } digest } ? TagVersion.Parse(digest, answer.TagVersion) : null;
+    }
+}

@@ -1,0 +1,180 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Grpc.Core;
+using Peili.Containerd;
+using Peili.Containerd.Cri;
+using Peili.Containerd.Hosts;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Hosting;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>
+/// Has containerd send one HEAD request to an upstream host, through its own proxies, DNS, certificates and token flow.
+/// </summary>
+/// <remarks>
+/// The agent pulls a marker digest by the CRI, from a <see cref="ProbeFolder"/> whose only host is the agent. It redirects containerd's
+/// HEAD request to the real URL. If that fails, the pull's error has the cause. If it succeeds, containerd comes back for the content,
+/// and the agent cancels the pull. No content has the marker digest, so nothing can be stored.
+/// </remarks>
+internal sealed partial class ContainerdProbe(
+    AgentOptions options, Registry.RegistryAccess access, ContainerdClient containerd, ILogger<ContainerdProbe> logger) : IDisposable
+{
+    /// <summary>"peili-probe" in hexadecimal.</summary>
+    private const string MarkerPrefix = "sha256:7065696c692d70726f6265";
+
+    /// <summary>The repository of a probe that asks for the base of the API.</summary>
+    private const string BaseRepository = "peili-probe";
+
+    private const string CriNamespace = "k8s.io";
+
+    /// <summary>containerd names an ingest after the media type of the response.</summary>
+    private static readonly string[] s_ingestPrefixes = ["manifest", "index", "unknown"];
+
+    private readonly ConcurrentDictionary<string, ProbePull> _pulls = new(StringComparer.Ordinal);
+    private readonly Lazy<CriClient> _cri = new(() => new CriClient(options.ContainerdSocket));
+    private readonly Lock _lock = new();
+    private bool _hasDeletedLeftovers;
+
+    /// <summary>Returns true if a request on the registry listener belongs to a probe, also one that has ended.</summary>
+    public static bool Owns(HttpRequest request) => request.Path.Value?.Contains(MarkerPrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Answers a request that <see cref="Owns"/> accepts.</summary>
+    public Task HandleAsync(HttpContext http)
+    {
+        var path = http.Request.Path.Value!;
+        if (_pulls.TryGetValue(path[(path.LastIndexOf('/') + 1)..], out var pull))
+        {
+            return pull.HandleAsync(http);
+        }
+
+        http.Abort();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns the host's answer; null if containerd gives no evidence, for example without its CRI plugin.</summary>
+    /// <param name="request">The host and the content to ask for.</param>
+    /// <param name="onSent">Called when containerd leaves for the host.</param>
+    /// <param name="cancellationToken">Cancels the pull.</param>
+    public async Task<HostAnswer?> AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
+    {
+        if (options.ContainerdNamespace != CriNamespace)
+        {
+            return null;
+        }
+
+        using var folder = TryCreateFolder(request.Host);
+
+        // Where certs.d is read-only, the probe takes the way of a real pull. containerd would forward the secret with the redirect.
+        if (folder is null && (access.Secret is not null || !request.Host.IsRegistry))
+        {
+            return null;
+        }
+
+        var marker = MarkerPrefix + RandomNumberGenerator.GetHexString(Digest.TextLength - MarkerPrefix.Length, lowercase: true);
+        var repository = request.Path is { } path ? request.Host.RepositoryOf(path) : BaseRepository;
+        var pull = _pulls[marker] = new ProbePull(request.Host.AsSecured().UrlOf(request.Path, request.Registry), onSent);
+        try
+        {
+            return await PullAsync($"{folder?.Registry ?? request.Registry}/{repository}@{marker}", marker, pull, cancellationToken);
+        }
+        finally
+        {
+            _pulls.TryRemove(marker, out _);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        if (_cri.IsValueCreated)
+        {
+            _cri.Value.Dispose();
+        }
+    }
+
+    private async Task<HostAnswer?> PullAsync(string reference, string marker, ProbePull pull, CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        HostAnswer? answer = null;
+        try
+        {
+            var call = _cri.Value.PullImageAsync(reference, ending.Token);
+            await Task.WhenAny(call, pull.Resolved);
+            await ending.CancelAsync();
+            await call;
+        }
+        catch (OperationCanceledException) when (pull.Resolved.IsCompleted)
+        {
+            answer = await pull.Resolved;
+        }
+        catch (RpcException exception)
+        {
+            answer = pull.WasRedirected ? PullErrors.Classify(exception.Status.Detail, marker, pull.Url) : null;
+            LogError(pull.Url, exception.Message);
+        }
+
+        if (answer is { Outcome: HostOutcome.Found } || pull.Resolved.IsCompleted)
+        {
+            _ = AbortIngestAsync(marker);
+        }
+
+        return answer;
+    }
+
+    private ProbeFolder? TryCreateFolder(UpstreamHost host)
+    {
+        if (options.HostsDirectory is not { } directory)
+        {
+            return null;
+        }
+
+        try
+        {
+            lock (_lock)
+            {
+                if (!_hasDeletedLeftovers)
+                {
+                    ProbeFolder.DeleteAll(directory);
+                    _hasDeletedLeftovers = true;
+                }
+            }
+
+            var agent = new RegistryHost(HostsTarget.AgentUrl(options.RegistryAddress).GetLeftPart(UriPartial.Authority));
+            return ProbeFolder.Create(directory, agent.WithSettingsOf(host.Settings) with { Headers = host.ForwardedHeaders });
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            LogNoFolder(directory, exception.Message);
+            return null;
+        }
+    }
+
+    /// <summary>containerd opens an ingest before it asks for the content.</summary>
+    private async Task AbortIngestAsync(string marker)
+    {
+        try
+        {
+            foreach (var prefix in s_ingestPrefixes)
+            {
+                if (await containerd.AbortIngestAsync($"{prefix}-{marker}"))
+                {
+                    return;
+                }
+            }
+        }
+        catch (Exception exception) when (exception is RpcException or ObjectDisposedException)
+        {
+            LogIngestLeft(marker, exception.Message);
+        }
+    }
+
+    [LoggerMessage(EventId = 503, Level = LogLevel.Debug, Message = "containerd's probe of {Url} ended: {Error}")]
+    private partial void LogError(string url, string error);
+
+    [LoggerMessage(EventId = 504, Level = LogLevel.Debug, Message = "Cannot create a folder for a probe in {Directory}: {Reason}")]
+    private partial void LogNoFolder(string directory, string reason);
+
+    [LoggerMessage(EventId = 505, Level = LogLevel.Debug, Message = "The empty ingest of {Marker} is left to garbage collection: {Reason}")]
+    private partial void LogIngestLeft(string marker, string reason);
+}

@@ -1,0 +1,34 @@
+using Peili.Containerd;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>The response of an upstream host, or the reason why there is none.</summary>
+/// <param name="Outcome">The kind of response.</param>
+/// <param name="Message">The host and its error, for logs and the status.</param>
+internal sealed record HostAnswer(HostOutcome Outcome, string Message)
+{
+    /// <summary>The HTTP status; null if no response arrived, or if containerd does not report it.</summary>
+    public int? Status { get; init; }
+
+    /// <summary>The digest that the host named; null unless the agent made the request itself.</summary>
+    public Digest? Digest { get; init; }
+
+    /// <summary>True if the response may be a web page. containerd does not report the content type of every response.</summary>
+    public bool MayBePage { get; init; }
+
+    /// <summary>True if no client can use the host for this request.</summary>
+    public bool IsOutage => Outcome is not (HostOutcome.Found or HostOutcome.Refused or HostOutcome.Missing);
+
+    /// <summary>Classifies an HTTP status.</summary>
+    public static HostAnswer OfStatus(int status, string message) => new(
+        status switch
+        {
+            >= 200 and < 300 => HostOutcome.Found,
+            404 => HostOutcome.Missing,
+            429 => HostOutcome.RateLimited,
+            408 or >= 500 => HostOutcome.ServerError,
+            _ => HostOutcome.Refused,
+        },
+        message)
+    { Status = status };
+}

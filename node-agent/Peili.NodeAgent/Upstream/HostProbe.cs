@@ -1,0 +1,110 @@
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>Asks a host through containerd. The agent's own request counts only where containerd's evidence is not conclusive.</summary>
+internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, TimeProvider time) : IHostProbe
+{
+    /// <inheritdoc/>
+    public async Task<HostAnswer> AskAsync(HostRequest request, TimeSpan silence, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(ProbeTiming.Timeout, time);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        var sent = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answer = AskOnceAsync(request, () => sent.TrySetResult(time.GetTimestamp()), ending.Token);
+        try
+        {
+            // The clock starts when the request leaves, so that a busy containerd is not taken for a silent host.
+            if (await Task.WhenAny(answer, sent.Task) == sent.Task && silence < ProbeTiming.Timeout
+                && await IsSilentAsync(request, answer, await sent.Task, silence, ending.Token))
+            {
+                return TimedOut(request, silence);
+            }
+
+            return await answer;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return TimedOut(request, ProbeTiming.Timeout);
+        }
+        finally
+        {
+            await ending.CancelAsync();
+        }
+    }
+
+    private static HostAnswer TimedOut(HostRequest request, TimeSpan timeout) =>
+        new(HostOutcome.Timeout, $"{request.Host.Url}: no answer within {timeout.TotalSeconds:0} s");
+
+    private async Task<HostAnswer> AskOnceAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
+    {
+        var evidence = await containerd.AskAsync(request, onSent, cancellationToken);
+
+        // containerd falls back to HTTP for a host with TLS settings and an http URL, but not after a redirect.
+        if (evidence is null || (evidence.Outcome == HostOutcome.TlsFailure && request.Host.AsSecured() != request.Host))
+        {
+            onSent();
+            return await own.ProbeAsync(request, cancellationToken);
+        }
+
+        if (request.Path is null)
+        {
+            // Some registries answer the base of their API with a page.
+            return evidence.Outcome == HostOutcome.NotARegistry ? evidence with { Outcome = HostOutcome.Found } : evidence;
+        }
+
+        // containerd drops credentials in headers when it follows the probe's redirect.
+        var lackedCredentials = request.Host.HasCredentials && !evidence.IsOutage;
+        return lackedCredentials || evidence.MayBePage
+            ? await TryOwnAsync(request, cancellationToken) is { Status: not null } second
+                && (lackedCredentials || second.Outcome == HostOutcome.NotARegistry) ? second : evidence
+            : evidence;
+    }
+
+    /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
+    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(ProbeTiming.Prompt, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        try
+        {
+            return await own.ProbeAsync(request, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns true if the host answers neither the request nor one for the base of its API in time.</summary>
+    private async Task<bool> IsSilentAsync(HostRequest request, Task answer, long sentAt, TimeSpan silence, CancellationToken cancellationToken)
+    {
+        var expired = AfterAsync(silence);
+        if (await Task.WhenAny(answer, AfterAsync(ProbeTiming.Prompt)) == answer)
+        {
+            return false;
+        }
+
+        // A response to the agent counts too: containerd reports its result late while its disk is busy.
+        List<Task> pending = [answer, expired];
+        Task<HostAnswer?>[] signs = [OwnAsync(), containerd.AskAsync(request.Base, () => { }, cancellationToken)];
+        pending.AddRange(signs);
+        await foreach (var ended in Task.WhenEach(pending))
+        {
+            if (ended == answer || ended == expired)
+            {
+                return !answer.IsCompleted;
+            }
+
+            if (ended is Task<HostAnswer?> { IsCompletedSuccessfully: true } sign && await sign is { IsOutage: false })
+            {
+                break;
+            }
+        }
+
+        return false;
+
+        Task AfterAsync(TimeSpan delay) =>
+            delay - time.GetElapsedTime(sentAt) is { Ticks: > 0 } left ? Task.Delay(left, time, cancellationToken) : Task.CompletedTask;
+
+        async Task<HostAnswer?> OwnAsync() => await own.ProbeAsync(request.Base, cancellationToken);
+    }
+}

@@ -1,0 +1,60 @@
+using Peili.Containerd;
+using Peili.Containerd.Hosts;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>The agent's side of one pull of a <see cref="ContainerdProbe"/>.</summary>
+/// <param name="url">The URL that containerd is redirected to.</param>
+/// <param name="onSent">Called at each redirect.</param>
+internal sealed class ProbePull(string url, Action onSent)
+{
+    /// <summary>The probe cancels its pull long before this.</summary>
+    private static readonly TimeSpan s_maxHold = TimeSpan.FromSeconds(5);
+
+    private readonly TaskCompletionSource<HostAnswer> _resolved = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _wasRedirected;
+
+    /// <summary>The URL that containerd is redirected to.</summary>
+    public string Url => url;
+
+    /// <summary>True if containerd has asked the agent. Otherwise the pull's error is not about the host.</summary>
+    public bool WasRedirected => _wasRedirected;
+
+    /// <summary>Completes if the host accepts the HEAD request.</summary>
+    public Task<HostAnswer> Resolved => _resolved.Task;
+
+    /// <summary>Answers one of containerd's requests.</summary>
+    public async Task HandleAsync(HttpContext http)
+    {
+        var request = http.Request;
+        if (HttpMethods.IsGet(request.Method) && _wasRedirected)
+        {
+            // Without a response containerd does not go on to another host before the pull is cancelled.
+            _resolved.TrySetResult(Judge(request));
+            await Task.Delay(s_maxHold, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else if (request.Path.Value!.Contains("/manifests/sha256:", StringComparison.Ordinal)
+            && !request.Headers.ContainsKey(RegistrySecretFile.HeaderName))
+        {
+            _wasRedirected = true;
+            onSent();
+            Referrals.Redirect(http.Response, url);
+            return;
+        }
+
+        // On containerd 2 any status would outrank the host's connection error; a second connection error does not.
+        http.Abort();
+    }
+
+    /// <summary>containerd asks for the content with the media type of the host's response.</summary>
+    private HostAnswer Judge(HttpRequest request)
+    {
+        var type = request.Headers.Accept.ToString().Split(',')[0].Trim();
+
+        // containerd takes text/plain for a manifest of schema 1.
+        var isManifest = !Referrals.IsResolution(request) && MediaTypes.IsManifest(type) && type != MediaTypes.DockerManifestV1Signed;
+        return RegistryClient.IsHtml(type)
+            ? new HostAnswer(HostOutcome.NotARegistry, $"{url}: a web page")
+            : new HostAnswer(HostOutcome.Found, url) { MayBePage = !isManifest };
+    }
+}

@@ -1,0 +1,35 @@
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>The durations of probes.</summary>
+internal static class ProbeTiming
+{
+    /// <summary>Timeout of a host that responds to other requests. A cache first asks its own upstream. containerd 2.3 waits 30 s.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Timeout of a host that responds to nothing. The first pull of an outage waits this long.</summary>
+    public static readonly TimeSpan Silence = TimeSpan.FromSeconds(3);
+
+    /// <summary>The time in which a healthy host responds. Later pulls of an outage wait this long.</summary>
+    public static readonly TimeSpan Prompt = TimeSpan.FromSeconds(1);
+
+    /// <summary>Lifetime of a result for the same request. One pull asks several times.</summary>
+    public static readonly TimeSpan ResultLifetime = TimeSpan.FromSeconds(1);
+
+    /// <summary>Minimum interval between probes of a healthy registry.</summary>
+    public static readonly TimeSpan HealthyInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Age at which the result for a failed registry is outdated. Recovery must be noticed within 10 s.</summary>
+    public static readonly TimeSpan OutageInterval = TimeSpan.FromSeconds(4);
+
+    /// <summary>Maximum backoff of the background probes, which keep the status current.</summary>
+    public static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time without a pull after which a registry counts as unused.</summary>
+    public static readonly TimeSpan Idle = TimeSpan.FromMinutes(10);
+
+    /// <summary>Age at which a transfer has a result refreshed in the background.</summary>
+    public static readonly TimeSpan Refresh = TimeSpan.FromSeconds(10);
+
+    /// <summary>Age at which a transfer no longer relies on a result.</summary>
+    public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(30);
+}

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>Classifies the error of a probe's pull. The CRI reports errors as text only; the phrases are those of containerd 1.6 to 2.4.</summary>
+internal static partial class PullErrors
+{
+    private const int MaxMessageLength = 400;
+
+    /// <summary>Phrases of errors without an HTTP status. The first match counts.</summary>
+    private static readonly (string Phrase, HostOutcome Outcome)[] s_phrases =
+    [
+        ("pull access denied", HostOutcome.Refused),
+        ("tls: certificate required", HostOutcome.Refused),
+        ("tls: bad certificate", HostOutcome.Refused),
+        ("tls: unknown certificate authority", HostOutcome.Refused),
+        ("no token", HostOutcome.Refused),
+        ("did not include a token", HostOutcome.Refused),
+        ("unable to decode token response", HostOutcome.NotARegistry),
+        ("stopped after 10 redirects", HostOutcome.NotARegistry),
+        ("malformed HTTP", HostOutcome.NotARegistry),
+        ("x509: ", HostOutcome.TlsFailure),
+        ("tls: ", HostOutcome.TlsFailure),
+        ("HTTP response to HTTPS client", HostOutcome.TlsFailure),
+        ("timeout", HostOutcome.Timeout),
+        ("failed to do request", HostOutcome.Unreachable),
+        ("failed to fetch anonymous token: Get ", HostOutcome.Unreachable),
+        ("failed to fetch oauth token: Post ", HostOutcome.Unreachable),
+    ];
+
+    /// <summary>Returns what an error shows about the host; null if the error is containerd's own, such as a full disk.</summary>
+    /// <param name="error">The error of <c>PullImage</c>.</param>
+    /// <param name="marker">The digest that the probe pulls.</param>
+    /// <param name="url">The URL that containerd was redirected to.</param>
+    public static HostAnswer? Classify(string error, string marker, string url)
+    {
+        // Names of images and URLs are the user's text, and must not be taken for phrases.
+        var words = QuotedOrUrl().Replace(error, "\"\"");
+        var message = Describe(error, marker, url);
+        if (Status().Match(words) is { Success: true } match)
+        {
+            var answer = HostAnswer.OfStatus(int.Parse(match.Groups["status"].ValueSpan, CultureInfo.InvariantCulture), message);
+
+            // A token server's 404 is not the image's.
+            return answer.Outcome == HostOutcome.Missing ? answer with { Outcome = HostOutcome.Refused }
+                : answer with { MayBePage = answer.Status == 403 };
+        }
+
+        // containerd 1 does not report a 404 if a later request fails: the one among the blobs, which the agent aborts.
+        if (words.EndsWith(": not found", StringComparison.Ordinal) || error.Contains($"/blobs/{marker}", StringComparison.Ordinal))
+        {
+            return HostAnswer.OfStatus(404, $"{url}: 404 Not Found") with { MayBePage = true };
+        }
+
+        if (words.Contains("reports content size of zero", StringComparison.Ordinal))
+        {
+            return new HostAnswer(HostOutcome.Found, $"{url}: an empty response") { MayBePage = true };
+        }
+
+        return s_phrases.Where(row => words.Contains(row.Phrase, StringComparison.Ordinal))
+            .Select(row => new HostAnswer(row.Outcome, message)).FirstOrDefault();
+    }
+
+    /// <summary>Removes the probe's made-up names, which mean nothing to an administrator.</summary>
+    private static string Describe(string error, string marker, string url)
+    {
+        var text = Preamble().Replace(error, string.Empty).ReplaceLineEndings(" ");
+        text = text.Contains(marker, StringComparison.Ordinal) && Status().Match(text) is { Success: true } match
+            ? $"{url}: {text[match.Groups["status"].Index..]}"
+            : text;
+        return text.Length <= MaxMessageLength ? text : $"{text[..MaxMessageLength]}...";
+    }
+
+    [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex QuotedOrUrl();
+
+    /// <summary>Matches "unexpected status from HEAD request to URL: 429", "unexpected status: 503" and "with status code [...]: 429".</summary>
+    [GeneratedRegex(
+        @"(unexpected status( from \w+ request to \S+)?|status code \[[^\]]*\]): (?<status>[1-5][0-9][0-9])\b",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Status();
+
+    [GeneratedRegex(
+        """(rpc error: code = \w+ desc = |failed to (pull and unpack image|resolve reference|resolve image|do request)( "[^"]*")?: )""",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Preamble();
+}

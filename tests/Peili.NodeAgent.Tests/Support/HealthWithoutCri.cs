@@ -1,0 +1,34 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Peili.Containerd;
+using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Tests.Support;
+
+/// <summary>The <see cref="RegistryHealth"/> of an agent whose containerd has no CRI, so that the agent's own requests decide.</summary>
+internal sealed class HealthWithoutCri : IDisposable
+{
+    private readonly ContainerdClient _containerd;
+    private readonly ContainerdProbe _probe;
+
+    public HealthWithoutCri(TimeProvider time, string? hostsDirectory = null, ContainerdProxy? proxy = null)
+    {
+        var options = TestOptions.Default with { HostsDirectory = hostsDirectory, ContainerdNamespace = "default" };
+        var routes = new UpstreamRoutes(options);
+        _containerd = new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, time);
+        _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, NullLogger<ContainerdProbe>.Instance);
+        Known = new KnownRegistries(routes);
+        Health = new RegistryHealth(routes, Known, new HostProbe(_probe, new RegistryClient(proxy), time), time, NullLogger<RegistryHealth>.Instance);
+    }
+
+    public KnownRegistries Known { get; }
+
+    public RegistryHealth Health { get; }
+
+    public void Dispose()
+    {
+        Health.Dispose();
+        _probe.Dispose();
+        _containerd.Dispose();
+    }
+}

@@ -1,0 +1,35 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
+
+namespace Peili.NodeAgent.Tests.Transfers;
+
+/// <summary>The retry of a pull that left its holder, and then failed at the registry.</summary>
+public sealed class PullRetriesTests
+{
+    private static readonly Digest s_layer = Digest.Of(new byte[Digest.ByteLength]);
+
+    /// <summary>kubelet waits between 10 s and 5 minutes.</summary>
+    [Theory]
+    [InlineData("team/app", true, 0, true)]
+    [InlineData("team/app", true, 300, true)]
+    [InlineData("team/app", true, 601, false)]
+    [InlineData("team/app", false, 10, false)]
+    [InlineData("team/other", true, 10, false)]
+    public void Only_the_retry_stays_with_the_holders(string repository, bool hasLeftHolder, int seconds, bool isRetry)
+    {
+        var time = new ManualTimeProvider();
+        using var upstream = new HealthWithoutCri(time);
+        var policy = new PullPolicy(TestOptions.Default, upstream.Health, time);
+        var retries = new PullRetries(policy, upstream.Health, time);
+        var blob = new ContentRequest(new RegistryPath("team/app", ContentKind.Blob, new RegistryReference(s_layer, null)), "registry.test");
+        var tag = blob with { Path = new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, "1")) };
+        retries.AddMiss(blob, s_layer, hasLeftHolder);
+        time.Advance(TimeSpan.FromSeconds(seconds));
+
+        retries.OnResolution(tag);
+
+        policy.ClockOf(tag).IsRetry.ShouldBe(isRetry);
+    }
+}
