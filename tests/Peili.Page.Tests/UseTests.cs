@@ -1,6 +1,10 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Peili.Containerd;
+using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Upstream;
 using Peili.Page.Tests.Support;
 
 namespace Peili.Page.Tests;
@@ -52,6 +56,21 @@ public sealed class UseTests(Scenes scenes, Browser browser)
         (await visit.Page.EvaluateAsync<string[]>(
             "() => [...document.querySelectorAll('section:not(:has(h2, h3))')].map((e) => e.outerHTML.slice(0, 100))")).ShouldBeEmpty();
         (await visit["main, header, footer, nav"].CountAsync()).ShouldBe(4);
+    }
+
+    [Fact]
+    public async Task Outage_of_a_registry_is_shown_with_its_cause()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var node = await PageNode.StartAsync(options => options with { ContainerdSocket = containerd.Socket });
+        await using var visit = await browser.OpenAsync(node.Page);
+        var closed = $"{FreePort.Find()}";
+
+        await node.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, isSuspect: true, TestContext.Current.CancellationToken);
+
+        await visit.SeesAsync("#verdict", $"{closed} since");
+        await visit.SeesAsync("#verdict", "Unreachable");
+        visit.Faults.ShouldBeEmpty();
     }
 
     [Fact]

@@ -38,6 +38,7 @@ internal static class StatusTable
             ("overlay", $"{overlay.Address}{(overlay.Zone.Length > 0 ? $", zone {overlay.Zone}" : string.Empty)}, {(overlay.Sealed ? "sealed" : "INSECURE")}, {overlay.Announced} blobs and tags announced"),
             .. overlay.NameTakenBy is { } twin ? One("", new Cell($"NAME TAKEN: the agent at {twin} has the same name; change the --node-name of one of them", Tint.Red)) : [],
             ("members", Members(overlay.Members)),
+            .. (status.Upstreams ?? []).Where(registry => isWide || !registry.IsUp).Select(registry => ("upstream", Upstream(registry))),
             ("bytes", $"{ByteCount.Format(transfers.LocalBytes)} to containerd from this node, {ByteCount.Format(transfers.PeerBytes)} from others; {ByteCount.Format(transfers.UploadedBytes)} to others"),
             ("transfers", $"{status.Active.Count} active, {transfers.Resumptions} resumed from another source, {transfers.WrongDigests} with corrupt data, {transfers.Misses} misses"),
             .. overlay.Dropped.Count > 0 ? One("dropped", Counts(overlay.Dropped) + " datagrams") : [],
@@ -47,6 +48,10 @@ internal static class StatusTable
             .. isWide ? One("cold starts", $"{status.Relay.Origins} blobs fetched from upstream for others, {status.Relay.Children} nodes streaming from here") : [],
         ];
     }
+
+    private static Cell Upstream(UpstreamReport registry) => registry.IsUp
+        ? new Cell($"{registry.Registry} is up{Since(registry.Since)}", Tint.None)
+        : new Cell($"{registry.Registry} is DOWN{Since(registry.Since)}, {registry.Reason}: {registry.Message.ReplaceLineEndings(" ")}", Tint.Red);
 
     private static (string Label, Cell Value)[] One(string label, Cell value) => [(label, value)];
 

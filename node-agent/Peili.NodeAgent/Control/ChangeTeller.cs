@@ -1,9 +1,10 @@
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Control;
 
 /// <summary>Has the members hear when the status of this node changes, so that the operator need not ask every node all the time.</summary>
-internal sealed class ChangeTeller(NodeStatus status, ClusterOverlay overlay, TimeProvider time)
+internal sealed class ChangeTeller(NodeStatus status, RegistryHealth health, ClusterOverlay overlay, TimeProvider time)
 {
     /// <summary>A status that flutters is told of this often at most.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
@@ -13,11 +14,12 @@ internal sealed class ChangeTeller(NodeStatus status, ClusterOverlay overlay, Ti
     {
         var node = await overlay.WaitForStartAsync(cancellationToken);
         var told = status.ReadEssentials();
+        var outages = new OutageDamper(time);
         using var timer = new PeriodicTimer(Period, time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             var now = status.ReadEssentials();
-            if (!now.Equals(told))
+            if (outages.TryAnnounce(health.Snapshot(), () => node.GetMembers().Count) || !now.Equals(told))
             {
                 told = now;
                 node.TellOfChange();

@@ -10,6 +10,7 @@ using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
 using Peili.Overlay;
 
 namespace Peili.NodeAgent.Control;
@@ -26,6 +27,7 @@ internal sealed class NodeStatus(
     Leases leases,
     RelayRoles roles,
     WatchedImages images,
+    RegistryHealth health,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
@@ -58,10 +60,18 @@ internal sealed class NodeStatus(
         status.Bytes = new Bytes { FromPeers = transfers.PeerBytes, FromRelay = transfers.RelayBytes, ToPeers = transfers.UploadedBytes, FromLocal = transfers.LocalBytes };
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
+        status.Upstreams.AddRange(UpstreamReport.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
+        {
+            Host = registry.Registry,
+            Down = !registry.IsUp,
+            Since = registry.Since.ToUnixTimeMilliseconds(),
+            Reason = registry.Reason,
+            Message = registry.Message,
+        }));
         return status;
     }
 
-    /// <summary>What others are told of when it changes: all but the counters.</summary>
+    /// <summary>What others are told of when it changes: all but the counters and the upstream registries.</summary>
     public StatusReply ReadEssentials()
     {
         var notReady = readiness.WhyNot;

@@ -11,6 +11,7 @@ namespace Peili.NodeAgent.Operations;
 /// <param name="Active">Transfers going on.</param>
 /// <param name="Started">When the agent was started.</param>
 /// <param name="LastMirrored">When the last transfer between this node and another ended; null for never.</param>
+/// <param name="Upstreams">Upstream registries that the agent has tested; null from agents before 0.3.0.</param>
 internal sealed record AgentStatus(
     string Version,
     string NodeName,
@@ -21,4 +22,5 @@ internal sealed record AgentStatus(
     RelayStatus Relay,
     IReadOnlyList<TransferStatus> Active,
     DateTimeOffset? Started = null,
-    DateTimeOffset? LastMirrored = null);
+    DateTimeOffset? LastMirrored = null,
+    IReadOnlyList<UpstreamReport>? Upstreams = null);

@@ -6,6 +6,7 @@ using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Operations;
@@ -21,6 +22,7 @@ internal sealed class StatusReport(
     Leases leases,
     RelayRoles roles,
     Admission admission,
+    RegistryHealth health,
     TimeProvider time)
 {
     private readonly DateTimeOffset _started = time.GetUtcNow();
@@ -36,7 +38,8 @@ internal sealed class StatusReport(
         new RelayStatus(leases.Origins, admission.Count, [.. leases.All.Select(roles.Of)]),
         [.. statistics.Active.Select(StatusOf)],
         _started,
-        statistics.LastMirrored);
+        statistics.LastMirrored,
+        UpstreamReport.Of(health.Snapshot()));
 
     private ContainerdStatus Containerd()
     {

@@ -1,5 +1,5 @@
 import { byId, h, render, setAttribute, setText } from './dom.js';
-import { ago, bytes, number, plural } from './format.js';
+import { ago, bytes, moment, number, plural } from './format.js';
 import { drawVerdict } from './verdict.js';
 
 let members = null;
@@ -45,6 +45,11 @@ function verdictOf({ agent, hosts, hostsFailure }) {
   if (hosts === 'Failed') return { level: 'bad', title: 'containerd’s hosts cannot be written', text: hostsFailure ?? 'the reason is not known' };
   if (hosts === 'Reverted') return { level: 'bad', title: 'The hosts files were reverted', text: hostsFailure };
   if (hosts === 'Released') return { level: 'warn', title: 'Left by the operator', text: 'containerd’s hosts are as they were found; this node pulls from upstream.' };
+  const outages = agent.upstreams?.filter((registry) => !registry.isUp) ?? [];
+  if (outages.length) {
+    const text = outages.map(({ registry, since, reason, message }) => `${registry} since ${moment(since)}, ${reason}: ${message}`).join(' | ');
+    return { level: 'warn', title: outages.length === 1 ? 'A registry is down' : `${outages.length} registries are down`, text };
+  }
   const findings = check?.findings.filter((finding) => finding.severity !== 'Information') ?? [];
   if (findings.length) {
     return {

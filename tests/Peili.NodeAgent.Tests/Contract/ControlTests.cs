@@ -1,10 +1,12 @@
 using System.Security.Cryptography;
+using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Contract;
 
@@ -158,6 +160,25 @@ public sealed class ControlTests : IDisposable
         await client.ReleaseAsync(agent.Peer, Cancellation);
         await Eventually.IsTrueAsync(
             async () => (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion > before, "the change is told of");
+    }
+
+    [Fact]
+    public async Task Outage_of_a_registry_is_announced_and_in_the_status()
+    {
+        await using var agent = await StartAsync();
+        using var client = ClientAs(PeerIdentity.Operator);
+        var before = (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion;
+        var closed = $"{FreePort.Find()}";
+
+        await agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, isSuspect: true, Cancellation);
+
+        await Eventually.IsTrueAsync(
+            async () => (await client.StatusAsync(agent.Peer, Cancellation)).Upstreams is [{ Down: true, Reason: "Unreachable" }], "it is down");
+        await Eventually.IsTrueAsync(
+            async () => (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion > before, "it is announced");
+        var report = (await agent.ReadStatusAsync()).Upstreams.ShouldHaveSingleItem();
+        (report.Registry, report.IsUp).ShouldBe((closed, false));
+        report.Message.ShouldNotBeEmpty();
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
