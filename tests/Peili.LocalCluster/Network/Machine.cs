@@ -100,6 +100,14 @@ public sealed class Machine : IAsyncDisposable
         return socket;
     }
 
+    /// <summary>Binds a UDP socket here, for a server that runs in this process.</summary>
+    public Socket BindUdp(IPEndPoint endpoint)
+    {
+        var socket = _sockets.Create(endpoint.AddressFamily, NativeMethods.DatagramSocketCloseOnExec);
+        socket.Bind(endpoint);
+        return socket;
+    }
+
     /// <summary>
     /// An HTTP client on this machine: its connections start here, names are those of the cluster, there is no proxy, no cookie, no
     /// redirect, no decompression. The caller disposes it.

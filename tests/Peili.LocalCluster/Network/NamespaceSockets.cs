@@ -18,9 +18,9 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
 
     public void Dispose() => _networkNamespace.Dispose();
 
-    /// <summary>A new TCP socket.</summary>
+    /// <summary>A new socket, for TCP by default.</summary>
     /// <exception cref="Win32Exception">The kernel refused.</exception>
-    internal Socket Create(AddressFamily family)
+    internal Socket Create(AddressFamily family, int type = NativeMethods.StreamSocketCloseOnExec)
     {
         var descriptor = -1;
         ExceptionDispatchInfo? failure = null;
@@ -28,7 +28,7 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
         {
             try
             {
-                descriptor = CreateHere(family);
+                descriptor = CreateHere(family, type);
             }
             catch (Win32Exception exception)
             {
@@ -41,7 +41,7 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
         return new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));
     }
 
-    private int CreateHere(AddressFamily family)
+    private int CreateHere(AddressFamily family, int type)
     {
         const int internet = 2;
         const int internet6 = 10;
@@ -51,7 +51,7 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
         }
 
         var domain = family == AddressFamily.InterNetworkV6 ? internet6 : internet;
-        var descriptor = NativeMethods.CreateSocket(domain, NativeMethods.StreamSocketCloseOnExec, 0);
+        var descriptor = NativeMethods.CreateSocket(domain, type, 0);
         return descriptor >= 0 ? descriptor : throw new Win32Exception(Marshal.GetLastPInvokeError(), "socket");
     }
 }

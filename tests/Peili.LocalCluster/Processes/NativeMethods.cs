@@ -12,6 +12,9 @@ internal static partial class NativeMethods
     /// <summary>SOCK_STREAM | SOCK_CLOEXEC, the same on every architecture .NET runs on.</summary>
     internal const int StreamSocketCloseOnExec = 1 | 0x80000;
 
+    /// <summary>SOCK_DGRAM | SOCK_CLOEXEC.</summary>
+    internal const int DatagramSocketCloseOnExec = 2 | 0x80000;
+
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     internal static partial int SetNamespace(SafeFileHandle descriptor, int kind);

@@ -1,0 +1,88 @@
+using Peili.Pulls.Tests.Outages.Registries;
+
+namespace Peili.Pulls.Tests.Outages;
+
+#pragma warning disable MA0048 // A table, its input and its output.
+/// <summary>The agent's settings.</summary>
+public enum Policy
+{
+    Default,
+    RefusePrivateImages,
+    NeverResolveTags,
+    AlwaysResolveTags,
+}
+
+/// <summary>The correct result of a pull on a node with an agent.</summary>
+public enum Outcome
+{
+    SameAsControl,
+    Failure,
+    HeldImage,
+
+    /// <summary>The agent cannot observe the outage, or the registry named an image that no node holds.</summary>
+    FailureOrHeldImage,
+}
+
+/// <summary>The table of docs/concepts.md, for a situation.</summary>
+internal static class Expectation
+{
+    /// <summary>Predicts the pull without an agent. Each comparison checks the prediction against the real control.</summary>
+    public static bool ControlSucceeds(Situation situation) =>
+        MirrorHasImage(situation) || (situation.Fault is null && !IsRefused(situation));
+
+    public static Outcome Of(Situation situation, Policy policy)
+    {
+        if (policy == Policy.AlwaysResolveTags && situation.IsHeld)
+        {
+            return Outcome.HeldImage;
+        }
+
+        if (ControlSucceeds(situation))
+        {
+            return Outcome.SameAsControl;
+        }
+
+        if (IsRefused(situation) || !situation.IsHeld)
+        {
+            return Outcome.Failure;
+        }
+
+        if (Resolves(situation))
+        {
+            return situation is { Change: Change.TagMoved, ByDigest: false } ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
+        }
+
+        return policy == Policy.RefusePrivateImages || (policy == Policy.NeverResolveTags && !situation.ByDigest) ? Outcome.Failure
+            : IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage
+            : Outcome.HeldImage;
+    }
+
+    private static bool MirrorHasImage(Situation situation) => situation is { Access: Access.Public }
+        and ({ Mirror: Mirror.Stale } or { Mirror: Mirror.Current, Change: Change.None or Change.TagMoved });
+
+    /// <summary>True if the registry answers 401, 403 or 404 before the pull reaches the fault.</summary>
+    private static bool IsRefused(Situation situation) =>
+        situation is { Access: Access.PrivateWithoutSecret or Access.PrivateWithWrongSecret } or { Change: Change.Blocked }
+            ? situation.Fault is null or { Step: > Step.Token }
+            : situation is { Change: Change.Deleted, Fault: null or { Step: > Step.Manifest } };
+
+    /// <summary>True if containerd resolves the reference at the registry in spite of the fault.</summary>
+    private static bool Resolves(Situation situation) => situation is { Fault.Step: Step.Blob }
+        or ({ Fault.Step: Step.ManifestDownload }
+            and ({ Behavior.Head: HeadAnswer.Complete } or { Behavior.Head: HeadAnswer.NoDigest, ByDigest: true }));
+
+    private static bool IsHiddenFromAgent(Situation situation) => situation switch
+    {
+        // Only a request with the pull's credentials reaches the fault, and the agent never has them.
+        { Access: Access.PrivateWithSecret, Fault.Step: > Step.Token } => true,
+
+        // Only a GET of the manifest reaches the fault. A probe must not send one, because rate limits count it.
+        { Fault.Step: Step.ManifestDownload } or { Fault.Step: Step.StoredManifest, Behavior.Head: HeadAnswer.NotAllowed } => true,
+
+        // The agent has no way to the registry. containerd's probe names no existing manifest, and reports a status without its body.
+        { Behavior.Route: Route.ContainerdProxy or Route.NoClusterDns } =>
+            situation.Fault is { Step: Step.StoredManifest } or { Failure: Failure.Page403 or Failure.Page404 },
+        _ => false,
+    };
+}
+#pragma warning restore MA0048

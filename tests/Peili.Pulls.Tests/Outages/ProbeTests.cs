@@ -1,0 +1,132 @@
+using System.Diagnostics;
+using Peili.LocalCluster;
+using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Images;
+using Peili.Pulls.Tests.Outages.Registries;
+
+namespace Peili.Pulls.Tests.Outages;
+
+/// <summary>The cost of probes, counted at the registry and in containerd.</summary>
+public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
+{
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
+
+    [Fact]
+    public Task Healthy_registry_gets_one_probe_in_five_seconds_and_none_while_idle() => OnEachReleaseAsync(async node =>
+    {
+        var registry = Nodes.Internet.Add(new Behavior());
+        var images = new List<PushedImage>();
+        for (var index = 0; index < 6; index++)
+        {
+            images.Add(await Nodes.PushHeldAsync(registry, $"team/app{index}", node));
+        }
+
+        var started = Stopwatch.GetTimestamp();
+        await Task.WhenAll(images.Take(3).Select(image => ShouldPullAsync(node, registry, image)));
+        foreach (var image in images.Skip(3))
+        {
+            await ShouldPullAsync(node, registry, image);
+            (await PullAsync(node, $"{registry.Name}/{image.Repository}:missing")).Succeeded.ShouldBeFalse();
+        }
+
+        var most = 1 + (int)(Stopwatch.GetElapsedTime(started) / ProbeInterval);
+
+        // The last probe may outlast the last pull.
+        await Task.Delay(TimeSpan.FromSeconds(2), Cancelled);
+        var requests = RequestsOf(node, registry).Length;
+        await Task.Delay(ProbeInterval * 1.5, Cancelled);
+
+        // containerd 2 asks for a missing tag twice: through /upstream, and directly.
+        var headsOfPulls = images.Count + (3 * (node.Containerd.Release == ContainerdRelease.V1_6 ? 1 : 2));
+        CountProbes(node, registry, headsOfPulls).ShouldBeInRange(1, most, OutageCluster.Describe(node, registry));
+        RequestsOf(node, registry).Length.ShouldBe(requests, OutageCluster.Describe(node, registry));
+    });
+
+    [Fact]
+    public Task Failed_registry_is_probed_with_backoff_and_decides_again_after_ten_seconds() => OnEachReleaseAsync(node => Task.WhenAll(
+        new[] { Failure.RequestReset, Failure.Status503, Failure.RequestHangs, Failure.BlackHole }.Select(async failure =>
+        {
+            var registry = Nodes.Internet.Add(new Behavior());
+            var first = await Nodes.PushHeldAsync(registry, "team/a", node);
+            var second = await Nodes.PushHeldAsync(registry, "team/b", node);
+            registry.Fault = new Fault(Step.Registry, failure);
+            var started = Stopwatch.GetTimestamp();
+            await ShouldPullAsync(node, registry, first);
+
+            // containerd 2 repeats a request after 503, but not after a reset: there each request is one probe.
+            if (failure == Failure.RequestReset)
+            {
+                // No pull asks for these probes. Without backoff, or if a probe triggered the next, there would be more.
+                await OutageCluster.EventuallyAsync(
+                    () => Task.FromResult(CountProbes(node, registry) >= 5), () => $"5 probes\n{OutageCluster.Describe(node, registry)}");
+                var most = 3 + (int)(Stopwatch.GetElapsedTime(started).TotalSeconds / 2);
+                CountProbes(node, registry).ShouldBeLessThanOrEqualTo(most, OutageCluster.Describe(node, registry));
+            }
+
+            var moved = registry.Push(second.Repository, await Nodes.BuildAsync());
+            registry.Fault = null;
+            await Task.Delay(Recovery, Cancelled);
+
+            await ShouldPullAsync(node, registry, moved);
+        })));
+
+    [Fact]
+    public Task Slow_registry_still_decides() => OnEachReleaseAsync(async node =>
+    {
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var old = await Nodes.PushHeldAsync(registry, "team/app", node);
+        var moved = registry.Push(old.Repository, await Nodes.BuildAsync());
+
+        // Longer than the 3 s that a silent registry gets.
+        registry.ManifestDelay = TimeSpan.FromSeconds(3.5);
+
+        await ShouldPullAsync(node, registry, moved);
+    });
+
+    /// <summary>These answers make a probe look like the beginning of a real pull, or make the agent cancel it.</summary>
+    [Fact]
+    public Task Probe_leaves_no_image_ingest_or_lease() => OnEachReleaseAsync(async node =>
+    {
+        var before = await ListLeftoversAsync(node);
+        var pulled = await Task.WhenAll(new Failure?[] { null, Failure.Page200, Failure.RequestHangs }.Select(async failure =>
+        {
+            var registry = Nodes.Internet.Add(new Behavior());
+            var image = await Nodes.PushHeldAsync(registry, "team/app", node);
+            registry.AnswersEveryReference = failure is null;
+            registry.Fault = failure is { } kind ? new Fault(Step.Registry, kind) : null;
+            await ShouldPullAsync(node, registry, image);
+            registry.Fault = null;
+            return new[] { image.ByTag, image.ByDigest, Comparison.IdOf(image.Image) };
+        }));
+
+        string[] left = [];
+        await OutageCluster.EventuallyAsync(
+            async () => (left = [.. (await ListLeftoversAsync(node)).Except(before).Except(pulled.SelectMany(names => names))]).Length == 0,
+            () => $"these are gone: {string.Join(", ", left)}");
+    });
+
+    private static SeenRequest[] RequestsOf(ClusterNode node, FakeRegistry registry) =>
+        [.. registry.Requests.Where(request => request.Client.Equals(node.Machine.Address))];
+
+    /// <summary>
+    /// Counts the probes of a registry without tokens: the requests beyond the HEADs of the pulls themselves. One probe may consist of
+    /// several kinds of requests, by containerd and by the agent, so the most frequent kind counts.
+    /// </summary>
+    private static int CountProbes(ClusterNode node, FakeRegistry registry, int headsOfPulls = 0) => RequestsOf(node, registry)
+        .Where(request => request is { IsFromContainerd: false } or { Method: "HEAD" })
+        .CountBy(request => (request.IsFromContainerd, request.IsForManifest, IsBase: request.Path == "/v2/"))
+        .Select(kind => kind.Value - (kind.Key.IsFromContainerd && kind.Key.IsForManifest ? headsOfPulls : 0)).DefaultIfEmpty().Max();
+
+    private static async Task<string[]> ListLeftoversAsync(ClusterNode node)
+    {
+        var images = (await node.Containerd.RunCtrAsync(["images", "list", "--quiet"], Cancelled)).OutputOrThrow("ctr images list");
+        var leases = (await node.Containerd.RunCtrAsync(["leases", "list", "--quiet"], Cancelled)).OutputOrThrow("ctr leases list");
+        return
+        [
+            .. images.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            .. leases.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(lease => $"lease {lease}"),
+            .. node.Containerd.Content.ReadIngests().Select(ingest => $"ingest {ingest.Reference}"),
+        ];
+    }
+}

@@ -1,0 +1,23 @@
+using System.Net;
+
+namespace Peili.Pulls.Tests.Outages.Registries;
+
+/// <summary>A request that one of a registry's hosts received.</summary>
+public sealed record SeenRequest(IPAddress Client, string Method, string Host, string Path, IReadOnlyDictionary<string, string> Headers)
+{
+    /// <summary>The status of the answer. 0 or 444 without an answer.</summary>
+    public int Status { get; set; }
+
+    public bool IsFromContainerd => Headers.GetValueOrDefault("User-Agent", "").StartsWith("containerd/", StringComparison.Ordinal);
+
+    /// <summary>True if the agent redirected containerd here. Go names the previous URL in <c>Referer</c>.</summary>
+    public bool IsThroughUpstream => Headers.GetValueOrDefault("Referer", "").Contains("/upstream/", StringComparison.Ordinal);
+
+    public bool IsForManifest => Path.Contains("/manifests/", StringComparison.Ordinal);
+
+    /// <summary>The tag or digest at the end of the path.</summary>
+    public string Reference => Path[(Path.LastIndexOf('/') + 1)..];
+
+    public override string ToString() =>
+        $"{(IsFromContainerd ? "containerd" : "agent")}{(IsThroughUpstream ? " by /upstream" : "")}: {Method} {Host}{Path} {Status}";
+}
