@@ -4,6 +4,7 @@ using Peili.LocalCluster;
 namespace Peili.Docs.Tests;
 
 /// <summary>Commands that no test runs are at least such as there are: commands, options, targets, files, resources and fields.</summary>
+[Tier(Tier.Integration)]
 public sealed class CommandTests
 {
     // Programs of others, which are not asked.

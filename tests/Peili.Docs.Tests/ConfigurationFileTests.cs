@@ -6,6 +6,7 @@ using Peili.LocalCluster.Security;
 namespace Peili.Docs.Tests;
 
 /// <summary>Files for <c>--config</c> are such as the program takes.</summary>
+[Tier(Tier.Integration)]
 public sealed class ConfigurationFileTests : IDisposable
 {
     private readonly string _host = Directory.CreateTempSubdirectory("peili-docs-").FullName;
@@ -20,7 +21,8 @@ public sealed class ConfigurationFileTests : IDisposable
     [MemberData(nameof(Serve))]
     public async Task Serve_takes_it(string page, int line)
     {
-        var result = await RunAsync("serve", page, line);
+        var result = await RunAsync(
+            "serve", page, line, "--state-path", Path.Combine(_host, "state"), "--containerd-socket", Path.Combine(_host, "absent.sock"));
 
         // The certificates that it names are not here; when it looks for them, it has taken all the rest.
         result.Error.ShouldContain("/etc/peili/ca.crt");

@@ -49,9 +49,10 @@ public sealed class ManyAgentsTests(ThirtyNodes nodes) : ClusterTest(nodes), ICl
         await PullAsync(Nodes.First, large.ByDigest);
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.First, large.Image, [slow], Cancelled);
 
-        // While upstream answers, a slow transfer is left to it.
+        // While upstream counts as up, a slow transfer is left to it. Only a pull by tag shows that it no longer does.
+        await PullAsync(Nodes.First, image.ByTag);
         await Nodes.Cluster.Upstream.StopAsync();
-        await PullUntilUpstreamIsKnownDownAsync(slow, image.ByDigest);
+        await PullUntilUpstreamIsKnownDownAsync(slow, image.ByTag);
 
         // A transfer that begins before the rotation, and ends after the link is freed.
         await slow.Machine.LimitReceivingAsync(SlowBitsPerSecond, Cancelled);

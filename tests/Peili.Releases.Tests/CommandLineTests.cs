@@ -4,6 +4,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.Releases.Tests;
 
 /// <summary>Every command, option and word of a release's command lines, and how its commands end.</summary>
+[Tier(Tier.Integration)]
 public sealed partial class CommandLineTests
 {
     private const int MostMilliseconds = 60_000;

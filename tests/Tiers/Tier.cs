@@ -6,7 +6,7 @@ internal enum Tier
     /// <summary>Only the .NET SDK.</summary>
     Unit,
 
-    /// <summary>A real containerd, API server, browser or client such as Helm.</summary>
+    /// <summary>Real programs: our own, containerd, an API server, a browser, or a client such as Helm.</summary>
     Integration,
 
     /// <summary>Real nodes in namespaces or containers, which need root.</summary>

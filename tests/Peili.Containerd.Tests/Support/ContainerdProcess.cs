@@ -223,13 +223,13 @@ internal sealed partial class ContainerdProcess : IAsyncDisposable
         return process.ExitCode == 0 ? output : null;
     }
 
-    public static void SkipUnlessAvailable(string? release = null)
-    {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "containerd runs as root only");
-        Assert.SkipUnless(
-            FindProgram("containerd", release) is not null && FindProgram("ctr", release) is not null,
-            $"containerd {release} or ctr is not installed");
-    }
+    /// <summary>Returns the reason why no containerd can be started here, or null.</summary>
+    public static string? WhyNot(string? release = null) =>
+        !Environment.IsPrivilegedProcess ? "containerd runs as root only"
+        : FindProgram("containerd", release) is null || FindProgram("ctr", release) is null ? $"containerd {release} or ctr is not installed"
+        : null;
+
+    public static void SkipUnlessAvailable(string? release = null) => Assert.SkipWhen(WhyNot(release) is not null, WhyNot(release) ?? "");
 
     public static string? FindProgram(string name, string? release = null)
     {

@@ -19,7 +19,9 @@ public sealed class CheckCommandTests : IDisposable
 
         status.ShouldBe(3);
         report.GetProperty("verdict").GetString().ShouldBe("Unknown");
-        Finding(report, "ContainerdUnreachable").GetProperty("message").GetString().ShouldBe("containerd does not respond: the socket does not exist; set --containerd-socket");
+        Finding(report, "ContainerdUnreachable").GetProperty("message").GetString().ShouldBe(
+            "containerd does not respond: the socket does not exist; set --containerd-socket"
+            + (Environment.IsPrivilegedProcess ? "" : "; run this command as root"));
         Finding(report, "ContainerdUnreachable").GetProperty("remedy").GetString().ShouldNotBeNullOrEmpty();
     }
 

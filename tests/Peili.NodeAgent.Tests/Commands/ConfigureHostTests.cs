@@ -7,6 +7,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary>The real program's <c>configure</c> and <c>cleanup</c> on a host of its own, <c>--host-root</c>.</summary>
+[Tier(Tier.Integration)]
 public sealed class ConfigureHostTests : IDisposable
 {
     private const string K0sHosts = "/etc/k0s/containerd.d/certs.d";

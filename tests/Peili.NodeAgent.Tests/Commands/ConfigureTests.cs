@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary>The real program's <c>configure</c> and <c>cleanup</c>, and <c>serve --hosts-dir</c>.</summary>
+[Tier(Tier.Integration)]
 public sealed class ConfigureTests : IDisposable
 {
     private const string Mirror = "[host.\"https://mirror.example\"]\n";

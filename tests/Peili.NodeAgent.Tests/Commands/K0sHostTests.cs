@@ -4,6 +4,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary><c>configure</c>, <c>cleanup</c> and <c>check</c> on a host with k0s, whose running containerd is a socket that answers nothing.</summary>
+[Tier(Tier.Integration)]
 public sealed class K0sHostTests : IDisposable
 {
     private const string Folder = "/etc/k0s/containerd.d";

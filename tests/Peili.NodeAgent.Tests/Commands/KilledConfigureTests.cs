@@ -4,6 +4,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary>The real program's <c>configure</c>, killed while it writes.</summary>
+[Tier(Tier.Integration)]
 public sealed class KilledConfigureTests : IDisposable
 {
     private const int Rounds = 8;

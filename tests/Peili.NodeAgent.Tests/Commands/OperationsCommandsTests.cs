@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary><c>status</c> and <c>locate</c>, beside agents that answer this or that.</summary>
+[Tier(Tier.Integration)]
 public sealed class OperationsCommandsTests
 {
     private static readonly AgentStatus s_status = new(

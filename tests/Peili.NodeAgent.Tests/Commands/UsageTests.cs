@@ -5,6 +5,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary>The real program, given what it cannot use.</summary>
+[Tier(Tier.Integration)]
 public sealed class UsageTests
 {
     [Theory]

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Commands;
 
 /// <summary><c>--watch</c> in pipes and on a terminal, beside an agent that stops answering and comes back.</summary>
+[Tier(Tier.Integration)]
 public sealed class WatchTests
 {
     private const int Terminate = 15;

@@ -42,6 +42,12 @@ public sealed class ConformanceData : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        // A skip in a fixture is a failure, so the tests skip themselves.
+        if (ContainerdProcess.WhyNot() is not null)
+        {
+            return;
+        }
+
         _holding = await ContainerdProcess.StartAsync();
         _empty = await ContainerdProcess.StartAsync();
         Add("image", add => Manifest(add, [add([1, 2, 3], "application/vnd.oci.image.layer.v1.tar")]));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Peili.Containerd;
+using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Contract;
@@ -8,10 +9,18 @@ namespace Peili.NodeAgent.Tests.Contract;
 /// What the conformance suite of the OCI distribution specification asks of a read-only registry (conformance/run.go: TestPing, TestEmpty, TestHead, TestPull, TestList,
 /// TestReferrers), by tag and by digest, with the registry in the name as any OCI client sends it.
 /// </summary>
-public sealed class ConformanceTests(ConformanceData data) : IClassFixture<ConformanceData>
+public sealed class ConformanceTests(ConformanceData data) : IClassFixture<ConformanceData>, IAsyncLifetime
 {
     private const string Base = $"/v2/{ConformanceData.Registry}/{ConformanceData.Repository}";
     private const string Absent = "sha256:00000000000000000000000000000000000000000000000000000000000000ab";
+
+    public ValueTask InitializeAsync()
+    {
+        ContainerdProcess.SkipUnlessAvailable();
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task Ping() => (await data.AskAsync("/v2/", 200)).ShouldAllBe(answer => answer.Status == 200);

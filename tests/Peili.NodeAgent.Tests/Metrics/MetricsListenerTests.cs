@@ -119,8 +119,9 @@ public sealed class MetricsListenerTests(Nodes nodes) : IDisposable
     {
         WriteFiles();
         _directory.Write(file, text);
+        var containerd = await nodes.EmptyAsync();
 
-        var message = (await Should.ThrowAsync<InvalidDataException>(async () => await TestAgent.StartAsync(await nodes.EmptyAsync(), [], WithListener))).Message;
+        var message = (await Should.ThrowAsync<InvalidDataException>(() => TestAgent.StartAsync(containerd, [], WithListener))).Message;
 
         message.ShouldContain(named);
         message.ShouldContain(_directory.PathOf(file));
