@@ -5,6 +5,7 @@ using Peili.Containerd.Hosts;
 namespace Peili.Containerd.Tests.Hosts;
 
 /// <summary>Configurations of real nodes whose pulls ended, or went where they should not, once the agent was there. Each containerd says whom it asks; one text serves all of them.</summary>
+[Tier(Tier.Integration)]
 public sealed class HostsCasesTests : IDisposable
 {
     private const string Agent = "http://127.0.0.1:29950/v2/app";
