@@ -142,11 +142,12 @@ internal sealed class DockerEngine : IAsyncDisposable
         await answer.Content.CopyToAsync(file, cancellationToken);
     }
 
-    /// <summary>Copies a file into the root folder of a container, without holding it in memory.</summary>
-    internal async Task CopyAsync(string path, string container, CancellationToken cancellationToken)
+    /// <summary>Copies a file into a folder of a container, without holding it in memory.</summary>
+    internal async Task CopyAsync(string path, string container, string folder, CancellationToken cancellationToken)
     {
         using var content = new TarredFile(path);
-        using var answer = await Client.PutAsync(new Uri($"/containers/{container}/archive?path=/", UriKind.Relative), content, cancellationToken);
+        using var answer = await Client.PutAsync(
+            new Uri($"/containers/{container}/archive?path={folder}", UriKind.Relative), content, cancellationToken);
         answer.EnsureSuccessStatusCode();
     }
 

@@ -1,7 +1,10 @@
-using System.Diagnostics;
+using System.Text;
+using Docker.DotNet.Models;
 using DotNet.Testcontainers.Builders;
+using DotNet.Testcontainers.Configurations;
 using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
+using DotNet.Testcontainers.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
@@ -9,70 +12,67 @@ using Testcontainers.K3s;
 
 namespace Peili.Demo.K3s;
 
-/// <summary>k3s in containers: a server, agents that joined it, and a registry that stands for upstream. All go when disposed.</summary>
+/// <summary>k3s in containers: a server, agents that joined it, and an upstream registry. Disposing removes all of them.</summary>
 internal sealed class K3sCluster : IAsyncDisposable
 {
-    /// <summary>The folder of containerd's hosts files on each node.</summary>
-    internal const string HostsFolder = "/var/lib/rancher/k3s/agent/etc/containerd/certs.d";
+    /// <summary>A second name of upstream, by a mirror in registries.yaml. k3s writes a hosts file for it at each start.</summary>
+    internal const string MirroredRegistry = "mirrored.test";
 
-    private const string Registry = "upstream:5000";
+    private const string ServerName = "node1";
     private const string Manifests = "/peili";
-
-    // k3s writes hosts files of it.
     private const string Registries =
         $"""
         mirrors:
-          "{Registry}":
+          "{MirroredRegistry}":
             endpoint:
-            - "http://{Registry}"
+            - "https://{K3sRegistry.Name}"
 
         """;
 
     private readonly DockerEngine _engine;
-    private readonly K3sImages _images;
     private readonly INetwork _network;
-    private readonly K3sContainer _server;
-    private readonly IContainer _upstream;
+    private readonly IVolume _archives;
+    private readonly List<K3sNode> _nodes = [];
 
-    private K3sCluster(DockerEngine engine, K3sImages images, int nodes)
+    private K3sCluster(DockerEngine engine, K3sImages images)
     {
-        (_engine, _images) = (engine, images);
-        _network = new NetworkBuilder().WithLogger(NullLogger.Instance).WithDockerEndpoint(engine.Endpoint).WithLabel(K3sImages.Label, K3sImages.Run).Build();
-        _upstream = images.CreateRegistry(_network, Registry.Split(':')[0]);
-        _server = images.CreateServer(_network, "node1", Registries);
-        Nodes = [_server, .. Enumerable.Range(2, nodes - 1).Select(number => images.CreateAgent(_network, $"node{number}", "node1", Registries))];
+        (_engine, Images) = (engine, images);
+        _network = new NetworkBuilder()
+            .WithLogger(NullLogger.Instance).WithDockerEndpoint(engine.Endpoint).WithLabel(K3sImages.Label, K3sImages.Run).Build();
+        _archives = new VolumeBuilder()
+            .WithLogger(NullLogger.Instance).WithDockerEndpoint(engine.Endpoint).WithLabel(K3sImages.Label, K3sImages.Run).Build();
+        Upstream = new K3sRegistry(images, _network, _archives);
     }
 
-    /// <summary>The nodes; the first is the server.</summary>
-    internal IReadOnlyList<IContainer> Nodes { get; }
+    internal K3sImages Images { get; }
 
-    /// <summary>What installs Peili, as arguments of kubectl.</summary>
+    internal K3sRegistry Upstream { get; }
+
+    /// <summary>The nodes; the first is the server.</summary>
+    internal IReadOnlyList<K3sNode> Nodes => _nodes;
+
+    /// <summary>The kubectl commands that install Peili.</summary>
     internal IReadOnlyList<string> Installation =>
     [
-        $"apply -k config/{_images.Manifests}",
+        $"apply -k config/{Images.Manifests}",
         "rollout status -n peili-system deployment/peili-operator --timeout=180s",
         "apply -f config/samples/registrymirror.yaml",
-        "wait --for=condition=Ready registrymirror/default --timeout=300s",
+        "wait --for=condition=Ready registrymirror/default --timeout=180s",
     ];
 
-    /// <summary>Starts it, and waits until every node is Ready.</summary>
+    /// <summary>Starts a cluster whose nodes have the engine's images of agent and operator, and waits until all are Ready.</summary>
     internal static async Task<K3sCluster> StartAsync(DockerEngine engine, int nodes, CancellationToken cancellationToken)
     {
-        var cluster = new K3sCluster(engine, await K3sImages.LoadAsync(engine, cancellationToken), nodes);
+        var cluster = new K3sCluster(engine, await K3sImages.LoadAsync(engine, cancellationToken));
         try
         {
             await cluster._network.CreateAsync(cancellationToken);
-            await Task.WhenAll(cluster._upstream.StartAsync(cancellationToken), cluster._server.StartAsync(cancellationToken));
-            await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StartAsync(cancellationToken)));
-            foreach (var folder in new[] { "config", "crds/manifests" })
-            {
-                await cluster._server.CopyAsync(new DirectoryInfo(Checkout.PathOf(folder)), $"{Manifests}/{folder}", ct: cancellationToken);
-            }
-
-            await WaitAsync(
-                async () => (await cluster.KubectlAsync("get nodes --no-headers", cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length == nodes,
-                cancellationToken);
-            await cluster.KubectlAsync("wait node --all --for=condition=Ready --timeout=180s", cancellationToken);
+            await cluster._archives.CreateAsync(cancellationToken);
+            await cluster.Upstream.Container.StartAsync(cancellationToken);
+            await cluster.ProvideProgramsAsync(cancellationToken);
+            await cluster.StartServerAsync(cancellationToken);
+            await Task.WhenAll(Enumerable.Range(2, nodes - 1)
+                .Select(number => cluster.JoinAsync($"node{number}", K3sNode.DefaultDataDirectory, cancellationToken)));
             return cluster;
         }
         catch
@@ -82,103 +82,136 @@ internal sealed class K3sCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives the engine's images of agent and operator to every node.</summary>
-    internal async Task ImportProgramsAsync(CancellationToken cancellationToken)
+    /// <summary>Starts a k3s agent, and waits until its Node is Ready.</summary>
+    internal async Task<K3sNode> JoinAsync(string name, string dataDirectory, CancellationToken cancellationToken)
     {
-        var folder = Directory.CreateTempSubdirectory("peili-demo-");
-        try
+        var builder = AsNode(new ContainerBuilder(Images.NodeImage), name, dataDirectory)
+            .WithPrivileged(true).WithTmpfsMount("/run").WithTmpfsMount("/var/run")
+            .WithEnvironment("K3S_URL", $"https://{ServerName}:{K3sBuilder.KubeSecurePort}")
+            .WithCommand("agent");
+        if (dataDirectory != K3sNode.DefaultDataDirectory)
         {
-            var archive = Path.Combine(folder.FullName, "programs.tar");
-            await _engine.SaveAsync(K3sImages.Programs, archive, cancellationToken);
-            await Task.WhenAll(Nodes.Select(node => ImportAsync(node, archive, cancellationToken)));
+            // A volume, because containerd cannot keep snapshots on the container's overlay.
+            builder = builder.WithCommand($"--data-dir={dataDirectory}").WithCreateParameterModifier(
+                parameters => parameters.HostConfig!.Mounts!.Add(new Mount { Type = "volume", Target = dataDirectory }));
         }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+
+        var node = new K3sNode(name, builder.Build(), dataDirectory);
+        await StartNodeAsync(node, cancellationToken);
+        return node;
     }
 
-    /// <summary>Runs kubectl on the server, where this checkout's <c>config</c> is at hand, and returns what it writes.</summary>
-    /// <exception cref="InvalidOperationException">It failed; the message has what it wrote.</exception>
-    internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) => RunAsync(
-        _server,
-        cancellationToken,
-        ["kubectl", .. arguments.Split(' ').Select(argument => argument.StartsWith("config/", StringComparison.Ordinal) ? $"{Manifests}/{argument}" : argument)]);
-
-    /// <summary>Makes an image, puts it into upstream, and returns its name. The first node pushes it, and does not keep it.</summary>
-    internal async Task<string> PublishAsync(ImageRecipe recipe, string name, CancellationToken cancellationToken)
+    /// <summary>Removes a k3s agent and its Node.</summary>
+    internal async Task RemoveAsync(K3sNode node, CancellationToken cancellationToken)
     {
-        var reference = $"{Registry}/{name}:1.0";
+        await node.Container.DisposeAsync();
+        _nodes.Remove(node);
+        await KubectlAsync($"delete node {node.Name}", cancellationToken);
+        await KubectlAsync($"delete pods --all-namespaces --field-selector=spec.nodeName={node.Name} --force", cancellationToken);
+    }
+
+    /// <summary>Runs kubectl on the server, which has a copy of this checkout's <c>config</c>, and returns its output.</summary>
+    /// <exception cref="InvalidOperationException">It failed; the message has its output.</exception>
+    internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) => _nodes[0].RunAsync(
+        cancellationToken,
+        ["kubectl", .. arguments.Split(' ').Select(word => word.StartsWith("config/", StringComparison.Ordinal) ? $"{Manifests}/{word}" : word)]);
+
+    /// <summary>Builds an image and pushes it to upstream. Returns its reference without the registry. No node keeps it.</summary>
+    internal async Task<string> PublishAsync(ImageRecipe recipe, string repository, CancellationToken cancellationToken)
+    {
+        var (server, reference) = (_nodes[0], $"{K3sRegistry.Name}/{repository}:1.0");
         var folder = Directory.CreateTempSubdirectory("peili-demo-");
         try
         {
             var image = await ImageBuilder.BuildAsync(recipe, folder.FullName, cancellationToken);
             var archive = Path.Combine(folder.FullName, "image.tar");
             await image.WriteOciArchiveAsync(archive, reference, cancellationToken);
-            await ImportAsync(_server, archive, cancellationToken, "--no-unpack");
+            await _engine.CopyAsync(archive, server.Container.Id, "/", cancellationToken);
         }
         finally
         {
             folder.Delete(recursive: true);
         }
 
-        await RunAsync(_server, cancellationToken, "ctr", "--namespace=k8s.io", "images", "push", "--plain-http", reference);
-        await RunAsync(_server, cancellationToken, "ctr", "--namespace=k8s.io", "images", "remove", "--sync", reference);
-        return reference;
-    }
-
-    /// <summary>Ends upstream for good.</summary>
-    internal Task StopUpstreamAsync(CancellationToken cancellationToken) => _upstream.StopAsync(cancellationToken);
-
-    /// <summary>Has a node's containerd pull an image by its hosts files, again while it fails, as kubelet does, for three minutes. Returns how long the last pull took.</summary>
-    /// <exception cref="InvalidOperationException">It still fails; the message has what containerd said.</exception>
-    internal static async Task<TimeSpan> PullAsync(IContainer node, string image, CancellationToken cancellationToken)
-    {
-        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken))
-        {
-            var start = Stopwatch.GetTimestamp();
-            try
-            {
-                await RunAsync(node, cancellationToken, "ctr", "--namespace=k8s.io", "images", "pull", "--hosts-dir", HostsFolder, image);
-                return Stopwatch.GetElapsedTime(start);
-            }
-            catch (InvalidOperationException) when (Stopwatch.GetElapsedTime(begun) < TimeSpan.FromMinutes(3))
-            {
-                // Other agents have not heard of the image yet, or still count on upstream.
-            }
-        }
-    }
-
-    /// <summary>Runs a program in a container, and returns what it writes.</summary>
-    /// <exception cref="InvalidOperationException">It failed; the message has what it wrote.</exception>
-    internal static async Task<string> RunAsync(IContainer node, CancellationToken cancellationToken, params string[] command)
-    {
-        var result = await node.ExecAsync(command, cancellationToken);
-        return result.ExitCode == 0 ? result.Stdout : throw new InvalidOperationException($"{string.Join(' ', command)}: {(result.Stderr.Length > 0 ? result.Stderr : result.Stdout)}");
+        // In a namespace of containerd that the agent does not serve.
+        await server.RunAsync(
+            cancellationToken,
+            "sh",
+            "-c",
+            $"""
+            set -e
+            ctr --namespace=publish images import --no-unpack /image.tar
+            ctr --namespace=publish images push {reference}
+            ctr --namespace=publish images remove --sync {reference}
+            rm /image.tar
+            """);
+        return $"{repository}:1.0";
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(Nodes.Append(_upstream).Select(container => container.DisposeAsync().AsTask()));
+        await Task.WhenAll(_nodes.Select(node => node.Container).Append(Upstream.Container).Select(one => one.DisposeAsync().AsTask()));
+        await _archives.DisposeAsync();
         await _network.DisposeAsync();
-        await _images.DisposeAsync();
+        await Images.DisposeAsync();
     }
 
-    private async Task ImportAsync(IContainer node, string archive, CancellationToken cancellationToken, params string[] options)
+    private async Task ProvideProgramsAsync(CancellationToken cancellationToken)
     {
-        await _engine.CopyAsync(archive, node.Id, cancellationToken);
-        var copy = $"/{Path.GetFileName(archive)}";
-        await RunAsync(node, cancellationToken, ["ctr", "--namespace=k8s.io", "images", "import", .. options, copy]);
-        await RunAsync(node, cancellationToken, "rm", copy);
-    }
-
-    private static async Task WaitAsync(Func<Task<bool>> isSo, CancellationToken cancellationToken)
-    {
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bound.CancelAfter(TimeSpan.FromMinutes(5));
-        while (!await isSo())
+        var folder = Directory.CreateTempSubdirectory("peili-demo-");
+        try
         {
-            await Task.Delay(500, bound.Token);
+            var archive = Path.Combine(folder.FullName, "peili.tar");
+            await _engine.SaveAsync(K3sImages.Programs, archive, cancellationToken);
+            await _engine.CopyAsync(archive, Upstream.Container.Id, K3sRegistry.Archives, cancellationToken);
         }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private async Task StartServerAsync(CancellationToken cancellationToken)
+    {
+        var server = AsNode(new K3sBuilder(Images.NodeImage), ServerName, K3sNode.DefaultDataDirectory)
+            .WithCommand("--disable=local-storage,metrics-server,servicelb").Build();
+        await StartNodeAsync(new K3sNode(ServerName, server, K3sNode.DefaultDataDirectory), cancellationToken);
+        foreach (var folder in new[] { "config", "crds/manifests" })
+        {
+            await server.CopyAsync(new DirectoryInfo(Checkout.PathOf(folder)), $"{Manifests}/{folder}", ct: cancellationToken);
+        }
+    }
+
+    private async Task StartNodeAsync(K3sNode node, CancellationToken cancellationToken)
+    {
+        _nodes.Add(node);
+        await node.StartAsync(cancellationToken);
+        await Poll.UntilAsync(
+            $"{node.Name} is Ready",
+            () => KubectlAsync($"get node {node.Name} -o jsonpath={{.status.conditions[?(@.type==\"Ready\")].status}}", cancellationToken),
+            status => status == "True",
+            cancellationToken);
+    }
+
+    private TBuilder AsNode<TBuilder, TContainer, TConfiguration>(
+        ContainerBuilder<TBuilder, TContainer, TConfiguration> builder, string name, string dataDirectory)
+        where TBuilder : ContainerBuilder<TBuilder, TContainer, TConfiguration>
+        where TContainer : IContainer
+        where TConfiguration : IContainerConfiguration =>
+        Images.Prepare(builder, _network, name)
+            .WithEnvironment("K3S_TOKEN", "peili")
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Registries), FilePath.Of("/etc/rancher/k3s/registries.yaml"))
+            .WithResourceMapping(Encoding.UTF8.GetBytes(Upstream.Authority), FilePath.Of("/etc/ssl/certs/upstream.crt"))
+            .WithExtraHost(K3sRegistry.Host, Upstream.Container.IpAddress) // the cluster's DNS does not resolve Docker's names
+            .WithVolumeMount(_archives, $"{dataDirectory}/agent/images") // k3s imports them at each start
+            .WithCreateParameterModifier(UseOwnCgroups)
+            .WithCreateParameterModifier(_engine.Adapt);
+
+    /// <summary>Removes the host's cgroups, which K3sBuilder adds. k3s documents a plain privileged container.</summary>
+    private static void UseOwnCgroups(CreateContainerParameters parameters)
+    {
+        var host = parameters.HostConfig!;
+        host.CgroupnsMode = "";
+        host.Mounts = [.. host.Mounts!.Where(mount => mount.Target != "/sys/fs/cgroup")];
     }
 }

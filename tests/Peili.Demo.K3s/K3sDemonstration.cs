@@ -1,4 +1,3 @@
-using System.Globalization;
 using Peili.LocalCluster.Images;
 using Peili.Reporting;
 
@@ -31,43 +30,42 @@ internal static class K3sDemonstration
         var starting = K3sCluster.StartAsync(engine, Nodes, cancellationToken);
         await screen.FollowAsync($"starting k3s in {Nodes} containers, and a registry that stands for upstream", starting);
         await using var cluster = await starting;
+        if (cluster.Images.IsStandIn)
+        {
+            screen.Step($"Docker does not have {K3sImages.K3s}, so the nodes run a stand-in for k3s");
+        }
+
         await ShowAsync(cluster, screen, cancellationToken);
         if (keep)
         {
             screen.Line("The cluster runs until you press Enter. In another terminal:");
-            screen.Verbatim($"  docker exec -it {cluster.Nodes[0].Id[..12]} kubectl describe nodemirrorstatus");
+            screen.Verbatim($"  docker exec -it {cluster.Nodes[0].Container.Id[..12]} kubectl describe nodemirrorstatus");
             await Task.Run(Console.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
         }
     }
 
     /// <summary>Installs Peili, and has every node pull an image, all but the first while upstream is off.</summary>
     /// <exception cref="InvalidOperationException">Something did not work; the message has what it said.</exception>
-    internal static async Task ShowAsync(K3sCluster cluster, Screen screen, CancellationToken cancellationToken)
+    private static async Task ShowAsync(K3sCluster cluster, Screen screen, CancellationToken cancellationToken)
     {
         var publishing = cluster.PublishAsync(Shop, "demo/shop", cancellationToken);
         await screen.FollowAsync("the nodes are Ready; pushing an image of 117 MB to upstream", publishing);
-        var image = await publishing;
-        await screen.FollowAsync("importing the images of operator and agent", cluster.ImportProgramsAsync(cancellationToken));
+        var image = $"{K3sRegistry.Name}/{await publishing}";
         foreach (var command in cluster.Installation)
         {
             await screen.FollowAsync($"kubectl {command}", cluster.KubectlAsync(command, cancellationToken));
         }
 
         screen.Verbatim(await cluster.KubectlAsync("get registrymirror,nodemirrorstatus", cancellationToken));
-        await PullAsync(0, "from upstream");
-        await cluster.StopUpstreamAsync(cancellationToken);
+        var first = cluster.Nodes[0];
+        await screen.FollowAsync($"a pod on {first.Name} needs {image}", cluster.PullAsync(first, image, cancellationToken));
+        screen.Step($"{first.Name} pulled it from upstream");
+        await cluster.Upstream.Container.StopAsync(cancellationToken);
         screen.Step("upstream is switched off");
-        for (var node = 1; node < cluster.Nodes.Count; node++)
+        foreach (var node in cluster.Nodes.Skip(1))
         {
-            await PullAsync(node, "from other nodes");
-        }
-
-        async Task PullAsync(int node, string source)
-        {
-            var pulling = K3sCluster.PullAsync(cluster.Nodes[node], image, cancellationToken);
-            await screen.FollowAsync($"node{node + 1} pulls {image}", pulling);
-            var took = await pulling;
-            screen.Step(string.Create(CultureInfo.InvariantCulture, $"node{node + 1} has it after {took.TotalSeconds:0.0} s, {source}"));
+            await screen.FollowAsync($"a pod on {node.Name} needs {image}", cluster.PullWithRetriesAsync(node, image, cancellationToken));
+            screen.Step($"{node.Name} pulled it from other nodes");
         }
     }
 }

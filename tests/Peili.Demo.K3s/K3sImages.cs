@@ -1,16 +1,15 @@
 using System.Security.Cryptography;
-using System.Text;
 using DotNet.Testcontainers.Builders;
 using DotNet.Testcontainers.Configurations;
 using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
 using Microsoft.Extensions.Logging.Abstractions;
+using Peili.Demo.K3s.StandIn;
 using Peili.LocalCluster.Kubernetes;
-using Testcontainers.K3s;
 
 namespace Peili.Demo.K3s;
 
-/// <summary>What containers of a k3s cluster are made of: the images of k3s and a registry where the engine has them, else one that stands in for both.</summary>
+/// <summary>The images of a cluster's containers: k3s and a registry if the engine has them, otherwise a stand-in for both.</summary>
 internal sealed class K3sImages : IAsyncDisposable
 {
     /// <summary>k3s' image.</summary>
@@ -19,28 +18,34 @@ internal sealed class K3sImages : IAsyncDisposable
     /// <summary>The registry's image.</summary>
     internal const string Registry = "docker.io/library/registry:2";
 
-    /// <summary>On everything that a cluster is made of: what <see cref="Run"/> says.</summary>
+    /// <summary>The label of all containers, networks and volumes. Its value is <see cref="Run"/>.</summary>
     internal const string Label = "dev.peili.demo";
-
-    private const string Token = "peili";
-    private const string RegistriesFile = "/etc/rancher/k3s/registries.yaml";
 
     private readonly DockerEngine _engine;
     private readonly string? _standIn;
 
     private K3sImages(DockerEngine engine, string? standIn) => (_engine, _standIn) = (engine, standIn);
 
-    /// <summary>Tells whoever started this process what to remove, should it not do so itself.</summary>
+    /// <summary>Identifies this run, so that the calling script can clean up after a crash.</summary>
     internal static string Run { get; } = Environment.GetEnvironmentVariable("PEILI_DEMO_RUN") ?? "";
 
     /// <summary>The images of agent and operator, as the manifests name them.</summary>
     internal static IReadOnlyList<string> Programs { get; } =
         [.. new[] { "agent", "operator" }.Select(program => $"peili.dev/peili-{program}:{typeof(K3sImages).Assembly.GetName().Version!.ToString(3)}")];
 
-    /// <summary>The kustomization below config that this k3s takes.</summary>
-    internal string Manifests => _standIn is null ? "default" : KubernetesCluster.Release.Manifests;
+    /// <summary>True if the nodes run the stand-in.</summary>
+    internal bool IsStandIn => _standIn is not null;
 
-    /// <summary>Says in one line why there can be none on this engine, or null.</summary>
+    /// <summary>The image of the nodes.</summary>
+    internal string NodeImage => _standIn ?? K3s;
+
+    /// <summary>The image of the registry.</summary>
+    internal string RegistryImage => _standIn ?? Registry;
+
+    /// <summary>The kustomization below config that this k3s takes.</summary>
+    internal string Manifests => IsStandIn ? KubernetesCluster.Release.Manifests : "default";
+
+    /// <summary>The reason why no cluster can run on this engine, or null.</summary>
     internal static async Task<string?> WhyNotAsync(DockerEngine engine, CancellationToken cancellationToken) =>
         engine.WhyNot ?? (await HasRealAsync(engine, cancellationToken) || K3sStandIn.WhyNot is not { } reason ? null
             : $"the engine lacks {K3s} or {Registry} (docker pull), and nothing can stand in for them: {reason}");
@@ -52,29 +57,16 @@ internal sealed class K3sImages : IAsyncDisposable
         return new(engine, standIn);
     }
 
-    internal K3sContainer CreateServer(INetwork network, string name, string registries)
-    {
-        var builder = new K3sBuilder(_standIn ?? K3s).WithLogger(NullLogger.Instance).WithDockerEndpoint(_engine.Endpoint).WithCreateParameterModifier(_engine.Adapt)
-            .WithNetwork(network).WithHostname(name).WithNetworkAliases(name).WithLabel(Label, Run)
-            .WithEnvironment("K3S_TOKEN", Token).WithResourceMapping(Encoding.UTF8.GetBytes(registries), FilePath.Of(RegistriesFile));
-        return Mounts.Aggregate(builder, (some, mount) => some.WithBindMount(mount.Source, mount.Target, AccessMode.ReadOnly)).Build();
-    }
-
-    // As Testcontainers runs the server.
-    internal IContainer CreateAgent(INetwork network, string name, string server, string registries) =>
-        Begin(_standIn ?? K3s, network, name)
-            .WithPrivileged(true).WithTmpfsMount("/run").WithTmpfsMount("/var/run").WithBindMount("/sys/fs/cgroup", "/sys/fs/cgroup")
-            .WithEnvironment("K3S_TOKEN", Token).WithEnvironment("K3S_URL", $"https://{server}:{K3sBuilder.KubeSecurePort}")
-            .WithResourceMapping(Encoding.UTF8.GetBytes(registries), FilePath.Of(RegistriesFile))
-            .WithCreateParameterModifier(_engine.Adapt)
-            .WithCommand("agent")
-            .Build();
-
-    internal IContainer CreateRegistry(INetwork network, string name)
-    {
-        var builder = Begin(_standIn ?? Registry, network, name).WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("listening on"));
-        return (_standIn is null ? builder : builder.WithCommand("registry")).Build();
-    }
+    /// <summary>Adds the settings that all containers of a cluster have.</summary>
+    internal TBuilder Prepare<TBuilder, TContainer, TConfiguration>(
+        ContainerBuilder<TBuilder, TContainer, TConfiguration> builder, INetwork network, string name)
+        where TBuilder : ContainerBuilder<TBuilder, TContainer, TConfiguration>
+        where TContainer : IContainer
+        where TConfiguration : IContainerConfiguration =>
+        (IsStandIn ? K3sStandIn.Mounts : []).Aggregate(
+            builder.WithLogger(NullLogger.Instance).WithDockerEndpoint(_engine.Endpoint).WithLabel(Label, Run)
+                .WithNetwork(network).WithHostname(name).WithNetworkAliases(name),
+            (some, mount) => some.WithBindMount(mount.Source, mount.Target, AccessMode.ReadOnly));
 
     public async ValueTask DisposeAsync()
     {
@@ -85,13 +77,7 @@ internal sealed class K3sImages : IAsyncDisposable
         }
     }
 
-    private IReadOnlyList<(string Source, string Target)> Mounts => _standIn is null ? [] : K3sStandIn.Mounts;
-
-    private ContainerBuilder Begin(string image, INetwork network, string name) => Mounts.Aggregate(
-        new ContainerBuilder(image).WithLogger(NullLogger.Instance).WithDockerEndpoint(_engine.Endpoint).WithNetwork(network).WithHostname(name).WithNetworkAliases(name).WithLabel(Label, Run),
-        (some, mount) => some.WithBindMount(mount.Source, mount.Target, AccessMode.ReadOnly));
-
-    private static async Task<bool> HasRealAsync(DockerEngine engine, CancellationToken cancellationToken) =>
+    internal static async Task<bool> HasRealAsync(DockerEngine engine, CancellationToken cancellationToken) =>
         await engine.HasAsync(K3s, cancellationToken) && await engine.HasAsync(Registry, cancellationToken);
 
     private static async Task<string> LoadStandInAsync(DockerEngine engine, CancellationToken cancellationToken)
