@@ -54,7 +54,9 @@ jobs:
         tar --extract --file "$archive"
         cd "$GITHUB_WORKSPACE"
         make setup native
-        artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -class '*2_1' -failSkips
+        pulls=artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests
+        "$pulls" -class '*2_1' -failSkips
+        "$pulls" -namespace Peili.Pulls.Tests.Outages -failSkips
 
   k3s:
     runs-on: ubuntu-24.04

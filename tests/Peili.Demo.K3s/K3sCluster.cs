@@ -114,7 +114,7 @@ internal sealed class K3sCluster : IAsyncDisposable
     /// <exception cref="InvalidOperationException">It failed; the message has its output.</exception>
     internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) => _nodes[0].RunAsync(
         cancellationToken,
-        ["kubectl", .. arguments.Split(' ').Select(word => word.StartsWith("config/", StringComparison.Ordinal) ? $"{Manifests}/{word}" : word)]);
+        ["kubectl", .. arguments.Replace(" config/", $" {Manifests}/config/", StringComparison.Ordinal).Split(' ')]);
 
     /// <summary>Builds an image and pushes it to upstream. Returns its reference without the registry. No node keeps it.</summary>
     internal async Task<string> PublishAsync(ImageRecipe recipe, string repository, CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ internal static class K3sDemonstration
         await using var cluster = await starting;
         if (cluster.Images.IsStandIn)
         {
-            screen.Step($"Docker does not have {K3sImages.K3s}, so the nodes run a stand-in for k3s");
+            screen.Step($"the nodes run a stand-in: Docker lacks {K3sImages.K3s}");
         }
 
         await ShowAsync(cluster, screen, cancellationToken);

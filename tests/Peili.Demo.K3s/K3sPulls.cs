@@ -12,7 +12,7 @@ internal static class K3sPulls
     internal static Task PullAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken) =>
         RunPodAsync(cluster, node, image, state => IsPulled(state) || HasFailed(state), cancellationToken);
 
-    /// <summary>Pulls an image on a node, and lets kubelet retry. Agents trust upstream for a tag until 30 s after its last answer.</summary>
+    /// <summary>Pulls an image and lets kubelet retry: agents resolve a tag only 30 s after upstream's last answer.</summary>
     /// <exception cref="TimeoutException">No attempt succeeded; the message has kubelet's error.</exception>
     internal static Task PullWithRetriesAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken) =>
         RunPodAsync(cluster, node, image, IsPulled, cancellationToken);

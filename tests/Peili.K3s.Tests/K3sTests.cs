@@ -215,7 +215,10 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         Cancellation))!;
 
     private Task<string> WaitUntilNoPodAsync(string selector) => Poll.UntilAsync(
-        $"no pod matches {selector}", () => KubectlAsync($"get pods -n peili-system -l {selector} -o name"), pods => pods == "", Cancellation);
+        $"no pod matches {selector}",
+        () => KubectlAsync($"get pods -n peili-system -l {selector} -o name"),
+        pods => pods == "",
+        Cancellation);
 
     private Task<string> ScaleOperatorAsync(int replicas) =>
         KubectlAsync($"scale -n peili-system deployment/peili-operator --replicas={replicas}");

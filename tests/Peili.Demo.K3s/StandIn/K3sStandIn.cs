@@ -14,6 +14,7 @@ namespace Peili.Demo.K3s.StandIn;
 internal static class K3sStandIn
 {
     private const string Socket = "/run/k3s/containerd/containerd.sock";
+    private const string Endpoint = $"unix://{Socket}";
     private const string FuseModule = "/usr/lib/python3/dist-packages/fusepy.py";
 
     private static readonly string[] s_programs =
@@ -76,8 +77,8 @@ internal static class K3sStandIn
         await WriteTextAsync("etc/openssl.cnf", "[req]\ndistinguished_name = name\n[name]\n");
         await WriteTextAsync("etc/k3s-authority/ca.crt", authority.Pem);
         await WriteTextAsync("etc/k3s-authority/ca.key", authority.KeyPem);
-        await WriteTextAsync("etc/kubelet.yaml", NodeConfiguration.Kubelet("/etc/k3s-authority/ca.crt", "pods", release, $"unix://{Socket}"));
-        await WriteTextAsync("etc/kubelet.flags", string.Join(' ', NodeConfiguration.RuntimeFlags(release, $"unix://{Socket}")));
+        await WriteTextAsync("etc/kubelet.yaml", NodeConfiguration.Kubelet("/etc/k3s-authority/ca.crt", "pods", release, Endpoint));
+        await WriteTextAsync("etc/kubelet.flags", string.Join(' ', NodeConfiguration.RuntimeFlags(release, Endpoint)));
         await WriteTextAsync("etc/containerd.toml", Configuration(NodeConfiguration.Containerd));
         await WriteFileAsync("kubernetes/containerd", new MemoryStream(await WithK3sVersionAsync(Containerd, cancellationToken)));
 
@@ -134,10 +135,10 @@ internal static class K3sStandIn
         if (containerd.Version.IndexOfAny(['+', '~']) is > 0 and var suffix)
         {
             var version = Encoding.ASCII.GetBytes(containerd.Version);
-            var replacement = Encoding.ASCII.GetBytes($"{containerd.Version[..suffix]}-k3s1".PadRight(version.Length, '0'))[..version.Length];
+            var replacement = Encoding.ASCII.GetBytes($"{containerd.Version[..suffix]}-k3s1".PadRight(version.Length, '0'));
             while (program.AsSpan().IndexOf(version) is >= 0 and var at)
             {
-                replacement.CopyTo(program, at);
+                Array.Copy(replacement, 0, program, at, version.Length);
             }
         }
 
