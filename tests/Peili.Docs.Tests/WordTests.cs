@@ -10,7 +10,11 @@ public sealed partial class WordTests
     private const int MostMilliseconds = 60_000;
 
     // Of others: minikube, k3s, the demo, Helm.
-    private static readonly string[] s_otherOptions = ["--container-runtime", "--disable-default-registry-endpoint", "--keep", "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic"];
+    private static readonly string[] s_otherOptions =
+    [
+        "--container-runtime", "--data-dir", "--disable-default-registry-endpoint", "--keep",
+        "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic",
+    ];
     private static readonly string[] s_otherFields = ["imagePullPolicy", "interactiveMode", "limits"];
 
     [Fact]
