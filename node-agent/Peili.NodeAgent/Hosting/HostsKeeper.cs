@@ -45,6 +45,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private long _lookedAt;
     private HostsRevision? _revision;
     private bool _isSuspended;
+    private bool _ownsBackups;
 
     /// <summary>How containerd's hosts stand.</summary>
     public HostsState State => _state;
@@ -141,7 +142,19 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private IReadOnlyList<HostsChange> Restore()
     {
         _revision = null;
+        OwnBackups();
         return _hosts.Cleanup(Read(HostRoot.Own, _release).Folders);
+    }
+
+    /// <summary>An earlier agent may have had another <c>--hosts-dir</c>. Only once, so that two agents never take turns.</summary>
+    private void OwnBackups()
+    {
+        if (!_ownsBackups && HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath) is { } earlier)
+        {
+            LogSwitched(earlier.Directory, earlier.StatePath);
+        }
+
+        _ownsBackups = true;
     }
 
     private HostsState KeepReverted()
@@ -235,6 +248,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             }
 
             (_settled, _release, _refers, _lookedAt) = (null, release, refers, time.GetTimestamp());
+            OwnBackups();
             var host = new ObservedHost();
             var reading = Read(host, release).On(options.Flavor);
             var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
@@ -289,6 +303,10 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     [LoggerMessage(EventId = 125, Level = LogLevel.Error, Message = "{Reason}")]
     private partial void LogReverted(string reason);
+
+    [LoggerMessage(EventId = 128, Level = LogLevel.Warning, Message = "The hosts directory has changed. "
+        + "To restore {Directory}, run peili-agent cleanup on the node with it as --hosts-dir and {StatePath} as --state-path")]
+    private partial void LogSwitched(string directory, string statePath);
 
     [LoggerMessage(EventId = 123, Level = LogLevel.Information, Message = "Released the node and restored {Directory}")]
     private partial void LogReleased(string directory);
