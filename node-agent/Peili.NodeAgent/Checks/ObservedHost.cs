@@ -31,8 +31,16 @@ internal sealed class ObservedHost() : HostRoot("/")
 
     private static (DateTime WrittenAt, long Length) Look(string path)
     {
-        var named = new FileInfo(path);
-        var file = named.LinkTarget is null ? named : named.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? named;
-        return (file.LastWriteTimeUtc, file.Exists ? file.Length : -1);
+        try
+        {
+            var named = new FileInfo(path);
+            var file = named.LinkTarget is null ? named : named.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? named;
+            return (file.LastWriteTimeUtc, file.Exists ? file.Length : -1);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Unreadable is a state like any other. The check that reads the file reports the error.
+            return (DateTime.MinValue, -1);
+        }
     }
 }
