@@ -76,13 +76,16 @@ internal sealed class ReferralEndpoint(
     private async Task<bool> IsClustersAsync(ContentRequest question, CancellationToken cancellationToken)
     {
         // A digest is looked for among the blobs only when nobody had the manifest.
-        if (question.Path.Kind == ContentKind.Blob || !resolution.NodesResolve(RegistryVerdict.Outage, question))
+        if (question.Path.Kind == ContentKind.Blob || !resolution.NodesResolve(RegistryVerdict.Outage, question) || IsRateLimited(question))
         {
             return false;
         }
 
         using var found = await local.OpenAsync(question, cancellationToken);
         return (found is not null || (await peers.LocateAsync(question, cancellationToken)).Count > 0)
-            && await resolution.IsOutageAsync(question, isSuspect: false, cancellationToken);
+            && await resolution.IsOutageAsync(question, isSuspect: false, cancellationToken) && !IsRateLimited(question);
     }
+
+    /// <summary>A probe is anonymous, and the pull's credentials may have a higher limit. If they do not, containerd comes back.</summary>
+    private bool IsRateLimited(ContentRequest question) => health.OutageOf(question.Registry!)?.Failure.Outcome == HostOutcome.RateLimited;
 }

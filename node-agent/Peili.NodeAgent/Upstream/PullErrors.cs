@@ -62,10 +62,10 @@ internal static partial class PullErrors
             .Select(row => new HostAnswer(row.Outcome, message)).FirstOrDefault();
     }
 
-    /// <summary>Removes the probe's made-up names, which mean nothing to an administrator.</summary>
+    /// <summary>Removes the probe's made-up names, and the queries of URLs: those of a CDN carry signatures.</summary>
     private static string Describe(string error, string marker, string url)
     {
-        var text = Preamble().Replace(error, string.Empty).ReplaceLineEndings(" ");
+        var text = Query().Replace(Preamble().Replace(error, string.Empty), string.Empty).ReplaceLineEndings(" ");
         text = text.Contains(marker, StringComparison.Ordinal) && Status().Match(text) is { Success: true } match
             ? $"{url}: {text[match.Groups["status"].Index..]}"
             : text;
@@ -74,6 +74,9 @@ internal static partial class PullErrors
 
     [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex QuotedOrUrl();
+
+    [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Query();
 
     /// <summary>Matches "unexpected status from HEAD request to URL: 429", "unexpected status: 503" and "with status code [...]: 429".</summary>
     [GeneratedRegex(

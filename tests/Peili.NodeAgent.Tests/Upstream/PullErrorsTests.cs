@@ -24,6 +24,7 @@ public sealed class PullErrorsTests
         ($"{Request}dial tcp: lookup reg.test on 10.0.0.1:53: no such host", "Unreachable"),
         ($"{Request}dial tcp 10.0.0.1:443: connect: connection refused", "Unreachable"),
         ($"{Request}EOF", "Unreachable"),
+        ("failed to do request: Head \"https://cdn.test/NAME?signature=secret\": EOF", "Unreachable"),
         ($"{Request}Forbidden", "Unreachable"),
         ($"{Request}dial tcp 10.0.0.1:443: i/o timeout", "Timeout"),
         ($"{Request}net/http: TLS handshake timeout", "Timeout"),
@@ -58,6 +59,7 @@ public sealed class PullErrorsTests
 
             (answer?.Outcome.ToString()).ShouldBe(outcome, text);
             (answer?.Message ?? string.Empty).ShouldNotContain("probe.peili.invalid");
+            (answer?.Message ?? string.Empty).ShouldNotContain("?");
         }
     }
 }

@@ -37,7 +37,7 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         var requests = RequestsOf(node, registry).Length;
         await Task.Delay(ProbeInterval * 1.5, Cancelled);
 
-        // containerd 2 asks for a missing tag twice: through /upstream, and directly.
+        // containerd 1.7 and 2 ask for a missing tag twice: through /upstream, and directly.
         var headsOfPulls = images.Count + (3 * (node.Containerd.Release == ContainerdRelease.V1_6 ? 1 : 2));
         CountProbes(node, registry, headsOfPulls).ShouldBeInRange(1, most, OutageCluster.Describe(node, registry));
         RequestsOf(node, registry).Length.ShouldBe(requests, OutageCluster.Describe(node, registry));
@@ -82,6 +82,22 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         registry.ManifestDelay = TimeSpan.FromSeconds(3.5);
 
         await ShouldPullAsync(node, registry, moved);
+    });
+
+    /// <summary>containerd 1.6 has no redirect to the registry, so there the anonymous probe decides.</summary>
+    [Fact]
+    public Task Pull_with_credentials_is_not_affected_by_the_limit_for_anonymous_clients() => OnEachReleaseAsync(async node =>
+    {
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var old = await Nodes.PushHeldAsync(registry, "team/app", node);
+        var moved = registry.Push(old.Repository, await Nodes.BuildAsync());
+        registry.LimitsAnonymousClients = true;
+
+        await ShouldPullAsync(node, registry, old);
+        var pull = await node.Containerd.PullAsync(old.ByTag, FakeRegistry.Owner, OutageCluster.Patience, Cancelled);
+
+        var expected = node.Containerd.Release == ContainerdRelease.V1_6 ? old : moved;
+        pull.ImageId.ShouldBe(Comparison.IdOf(expected.Image), OutageCluster.Describe(node, registry));
     });
 
     /// <summary>These answers make a probe look like the beginning of a real pull, or make the agent cancel it.</summary>

@@ -66,6 +66,9 @@ public sealed partial class FakeRegistry
     /// <summary>An additional delay of answers about manifests.</summary>
     public TimeSpan ManifestDelay { get; set; }
 
+    /// <summary>True if clients without credentials have used up their pulls, as at Docker Hub.</summary>
+    public bool LimitsAnonymousClients { get; set; }
+
     /// <summary>True if every unknown tag and digest of a repository yields its image.</summary>
     public bool AnswersEveryReference { get; set; }
 
@@ -216,6 +219,7 @@ public sealed partial class FakeRegistry
         return host != _backend ? RedirectAsync(context, UrlOf(_backend) + path)
             : !IsAuthorized(context.Request.Headers.Authorization.ToString(), repository) ? RefuseAsync(context, repository)
             : stored.IsBlocked ? SendErrorAsync(context, 403, "DENIED")
+            : LimitsAnonymousClients && context.Request.Headers.Authorization != "Bearer owner" ? SendErrorAsync(context, 429, "TOOMANYREQUESTS")
             : FaultAt(Step.Manifest) is { } overload ? FailAsync(context, overload)
             : match.Groups["kind"].Value == "manifests" ? AnswerManifestAsync(context, stored, reference)
             : AnswerBlobAsync(context, stored, reference);
