@@ -9,7 +9,8 @@ namespace Peili.Flavors;
 /// <param name="State">containerd's state directory.</param>
 /// <param name="Units">The directory with the administrator's systemd units and drop-ins, which show the proxies that containerd was given.</param>
 /// <param name="MoreHosts">The second folder of its <c>config_path</c>, which the agent reads; null for none.</param>
-public sealed record FlavorPaths(string? Socket, string? Config, string? DropIns, string? Hosts, string? Root, string? State, string? Units, string? MoreHosts = null)
+public sealed record FlavorPaths(
+    string? Socket, string? Config, string? DropIns, string? Hosts, string? Root, string? State, string? Units, string? MoreHosts = null)
 {
     /// <summary>containerd's root on nodes where an option of the platform moves it. Null if there is no such option.</summary>
     public string? AlternateRoot { get; init; }

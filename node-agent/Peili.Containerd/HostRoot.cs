@@ -42,8 +42,9 @@ public class HostRoot
 
     /// <summary>The names of the folders in a folder of the host, links to folders among them; none if it does not exist.</summary>
     public IReadOnlyList<string> FoldersIn(string path) => At(path) is var folder && !Directory.Exists(folder) ? []
-        : [.. new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(entry => IsMounted && entry.LinkTarget is not null ? IsFolder($"{path}/{entry.Name}") : entry is DirectoryInfo).Select(entry => entry.Name)
-            .Where(name => !Hosts.ProbeFolder.IsProbe(name))];
+        : [.. new DirectoryInfo(folder).EnumerateFileSystemInfos()
+            .Where(entry => IsMounted && entry.LinkTarget is not null ? IsFolder($"{path}/{entry.Name}") : entry is DirectoryInfo)
+            .Select(entry => entry.Name).Where(name => !Hosts.ProbeFolder.IsProbe(name))];
 
     /// <summary>The host's name of a file that <see cref="At"/> or a listing of what it found gave.</summary>
     public string HostPath(string path) => IsMounted && path.StartsWith($"{_folder}/", StringComparison.Ordinal) ? path[_folder.Length..] : path;

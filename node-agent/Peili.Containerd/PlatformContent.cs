@@ -42,7 +42,9 @@ public sealed class PlatformContent(ContentStore store, Func<Digest, bool> conta
                 .Select(child => Check(child, depth - 1)).DefaultIfEmpty(ImageCompleteness.OtherPlatform).Max();
         }
 
-        using var config = Property(root, "config", JsonValueKind.Object) is { } descriptor && DigestOf(descriptor) is { } named ? Read(named) : null;
+        using var config = Property(root, "config", JsonValueKind.Object) is { } descriptor && DigestOf(descriptor) is { } named
+            ? Read(named)
+            : null;
         if (config is not null && !Matches(config.RootElement))
         {
             return ImageCompleteness.OtherPlatform;
@@ -50,13 +52,21 @@ public sealed class PlatformContent(ContentStore store, Func<Digest, bool> conta
 
         // Layers with other digests than SHA-256 are not mirrored.
         var layers = Property(root, "layers", JsonValueKind.Array)?.EnumerateArray().Select(DigestOf) ?? [];
-        return config is not null && layers.All(layer => layer is { } known && contains(known)) ? ImageCompleteness.Complete : ImageCompleteness.Partial;
+        return config is not null && layers.All(layer => layer is { } known && contains(known))
+            ? ImageCompleteness.Complete
+            : ImageCompleteness.Partial;
     }
 
     /// <summary>An artifact's config names no platform, and fits every node.</summary>
     private bool Matches(JsonElement platform) =>
         (Text(platform, "os") ?? "linux") is "linux" or ""
-        && (Text(platform, "architecture") switch { "x86_64" => "amd64", "aarch64" => "arm64", null or "" => architecture, var other => other }) == architecture;
+        && Text(platform, "architecture") switch
+        {
+            null or "" => true,
+            "x86_64" => architecture == "amd64",
+            "aarch64" => architecture == "arm64",
+            var other => architecture == other,
+        };
 
     private JsonDocument? Read(Digest digest)
     {

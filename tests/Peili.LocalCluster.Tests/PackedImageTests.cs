@@ -30,7 +30,8 @@ public sealed class PackedImageTests : ClusterTest
             ContainerdInstallation.Find(ContainerdRelease.V1_6).Ctr,
             [
                 "--address", containerd.SocketPath, "--namespace", "k8s.io",
-                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run", "peili.dev/peili-agent:0.3.0", "run", program, "version",
+                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run", "peili.dev/peili-agent:0.3.0", "run", program,
+                "version",
             ],
             cancellationToken: Cancellation);
         var status = await run.Exited.WaitAsync(TimeSpan.FromMinutes(2), Cancellation);

@@ -27,7 +27,8 @@ public sealed class TestSummaryTests : IDisposable
         var listed = File.ReadLines(Checkout.PathOf("tests", "allowed-skips.txt")).Last();
         Write("a", Test("Suite.Other", "Pass"), Test(listed, "Skip", "old kernel"), Test("Suite.Pull", "Skip", "no root"));
 
-        (await SummarizeAsync(1, ci: "true"))[^2..].ShouldBe(["failed: Suite.Pull: CI allows no skip: no root", "1 passed, 1 failed, 1 skipped"]);
+        (await SummarizeAsync(1, ci: "true"))[^2..].ShouldBe(
+            ["failed: Suite.Pull: CI allows no skip: no root", "1 passed, 1 failed, 1 skipped"]);
         (await SummarizeAsync(0))[^2..].ShouldBe(["1 passed, 0 failed, 2 skipped", "left out 1 tests: no root (1)"]);
     }
 

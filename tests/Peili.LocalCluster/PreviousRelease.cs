@@ -23,5 +23,7 @@ public sealed record PreviousRelease(string Version)
     public string Chart => Path.Combine(Manifests, "chart");
 
     /// <summary>The reason why it cannot be used, or null.</summary>
-    public string? WhyNot => Archives.Append(Agent).All(File.Exists) ? null : $"{Version} is not built (scripts/build-previous {Version} images)";
+    public string? WhyNot => Archives.Append(Agent).All(File.Exists)
+        ? null
+        : $"{Version} is not built (scripts/build-previous {Version} images)";
 }

@@ -43,7 +43,8 @@ public sealed class OperatorMetricsTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(
             async () => (scraped = await ScrapeAsync(scene)).ContainsKey("peili_operator_image_set_nodes"), "the ImageSet is counted", () => scene.KubectlAsync("get", "imageset", "-o", "yaml").Result);
 
-        agent.Change(each => each.Differs = reply => reply.Upstreams.Add(new AgentApi.UpstreamRegistry { Host = "docker.io", Down = true }));
+        agent.Change(each => each.Differs = reply =>
+            reply.Upstreams.Add(new AgentApi.UpstreamRegistry { Host = "docker.io", Down = true }));
         await Eventually.IsTrueAsync(
             async () => (scraped = await ScrapeAsync(scene)).ContainsKey("peili_operator_upstream_down_nodes"), "the outage is counted");
         Value(scraped, "peili_operator_upstream_down_nodes", ("registry", "docker.io")).ShouldBe(1);

@@ -24,7 +24,8 @@ public sealed class OutageTests(SharedControlPlane shared)
         await scene.MirrorsAsync();
         await scene.ConditionAsync("UpstreamAvailable", "True");
         await Eventually.IsTrueAsync(
-            async () => await CountAsync(status => status is { Overlay.Alive: 4, PodSecurity.Satisfied: true }) == 4, "statuses are settled");
+            async () => await CountAsync(status => status is { Overlay.Alive: 4, PodSecurity.Satisfied: true }) == 4,
+            "statuses are settled");
 
         // No turn comes while the operator's clock stands still.
         scene.Time.Stop();
@@ -42,12 +43,16 @@ public sealed class OutageTests(SharedControlPlane shared)
         scene.Time.Resume();
         await Eventually.IsTrueAsync(async () => await CountAsync(status => status.Upstreams.Count > 0) == 4, "every node has its turn");
         (await scene.StatusAsync("d"))!.Status!.Upstreams.ShouldBe(
-            [new UpstreamStatus { Host = "docker.io", State = UpstreamState.Down, Since = s_since, Reason = "RateLimited", Message = "429" }]);
+            [new UpstreamStatus
+            {
+                Host = "docker.io", State = UpstreamState.Down, Since = s_since, Reason = "RateLimited", Message = "429",
+            }]);
 
         Report(isDown: false);
         await scene.ConditionAsync("UpstreamAvailable", "True");
         await scene.EventAsync("UpstreamRecovered", "default");
-        await Eventually.IsTrueAsync(async () => await CountAsync(status => status.Upstreams is [{ State: UpstreamState.Up }]) == 4, "it is up");
+        await Eventually.IsTrueAsync(async () =>
+            await CountAsync(status => status.Upstreams is [{ State: UpstreamState.Up }]) == 4, "it is up");
 
         void Report(bool isDown)
         {

@@ -61,12 +61,22 @@ public sealed class ClusterPageTests(Browser browser)
     {
         var since = DateTimeOffset.UtcNow;
         var outage = new RegistryOutage { Host = "docker.io", Nodes = 1, Since = since, Reason = "RateLimited", Message = "a: 429" };
-        var upstream = new UpstreamStatus { Host = "docker.io", State = UpstreamState.Down, Since = since, Reason = "RateLimited", Message = "429" };
+        var upstream = new UpstreamStatus
+        {
+            Host = "docker.io",
+            State = UpstreamState.Down,
+            Since = since,
+            Reason = "RateLimited",
+            Message = "429",
+        };
         var view = ClusterScene.Cluster(1);
         var (mirror, node) = (view.Mirrors.Single(), view.Statuses.Single());
         view = view with
         {
-            Mirrors = [mirror with { Status = mirror.Status! with { Outages = [outage], Conditions = [RegistryOutages.ConditionOf([outage])] } }],
+            Mirrors = [mirror with
+            {
+                Status = mirror.Status! with { Outages = [outage], Conditions = [RegistryOutages.ConditionOf([outage])] },
+            }],
             Statuses = [node with { Status = node.Status! with { Upstreams = [upstream] } }],
         };
         await using var cluster = await ClusterScene.StartAsync(() => view);

@@ -66,7 +66,8 @@ public sealed class UseTests(Scenes scenes, Browser browser)
         await using var visit = await browser.OpenAsync(node.Page);
         var closed = $"{FreePort.Find()}";
 
-        await node.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, isSuspect: true, TestContext.Current.CancellationToken);
+        await node.Services.GetRequiredService<RegistryHealth>()
+            .IsUpAsync(closed, null, isSuspect: true, TestContext.Current.CancellationToken);
 
         await visit.SeesAsync("#verdict", $"{closed} since");
         await visit.SeesAsync("#verdict", "Unreachable");

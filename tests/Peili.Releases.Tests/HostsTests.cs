@@ -43,7 +43,8 @@ public sealed class HostsTests
         (File.Exists(secret) ? await File.ReadAllTextAsync(secret, TestContext.Current.CancellationToken) : null).ShouldBe(before);
 
         // The containerd of k3s asks the registry only if the file has a server key, which 0.1.0 and 0.2.0 left out of _default.
-        foreach (var (file, text) in HostFolder.Read(host.Path).Where(file => file.Key.EndsWith("/_default/hosts.toml", StringComparison.Ordinal)))
+        foreach (var (file, text) in HostFolder.Read(host.Path)
+            .Where(file => file.Key.EndsWith("/_default/hosts.toml", StringComparison.Ordinal)))
         {
             text.ShouldMatch("(?m)^server = ", file);
         }
@@ -79,7 +80,8 @@ public sealed class HostsTests
         await using var containerd = await ContainerdProcess.StartAsync(release: containerdRelease);
         await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + HostsDirectory, .. arguments]))
         {
-            File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml").ShouldContain($"http://{agent.Addresses.Registry}/upstream");
+            File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml")
+                .ShouldContain($"http://{agent.Addresses.Registry}/upstream");
         }
 
         File.WriteAllText(recorded, File.ReadAllText(recorded)[host.Path.Length..]);

@@ -6,7 +6,9 @@ using Xunit.v3;
 
 namespace Peili.Tiers;
 
-/// <summary>Gives every test exactly one trait <c>Tier</c>. xUnit's own traits add up, so a class could not override its assembly.</summary>
+/// <summary>
+/// Gives every test exactly one trait <c>Tier</c>. xUnit's own traits add up, so a class could not override its assembly.
+/// </summary>
 internal sealed class TieredFramework : XunitTestFramework
 {
     /// <summary>Returns the highest tier of the method, its class, its fixtures, its assembly and its namespace.</summary>
@@ -31,7 +33,8 @@ internal sealed class TieredFramework : XunitTestFramework
     private sealed class Discoverer(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
     {
         protected override ValueTask<bool> FindTestsForMethod(
-            IXunitTestMethod testMethod, ITestFrameworkDiscoveryOptions discoveryOptions, Func<ITestCase, ValueTask<bool>> discoveryCallback)
+            IXunitTestMethod testMethod, ITestFrameworkDiscoveryOptions discoveryOptions, Func<ITestCase,
+            ValueTask<bool>> discoveryCallback)
         {
             var tier = TierOf(testMethod.TestClass.Class, testMethod.Method).ToString();
             return base.FindTestsForMethod(testMethod, discoveryOptions, test =>

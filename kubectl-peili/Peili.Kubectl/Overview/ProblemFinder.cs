@@ -14,7 +14,8 @@ internal static class ProblemFinder
     public static IReadOnlyList<Problem> Find(
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
     {
-        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now), .. OfImageSets(sets), .. OfNodes(nodes)];
+        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now),
+            .. OfImageSets(sets), .. OfNodes(nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 

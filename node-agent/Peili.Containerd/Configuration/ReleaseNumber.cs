@@ -11,7 +11,9 @@ public readonly record struct ReleaseNumber(int Major, int Minor, int Patch) : I
     /// <summary>The first release with hosts.toml.</summary>
     public static ReleaseNumber First { get; } = new(1, 5, 0);
 
-    /// <summary>True for the containerd of k3s and RKE2, a fork that asks the registry only if hosts.toml has <c>server</c> or no hosts.</summary>
+    /// <summary>
+    /// True for the containerd of k3s and RKE2, a fork that asks the registry only if hosts.toml has <c>server</c> or no hosts.
+    /// </summary>
     public bool IsK3s { get; init; }
 
     /// <summary>The highest configuration version that this release reads.</summary>

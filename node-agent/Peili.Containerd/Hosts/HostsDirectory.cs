@@ -246,6 +246,7 @@ public sealed class HostsDirectory
     {
         RefuseOtherFolder();
         RemoveLeftovers();
+        ProbeFolder.DeleteAll(_path);
         string[] folders = [.. FoldersOf(_backups).Union(_root.FoldersIn(_hostPath).Where(IsMarked), StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         string[] dropped = read?.Any(folder => _root.IsSame(folder, _hostPath)) == true ? [.. ReadFurther().Where(folder => !read.Any(other => _root.IsSame(folder, other)))] : [];
         var planner = Planner(new HostsSettings { Registries = [], Hosts = [], FurtherFolders = dropped }, []);

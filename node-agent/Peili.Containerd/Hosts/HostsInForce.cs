@@ -5,7 +5,9 @@ namespace Peili.Containerd.Hosts;
 
 /// <summary>The hosts that a containerd release asks for a registry, and where it has them from.</summary>
 /// <param name="Folder">The folder that counts; null if no certs.d has one for the registry.</param>
-/// <param name="Hosts">The hosts in the order in which they are tried. The last is <c>server</c>, by default the registry itself; k3s has no default.</param>
+/// <param name="Hosts">
+/// The hosts in the order in which they are tried. The last is <c>server</c>, by default the registry itself; k3s has no default.
+/// </param>
 /// <param name="Ignored">Why the folder's hosts.toml is ignored; null if it is read, or absent.</param>
 /// <param name="Fault">Why every pull of the registry fails; null if none of what is configured prevents it.</param>
 public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHost> Hosts, string? Ignored, string? Fault)
@@ -16,7 +18,9 @@ public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHos
     /// <summary>The first release that is published with a parser of TOML 1.1. Those before it since 2.0 have one only where a distribution built them so, as Debian did.</summary>
     private static readonly ReleaseNumber s_firstWithNewerToml = new(2, 4, 0);
 
-    /// <summary>The hosts that the file declares. Unlike <see cref="Hosts"/>, they end with the server even if the release skips it.</summary>
+    /// <summary>
+    /// The hosts that the file declares. Unlike <see cref="Hosts"/>, they end with the server even if the release skips it.
+    /// </summary>
     internal IReadOnlyList<RegistryHost> Declared { get; init; } = Hosts;
 
     /// <summary>True if the release skips the registry, because the file has no <c>server</c> key.</summary>

@@ -18,7 +18,9 @@ internal static class HostsOrder
         var server = found[^1];
         RegistryHost[] kept = [.. found.SkipLast(1).Where(host => upstream || !host.Is(registry))];
         RegistryHost[] added = [.. ours.Where(host => kept.All(other => other.Url != host.Url))];
-        return Refer([.. added, .. kept, upstream || !server.Is(registry) ? server : InsteadOfUpstream(ours.Concat(kept).FirstOrDefault() ?? server)], release);
+        return Refer([.. added, .. kept, upstream || !server.Is(registry)
+            ? server
+            : InsteadOfUpstream(ours.Concat(kept).FirstOrDefault() ?? server)], release);
     }
 
     /// <summary>A redirect is followed with the settings of the host that gave it. Where these do not suffice, there is no such host.</summary>

@@ -45,8 +45,10 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             others is null ? list.Declared : IgnoredServer.Include(list, release, registry, isUsable, missing),
             (replaced || others is null) && !list.SkipsRegistry ? server : null,
             replaced)).ToArray();
-        var wanted = hosts.Zip(settings.Releases, (list, release) => new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream, release))).ToList();
-        var kept = (replaced ? [] : found.SelectMany(list => list.Declared.SkipLast(1))).DistinctBy(host => host.Url, StringComparer.Ordinal).ToDictionary(host => host.Url, StringComparer.Ordinal);
+        var wanted = hosts.Zip(settings.Releases, (list, release) =>
+            new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream, release))).ToList();
+        var kept = (replaced ? [] : found.SelectMany(list => list.Declared.SkipLast(1)))
+            .DistinctBy(host => host.Url, StringComparer.Ordinal).ToDictionary(host => host.Url, StringComparer.Ordinal);
         warnings.AddRange(others is null ? [] : found.Select(list => list.Ignored).OfType<string>().Distinct(StringComparer.Ordinal));
         warnings.AddRange(ours.Where(host => kept.ContainsKey(host.Url)).Select(host => $"{kept[host.Url].Place}: [host.\"{host.Url}\"] is there already, and stays as and where it is"));
         var added = wanted.SelectMany(list => list.Tables).Select(host => host.Url).Where(url => !kept.ContainsKey(url)).ToHashSet(StringComparer.Ordinal);
@@ -74,7 +76,8 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             return null;
         }
 
-        var writer = new HostsWriter(existing, folder, registry, [.. found.Zip(settings.Releases, (list, release) => new HostsWanted(release, list.Declared))], new HashSet<string>(), replacesServer: false, isUsable);
+        var writer = new HostsWriter(existing, folder, registry, [.. found.Zip(settings.Releases, (list, release) =>
+            new HostsWanted(release, list.Declared))], new HashSet<string>(), replacesServer: false, isUsable);
         var text = writer.Copy(source);
         return new HostsCopy($"{folder}/{HostsFolder.FileName}", source, HostsFile.Encoding.GetBytes(text), IsSecret(text) ? OwnerOnly : Everyone);
     }

@@ -108,7 +108,11 @@ internal sealed partial class HostsReader
 
         // One without a name is never asked, but its settings can have the whole file ignored, and its certificates must be there.
         var found = order.Select(host => Host(host, (TomlTable)hosts![host])).ToLookup(host => host.Url.Length > 0);
-        var last = Host(server, _document.Root) with { Nameless = [.. found[false]], IsImplied = order.Count > 0 && !_document.HasServerKey };
+        var last = Host(server, _document.Root) with
+        {
+            Nameless = [.. found[false]],
+            IsImplied = order.Count > 0 && !_document.HasServerKey,
+        };
         return [.. found[true], last.Url.Length == 0 ? last with { Capabilities = [], OverridePath = false } : last];
     }
 

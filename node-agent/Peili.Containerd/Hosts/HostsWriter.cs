@@ -70,11 +70,16 @@ internal sealed class HostsWriter(
     private string MarkOf(string rest) => rest.Length > 0 || existing.HadFolder ? MadeMark.Of(rest, existing.HadFolder).Line : string.Empty;
 
     private string With(string kept, string mark = "") => HostsFile.With(
-        existing.File, kept, mark + (replacesServer ? Server(Last) : MissingServerKey(kept)), Tables(_union.Hosts.TakeWhile(IsAdded)), Tables(_union.Hosts.SkipWhile(IsAdded).Where(IsAdded)));
+        existing.File, kept, mark + (replacesServer ? Server(Last) : MissingServerKey(kept)), Tables(_union.Hosts.TakeWhile(IsAdded)),
+        Tables(_union.Hosts.SkipWhile(IsAdded).Where(IsAdded)));
 
-    /// <summary>k3s asks the registry of a file without hosts. With our hosts in the file, it does so only if there is a server key.</summary>
+    /// <summary>
+    /// k3s asks the registry of a file without hosts. With our hosts in the file, it does so only if there is a server key.
+    /// </summary>
     private string MissingServerKey(string kept) =>
-        _union.Server.IsImplied || HostsDocument.Parse(existing.File, kept).HasServerKey ? string.Empty : HostsText.ServerKey(_union.Server);
+        _union.Server.IsImplied || HostsDocument.Parse(existing.File, kept).HasServerKey
+            ? string.Empty
+            : HostsText.ServerKey(_union.Server);
 
     private bool IsAdded(RegistryHost host) => added.Contains(host.Url);
 

@@ -49,7 +49,8 @@ internal sealed class PieceSources(ColdStartServices services, ContentRequest co
                 }
 
                 // Who has lost all above it goes upstream early, while those below still wait: otherwise all would give up at the same moment.
-                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause || (_roundsWithoutParent > 1 && services.Peers.Policy.CanFallBack(_clock, content.Registry))))
+                if (isMissed && (services.Peers.Policy.LeftOf(_clock, TimeSpan.Zero) <= Pause
+                    || (_roundsWithoutParent > 1 && services.Peers.Policy.CanFallBack(_clock, content.Registry))))
                 {
                     return null;
                 }

@@ -190,7 +190,9 @@ internal sealed partial class RoleSources(ColdStartServices services, OverlayNod
     private async ValueTask<Grant> AskAsync(long offset, GrantReason reason, TimeSpan patience, CancellationToken cancellationToken)
     {
         // A tracker would name a holder that failed for another blob again and again. Without upstream that is right: it may be back in a moment.
-        var failed = services.Peers.Policy.CanFallBack(_clock, content.Registry) ? [.. _search.Failed.Union(overlay.GetAvoided(), StringComparer.Ordinal)] : _search.Failed;
+        var failed = services.Peers.Policy.CanFallBack(_clock, content.Registry)
+            ? [.. _search.Failed.Union(overlay.GetAvoided(), StringComparer.Ordinal)]
+            : _search.Failed;
         try
         {
             var grant = await overlay.AskRoleAsync(

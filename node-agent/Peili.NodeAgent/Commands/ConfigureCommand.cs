@@ -112,7 +112,8 @@ internal static class ConfigureCommand
         var flavors = FlavorCatalog.Load();
         var (_, flavor) = NodeOptions.Bind(parsed, flavors);
         var startup = DaemonStartup.Find(root, flavor.Paths.Socket ?? flavors.Unknown.Paths.Socket!, flavor.Remediation.Units);
-        return HostsReading.Find(root, startup?.ConfigFile ?? flavor.Paths.Config ?? flavors.Unknown.Paths.Config!, folder, release, flavor.MergedDropIns)
+        return HostsReading.Find(
+            root, startup?.ConfigFile ?? flavor.Paths.Config ?? flavors.Unknown.Paths.Config!, folder, release, flavor.MergedDropIns)
             .On(flavor.Name);
     }
 

@@ -51,7 +51,8 @@ internal static class StatusTable
 
     private static Cell Upstream(UpstreamReport registry) => registry.IsUp
         ? new Cell($"{registry.Registry} is up{Since(registry.Since)}", Tint.None)
-        : new Cell($"{registry.Registry} is DOWN{Since(registry.Since)}, {registry.Reason}: {registry.Message.ReplaceLineEndings(" ")}", Tint.Red);
+        : new Cell($"{registry.Registry} is DOWN{Since(registry.Since)}, {registry.Reason}: {registry.Message.ReplaceLineEndings(" ")}",
+            Tint.Red);
 
     private static (string Label, Cell Value)[] One(string label, Cell value) => [(label, value)];
 

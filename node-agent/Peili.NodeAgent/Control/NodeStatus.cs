@@ -60,7 +60,7 @@ internal sealed class NodeStatus(
         status.Bytes = new Bytes { FromPeers = transfers.PeerBytes, FromRelay = transfers.RelayBytes, ToPeers = transfers.UploadedBytes, FromLocal = transfers.LocalBytes };
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
-        status.Upstreams.AddRange(UpstreamReport.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
+        status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {
             Host = registry.Registry,
             Down = !registry.IsUp,

@@ -1,6 +1,8 @@
 namespace Peili.NodeAgent.Hosting;
 
-/// <summary>Reverts hosts files with which containerd no longer reaches a registry. Protects nodes whose containerd differs from the model.</summary>
+/// <summary>
+/// Reverts hosts files with which containerd no longer reaches a registry. Protects nodes whose containerd differs from the model.
+/// </summary>
 internal sealed partial class HostsGuard(HostsKeeper keeper, MissProbe probe, ILogger<HostsGuard> logger)
 {
     private volatile HostsRevision? _tested;

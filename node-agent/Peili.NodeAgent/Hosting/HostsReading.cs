@@ -13,7 +13,9 @@ internal sealed record HostsReading(IReadOnlyList<ReleaseNumber> Releases, IRead
     /// <summary>The first configuration version that containerd 1 refuses.</summary>
     private const int FirstOfContainerd2 = 3;
 
-    /// <summary>The same for a node of a flavor. k3s and RKE2 bring a containerd of their own, whether or not its version is known.</summary>
+    /// <summary>
+    /// The same for a node of a flavor. k3s and RKE2 bring a containerd of their own, whether or not its version is known.
+    /// </summary>
     public HostsReading On(string? flavor) =>
         flavor is "k3s" or "rke2" ? this with { Releases = [.. Releases.Select(release => release with { IsK3s = true })] } : this;
 

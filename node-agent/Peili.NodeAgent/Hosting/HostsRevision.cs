@@ -9,7 +9,9 @@ namespace Peili.NodeAgent.Hosting;
 /// <param name="HasMirrors">Whether the text has hosts besides the agent.</param>
 internal sealed record HostsRevision(string Fingerprint, bool HasMirrors)
 {
-    /// <summary>The revision that is on disk after the edits. Null if the agent is not in <c>_default</c>, or the registry is left out on purpose.</summary>
+    /// <summary>
+    /// The revision that is on disk after the edits. Null if the agent is not in <c>_default</c>, or the registry is left out on purpose.
+    /// </summary>
     public static HostsRevision? Of(string directory, HostsSettings settings, HostsEdits edits, Uri agent)
     {
         if (!settings.Upstream || edits.DefaultText is not { } text)

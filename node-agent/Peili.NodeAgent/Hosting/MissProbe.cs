@@ -25,9 +25,12 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
 
     /// <summary>Whether a request on the registry listener belongs to the probe.</summary>
     public static bool Has(PathString path) => path.Value is { } value
-        && (value.StartsWith(PathPrefix, StringComparison.Ordinal) || value.StartsWith(Referrals.Path + PathPrefix, StringComparison.Ordinal));
+        && (value.StartsWith(PathPrefix, StringComparison.Ordinal)
+            || value.StartsWith(Referrals.Path + PathPrefix, StringComparison.Ordinal));
 
-    /// <summary>Answers such a request with a miss. A redirect or a request of the agent would reach the listener in containerd's place.</summary>
+    /// <summary>
+    /// Answers such a request with a miss. A redirect or a request of the agent would reach the listener in containerd's place.
+    /// </summary>
     public Task HandleAsync(HttpContext http)
     {
         // containerd resolves by HEAD. It downloads only what some mirror claimed to have.
@@ -75,7 +78,9 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
         }
     }
 
-    /// <summary>Closes the listener at the first connection, so that the pull fails by itself: a cancelled one can leave a lease behind.</summary>
+    /// <summary>
+    /// Closes the listener at the first connection, so that the pull fails by itself: a cancelled one can leave a lease behind.
+    /// </summary>
     private static async Task<bool> AcceptAsync(TcpListener registry, Task pull)
     {
         using var ended = new CancellationTokenSource();
@@ -101,7 +106,8 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
     {
         try
         {
-            await cri.PullImageAsync($"{registry}/{Repository}@sha256:{RandomNumberGenerator.GetHexString(64, lowercase: true)}", cancellationToken);
+            await cri.PullImageAsync(
+                $"{registry}/{Repository}@sha256:{RandomNumberGenerator.GetHexString(64, lowercase: true)}", cancellationToken);
             return StatusCode.OK;
         }
         catch (RpcException exception)

@@ -39,7 +39,7 @@ internal sealed class StatusReport(
         [.. statistics.Active.Select(StatusOf)],
         _started,
         statistics.LastMirrored,
-        UpstreamReport.Of(health.Snapshot()));
+        UpstreamReports.Of(health.Snapshot()));
 
     private ContainerdStatus Containerd()
     {

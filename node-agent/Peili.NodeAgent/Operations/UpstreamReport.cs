@@ -1,5 +1,3 @@
-using Peili.NodeAgent.Upstream;
-
 namespace Peili.NodeAgent.Operations;
 
 /// <summary>An upstream registry as this node sees it.</summary>
@@ -8,21 +6,4 @@ namespace Peili.NodeAgent.Operations;
 /// <param name="Since">Time of the last change of <paramref name="IsUp"/>.</param>
 /// <param name="Reason">Cause of the outage in CamelCase; empty if it is up.</param>
 /// <param name="Message">Error of the failed request; empty if it is up.</param>
-internal sealed record UpstreamReport(string Registry, bool IsUp, DateTimeOffset Since, string Reason, string Message)
-{
-    /// <summary>The operator holds these for each of thousands of nodes.</summary>
-    private const int MaxRegistries = 16;
-    private const int MaxMessage = 512;
-
-    /// <summary>The registries that are down first, then by name.</summary>
-    public static IReadOnlyList<UpstreamReport> Of(IEnumerable<RegistryStatus> registries) =>
-    [
-        .. registries.OrderBy(registry => registry.IsUp).ThenBy(registry => registry.Registry, StringComparer.Ordinal).Take(MaxRegistries)
-            .Select(registry => registry.IsUp
-                ? new UpstreamReport(registry.Registry, true, registry.Since, "", "")
-                : new UpstreamReport(registry.Registry, false, registry.Since, registry.Reason ?? "", Shorten(registry.Message ?? ""))),
-    ];
-
-    /// <summary>Keeps the end: containerd's errors begin with the image's name, several times, and end with the cause.</summary>
-    private static string Shorten(string message) => message.Length <= MaxMessage ? message : $"...{message[^(MaxMessage - 3)..]}";
-}
+internal sealed record UpstreamReport(string Registry, bool IsUp, DateTimeOffset Since, string Reason, string Message);

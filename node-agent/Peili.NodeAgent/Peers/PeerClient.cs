@@ -42,7 +42,9 @@ internal sealed class PeerClient : IDisposable
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="relay">What this node says of itself where a content that is still on its way will do; null where it will not.</param>
     /// <param name="handshake">How long a new connection under TLS may take, which needs both nodes' processors; null for half a second.</param>
-    /// <param name="architecture">This node's architecture, to get a <see cref="TagVersion"/> with the answer for a tag; null for none.</param>
+    /// <param name="architecture">
+    /// This node's architecture, to get a <see cref="TagVersion"/> with the answer for a tag; null for none.
+    /// </param>
     public async ValueTask<PeerAnswer> SendAsync(
         HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken,
         RelayQuestion? relay = null, TimeSpan? handshake = null, string? architecture = null)

@@ -71,7 +71,10 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
         }
     }
 
-    /// <summary>The overlay offers a node again as soon as it answers a probe, which a node with a hanging disk does. So it is also asked last for a minute.</summary>
+    /// <summary>
+    /// The overlay offers a node again as soon as it answers a probe, which a node with a hanging disk does. So it is also asked last for a
+    /// minute.
+    /// </summary>
     public void ReportStall(Peer peer, string reason)
     {
         ReportFailure(peer, reason);

@@ -5,7 +5,8 @@ using Peili.Containerd;
 namespace Peili.NodeAgent.Registry;
 
 /// <summary>Reports the <see cref="TagVersion"/> of this node's tags.</summary>
-internal sealed partial class LocalTags(ImageStoreWatcher watcher, ContainerdClient containerd, TimeProvider time, ILogger<LocalTags> logger)
+internal sealed partial class LocalTags(
+    ImageStoreWatcher watcher, ContainerdClient containerd, TimeProvider time, ILogger<LocalTags> logger)
 {
     private const int MaxEntries = 4096;
 
@@ -44,7 +45,8 @@ internal sealed partial class LocalTags(ImageStoreWatcher watcher, ContainerdCli
             }
 
             var pulledAt = await containerd.GetImageUpdateTimeAsync(name, s_timeout, cancellationToken) ?? version.NamedAt;
-            var isAdopted = _adopted.TryGetValue(name, out var adopted) && adopted.Version.Digest == digest && pulledAt - adopted.At < s_maxPull;
+            var isAdopted = _adopted.TryGetValue(name, out var adopted) && adopted.Version.Digest == digest
+                && pulledAt - adopted.At < s_maxPull;
             return version with { NamedAt = isAdopted ? adopted.Version.NamedAt : pulledAt };
         }
         catch (Exception exception) when (exception is IOException or RpcException)

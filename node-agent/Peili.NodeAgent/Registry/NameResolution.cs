@@ -8,7 +8,8 @@ namespace Peili.NodeAgent.Registry;
 /// The question that containerd begins a pull with: what does a name mean? Its answer also says that this pull may have the image. It is asked by HEAD, or by
 /// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
 /// </summary>
-internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, PeerServices peers)
+internal sealed class NameResolution(
+    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, PeerServices peers)
 {
     /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
     public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
@@ -16,7 +17,8 @@ internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, R
 
     /// <summary>Returns true if a 404 would hide the registry's error, or make the operator report an image as deleted.</summary>
     public bool WouldHideError(MirrorRequest request) => referrals.NotFoundHidesErrors
-        && (WasReferred(request) || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
+        && (WasReferred(request)
+            || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
 
     /// <summary>Why containerd has to ask the registry; null when the cluster answers, or when this is no such question.</summary>
     /// <param name="request">The request, after <see cref="Read"/>.</param>
@@ -43,7 +45,8 @@ internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, R
                 return Left(question, "no node of this cluster holds it");
             }
 
-            if (await policy.IsOutageAsync(question, isSuspect, request.Http.RequestAborted) || await kept.AreServedAsync(question, request.Http.RequestAborted))
+            if (await policy.IsOutageAsync(question, isSuspect, request.Http.RequestAborted)
+                || await kept.AreServedAsync(question, request.Http.RequestAborted))
             {
                 return null;
             }
@@ -54,7 +57,8 @@ internal sealed class NameResolution(ResolutionPolicy policy, KeptImages kept, R
 
     /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
     public bool IsTagInOutage(MirrorRequest request) =>
-        request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } } && (policy.IsShared || health.IsDown(registry));
+        request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } }
+            && (policy.IsShared || health.IsDown(registry));
 
     private static Answer Left(ContentRequest question, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(question.Path, reason));
 

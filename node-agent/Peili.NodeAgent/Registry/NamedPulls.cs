@@ -49,7 +49,8 @@ internal sealed class NamedPulls(
         if (answer is null || (answer.IsOutage && await policy.IsOutageAsync(question, isSuspect: true, aborted)))
         {
             return (request, policy.NodesResolve(RegistryVerdict.Outage, question) ? null
-                : Answer.Missing(question.Path, $"{registry} does not answer, and it alone resolves this tag (--resolve-tags, --private-images)"));
+                : Answer.Missing(
+                    question.Path, $"{registry} does not answer, and it alone resolves this tag (--resolve-tags, --private-images)"));
         }
 
         return answer.Digest is { } digest ? (request with { Content = question.At(digest) with { Registry = null } }, null)

@@ -5,7 +5,9 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
 
-/// <summary>Redirects each step of containerd's name resolution to the registry, unless the cluster has to answer. Never a download.</summary>
+/// <summary>
+/// Redirects each step of containerd's name resolution to the registry, unless the cluster has to answer. Never a download.
+/// </summary>
 internal sealed class ReferralEndpoint(
     Referrals referrals, ResolutionPolicy resolution, RegistryHealth health, LocalContent local, PeerServices peers,
     PullRetries retries, RequestCounters requests)

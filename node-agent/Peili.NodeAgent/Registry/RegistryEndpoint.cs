@@ -212,7 +212,8 @@ internal sealed partial class RegistryEndpoint(
         }
 
         if (names.IsTagInOutage(request)
-            && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected && selected != found?.Digest)
+            && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected
+            && selected != found?.Digest)
         {
             request = request with { Content = request.Content.At(selected) };
             using var other = await local.OpenAsync(request.Content, request.Http.RequestAborted);
@@ -230,7 +231,8 @@ internal sealed partial class RegistryEndpoint(
             if (request is { Listener: Listener.Peer, Content.Digest: null }
                 && (string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
             {
-                var version = await localTags.DescribeAsync(request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
+                var version = await localTags.DescribeAsync(
+                    request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
                 request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
             }
 

@@ -68,7 +68,8 @@ internal sealed class TagSelection(LocalTags localTags, PeerServices peers, Peer
     private async Task<TagVersion?> AskAsync(Peer peer, ContentRequest request, CancellationToken cancellationToken)
     {
         using var answer = await client.SendAsync(
-            HttpMethod.Head, peer, request, range: null, cancellationToken, handshake: s_timeout, architecture: PlatformContent.NodeArchitecture);
+            HttpMethod.Head, peer, request, range: null, cancellationToken, handshake: s_timeout,
+            architecture: PlatformContent.NodeArchitecture);
         return answer is { Outcome: PeerOutcome.Found, Digest: { } digest } ? TagVersion.Parse(digest, answer.TagVersion) : null;
     }
 }

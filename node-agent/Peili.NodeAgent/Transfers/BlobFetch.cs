@@ -168,8 +168,10 @@ internal sealed class BlobFetch : IDisposable
 
         // A holder closes its connections when certificates are rotated. If upstream does not answer, a holder that sent bytes is the last resort. Behind a full
         // link it can seem gone, and the first new connection can time out: the link still delivers what was sent before.
-        var isLastResort = !ended.IsGrowing && _contributors.Contains(ended.Peer) && (ended.WasClosed || (ended.IsGone && _peers.Policy.IsDown(_content)));
-        while (isLastResort && body is null && !cancellationToken.IsCancellationRequested && !_peers.Policy.CanFallBack(_clock, _registry) && _lastAttempts++ < LastAttempts)
+        var isLastResort = !ended.IsGrowing && _contributors.Contains(ended.Peer)
+            && (ended.WasClosed || (ended.IsGone && _peers.Policy.IsDown(_content)));
+        while (isLastResort && body is null && !cancellationToken.IsCancellationRequested && !_peers.Policy.CanFallBack(_clock, _registry)
+            && _lastAttempts++ < LastAttempts)
         {
             body = await _peers.OpenPartAsync(_content, ended.Peer, Offset, End, cancellationToken);
         }

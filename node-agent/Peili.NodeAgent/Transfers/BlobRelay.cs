@@ -23,7 +23,8 @@ internal sealed class BlobRelay(
         if (outcome == TransferOutcome.NotFound && request is { IsHead: false, IsAbandoned: false, Content.Digest: { } digest }
             && coldStart.Blobs.Find(digest) is not null)
         {
-            var hasLeftHolder = peers.Policy.HasLostTime(request.Content) || peers.Policy.IsLeftToUpstream(digest) || peers.Health.IsDoubtful(digest);
+            var hasLeftHolder = peers.Policy.HasLostTime(request.Content) || peers.Policy.IsLeftToUpstream(digest)
+                || peers.Health.IsDoubtful(digest);
             retries.AddMiss(request.Content, digest, hasLeftHolder);
         }
 
@@ -123,7 +124,8 @@ internal sealed class BlobRelay(
         clock.Begin();
         var holders = await peers.LocateAsync(request.Content, request.Http.RequestAborted);
         var opening = holders.Count == 0 ? default
-            : await peers.Opener.OpenAsync(method, request.Content, range, holders, request.Http.RequestAborted, timeout: peers.Policy.OpeningOf(request.Content));
+            : await peers.Opener.OpenAsync(
+                method, request.Content, range, holders, request.Http.RequestAborted, timeout: peers.Policy.OpeningOf(request.Content));
         clock.End(opening.Body is null ? TimeSpan.Zero : paid);
         return opening;
     }

@@ -52,6 +52,7 @@ internal sealed class HolderSources(ContentRequest content, PeerServices peers, 
     private async ValueTask<BodyStream?> OpenAsync(IReadOnlyList<Peer> holders, long offset, long? end, CancellationToken cancellationToken)
     {
         ByteRange? range = offset == 0 && end is null ? null : new ByteRange(offset, end - 1);
-        return (await peers.Opener.OpenAsync(HttpMethod.Get, content, range, holders, cancellationToken, total, peers.Policy.OpeningOf(content))).Body;
+        return (await peers.Opener.OpenAsync(
+            HttpMethod.Get, content, range, holders, cancellationToken, total, peers.Policy.OpeningOf(content))).Body;
     }
 }

@@ -17,5 +17,6 @@ internal sealed record PeerServices(IPeerLocator Locator, PeerOpener Opener, Pee
 
     /// <summary>Opens a part of a content at one holder; null when it does not have that.</summary>
     public async ValueTask<BodyStream?> OpenPartAsync(ContentRequest request, Peer holder, long offset, long end, CancellationToken cancellationToken) =>
-        (await Opener.OpenAsync(HttpMethod.Get, request, new ByteRange(offset, end - 1), [holder], cancellationToken, timeout: Policy.OpeningOf(request))).Body;
+        (await Opener.OpenAsync(
+            HttpMethod.Get, request, new ByteRange(offset, end - 1), [holder], cancellationToken, timeout: Policy.OpeningOf(request))).Body;
 }

@@ -160,8 +160,11 @@ internal sealed class PullPolicy(AgentOptions options, RegistryHealth upstream, 
     /// <summary>Whether a registry answered when it was asked last.</summary>
     public bool IsUp(string? registry) => registry is not null && upstream.IsUp(registry);
 
-    /// <summary>Whether a content's registry has failed, or has failed to deliver this image. Before the first answer it is neither up nor down.</summary>
-    public bool IsDown(ContentRequest content) => content.Registry is { } registry && (upstream.IsDown(registry) || ClockOf(content).IsRetry);
+    /// <summary>
+    /// Whether a content's registry has failed, or has failed to deliver this image. Before the first answer it is neither up nor down.
+    /// </summary>
+    public bool IsDown(ContentRequest content) =>
+        content.Registry is { } registry && (upstream.IsDown(registry) || ClockOf(content).IsRetry);
 
     /// <summary>Whether a blob was left to upstream a moment ago.</summary>
     public bool IsLeftToUpstream(Digest digest) => _left.TryGetValue(digest, out var at) && time.GetElapsedTime(at) < LeftAlone;

@@ -1,6 +1,8 @@
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>The result of a request to an upstream host. The first three are answers; all others are outages, and their names appear in the status.</summary>
+/// <summary>
+/// The result of a request to an upstream host. The first three are answers; all others are outages, and their names appear in the status.
+/// </summary>
 internal enum HostOutcome
 {
     /// <summary>The host has the content.</summary>

@@ -75,7 +75,8 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
     }
 
     /// <summary>Returns true if the host answers neither the request nor one for the base of its API in time.</summary>
-    private async Task<bool> IsSilentAsync(HostRequest request, Task answer, long sentAt, TimeSpan silence, CancellationToken cancellationToken)
+    private async Task<bool> IsSilentAsync(
+        HostRequest request, Task answer, long sentAt, TimeSpan silence, CancellationToken cancellationToken)
     {
         var expired = AfterAsync(silence);
         if (await Task.WhenAny(answer, AfterAsync(ProbeTiming.Prompt)) == answer)

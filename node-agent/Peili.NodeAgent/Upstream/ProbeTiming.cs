@@ -3,7 +3,9 @@ namespace Peili.NodeAgent.Upstream;
 /// <summary>The durations of probes.</summary>
 internal static class ProbeTiming
 {
-    /// <summary>Timeout of a host that responds to other requests. A cache first asks its own upstream. containerd 2.3 waits 30 s.</summary>
+    /// <summary>
+    /// Timeout of a host that responds to other requests. A cache first asks its own upstream. containerd 2.3 waits 30 s.
+    /// </summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Timeout of a host that responds to nothing. The first pull of an outage waits this long.</summary>

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>Classifies the error of a probe's pull. The CRI reports errors as text only; the phrases are those of containerd 1.6 to 2.4.</summary>
+/// <summary>
+/// Classifies the error of a probe's pull. The CRI reports errors as text only; the phrases are those of containerd 1.6 to 2.4.
+/// </summary>
 internal static partial class PullErrors
 {
     private const int MaxMessageLength = 400;
@@ -78,7 +80,9 @@ internal static partial class PullErrors
     [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Query();
 
-    /// <summary>Matches "unexpected status from HEAD request to URL: 429", "unexpected status: 503" and "with status code [...]: 429".</summary>
+    /// <summary>
+    /// Matches "unexpected status from HEAD request to URL: 429", "unexpected status: 503" and "with status code [...]: 429".
+    /// </summary>
     [GeneratedRegex(
         @"(unexpected status( from \w+ request to \S+)?|status code \[[^\]]*\]): (?<status>[1-5][0-9][0-9])\b",
         RegexOptions.ExplicitCapture,

@@ -6,7 +6,8 @@ using Peili.NodeAgent.Registry;
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// Has containerd ask the registry what a name means before it asks the agent: from its own place, through its own proxies, with its own credentials.
+/// Has containerd ask the registry what a name means before it asks the agent: from its own place, through its own proxies, with its own
+/// credentials.
 /// hosts.toml of every registry cannot name the registry, so its first host is a path of the agent that redirects there. containerd follows with the certificates
 /// and headers of the host that it asked, so that one has those of the host it leads to. Without that containerd 2 would
 /// report whatever the registry refuses as "not found": that is how the agent leaves a question to the next host, and it outranks other errors.
@@ -31,9 +32,12 @@ internal sealed class Referrals(AgentOptions options, RegistryAccess access, Ima
 
     private ReleaseNumber? Release => ReleaseNumber.TryParse(containerd.State.Version?.Version, out var release) ? release : null;
 
-    /// <summary>Returns true if containerd resolves a name: it then accepts several types of manifests, and in a download only one.</summary>
+    /// <summary>
+    /// Returns true if containerd resolves a name: it then accepts several types of manifests, and in a download only one.
+    /// </summary>
     public static bool IsResolution(HttpRequest request) => request.Headers.Accept.ToString() is var accept
-        && accept.Contains(MediaTypes.OciIndex, StringComparison.Ordinal) && accept.Contains(MediaTypes.OciManifest, StringComparison.Ordinal);
+        && accept.Contains(MediaTypes.OciIndex, StringComparison.Ordinal)
+        && accept.Contains(MediaTypes.OciManifest, StringComparison.Ordinal);
 
     /// <summary>Sends containerd to a URL.</summary>
     public static void Redirect(HttpResponse response, string url)

@@ -55,7 +55,8 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
             try
             {
                 var answer = await FollowAsync(connection, new Uri(url), cancellationToken);
-                return (request.Path is null || !answer.MayBePage ? answer : await CheckPageAsync(connection, request, answer, cancellationToken), false);
+                var needsCheck = request.Path is not null && answer.MayBePage;
+                return (needsCheck ? await CheckPageAsync(connection, request, answer, cancellationToken) : answer, false);
             }
             catch (UriFormatException exception)
             {
@@ -98,7 +99,9 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
             (token, var status) = await connection.ReadTokenAsync(challenge, cancellationToken);
             if (token is null)
             {
-                return HostAnswer.OfStatus(status, Describe(challenge.Realm, status)) is { IsOutage: true } outage ? outage : Read(url, response);
+                return HostAnswer.OfStatus(status, Describe(challenge.Realm, status)) is { IsOutage: true } outage
+                    ? outage
+                    : Read(url, response);
             }
 
             tokenHost = url.Authority;
@@ -122,7 +125,9 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         return answer with { MayBePage = isText || (IsHtml(type) && status is 403 or 404) };
     }
 
-    /// <summary>A proxy in front of a registry may refuse one image with a page. A filter answers the base of the API with one too.</summary>
+    /// <summary>
+    /// A proxy in front of a registry may refuse one image with a page. A filter answers the base of the API with one too.
+    /// </summary>
     private static async Task<HostAnswer> CheckPageAsync(
         RegistryConnection connection, HostRequest request, HostAnswer answer, CancellationToken cancellationToken)
     {
@@ -137,12 +142,14 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         // A server that wants a client certificate sends an alert, with TLS 1.3 after the handshake. containerd may have the certificate.
         var cause = exception.GetBaseException();
         if (cause is CryptographicException && cause.Message.Contains(" alert ", StringComparison.Ordinal)
-            && (cause.Message.Contains("certificate", StringComparison.Ordinal) || cause.Message.Contains("handshake failure", StringComparison.Ordinal)))
+            && (cause.Message.Contains("certificate", StringComparison.Ordinal)
+                || cause.Message.Contains("handshake failure", StringComparison.Ordinal)))
         {
             return HostOutcome.Refused;
         }
 
-        return exception is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } || cause is AuthenticationException
+        return exception is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+            || cause is AuthenticationException
             ? HostOutcome.TlsFailure
             : HostOutcome.Unreachable;
     }

@@ -13,7 +13,8 @@ internal sealed partial class RegistryHealth(
     private const int MaxRegistries = 256;
 
     /// <summary>An image that no registry has. If the request for it fails too, an outage is general.</summary>
-    private static readonly RegistryPath s_otherImage = new("peili-probe/other", ContentKind.Manifest, new RegistryReference(null, "latest"));
+    private static readonly RegistryPath s_otherImage = new(
+        "peili-probe/other", ContentKind.Manifest, new RegistryReference(null, "latest"));
 
     private static readonly HostAnswer s_noUpstream = new(HostOutcome.Unreachable, "containerd asks no host but the agent");
 
@@ -23,9 +24,12 @@ internal sealed partial class RegistryHealth(
 
     /// <summary>Returns the state of each registry that is in use or down.</summary>
     public IReadOnlyList<RegistryStatus> Snapshot() =>
-        [.. _registries.Values.Select(state => state.Status).OfType<RegistryStatus>().OrderBy(status => status.Registry, StringComparer.Ordinal)];
+        [.. _registries.Values.Select(state => state.Status).OfType<RegistryStatus>()
+            .OrderBy(status => status.Registry, StringComparer.Ordinal)];
 
-    /// <summary>Returns true if a registry answered recently. For transfers, which cannot wait: an old result is refreshed for later.</summary>
+    /// <summary>
+    /// Returns true if a registry answered recently. For transfers, which cannot wait: an old result is refreshed for later.
+    /// </summary>
     public bool IsUp(string registry)
     {
         var state = StateOf(registry);
@@ -39,7 +43,8 @@ internal sealed partial class RegistryHealth(
     }
 
     /// <summary>Returns true if a registry has failed. One that was never probed is neither up nor down.</summary>
-    public bool IsDown(string registry) => _registries.TryGetValue(registry, out var state) && (state.Outage is not null || state.HasNoUpstream);
+    public bool IsDown(string registry) =>
+        _registries.TryGetValue(registry, out var state) && (state.Outage is not null || state.HasNoUpstream);
 
     /// <summary>Returns true if a registry may be down. A probe is then under way.</summary>
     public bool MayBeDown(string registry) => !IsUp(registry) && known.Contains(registry);
@@ -90,13 +95,18 @@ internal sealed partial class RegistryHealth(
     }
 
     /// <summary>Returns true if the registry reports that it does not have an image. Always sends a request.</summary>
-    public async Task<bool> IsMissingAsync(string registry, RegistryPath path, CancellationToken cancellationToken) =>
-        (await CombineAsync(AskAll(StateOf(registry), path, StateOf(registry).Silence)).WaitAsync(cancellationToken)).Outcome == HostOutcome.Missing;
+    public async Task<bool> IsMissingAsync(string registry, RegistryPath path, CancellationToken cancellationToken)
+    {
+        var state = StateOf(registry);
+        return await CombineAsync(AskAll(state, path, state.Silence)).WaitAsync(cancellationToken) is { Outcome: HostOutcome.Missing };
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
 
-    /// <summary>The first host that has or refuses the content decides. A 404 counts only from the last: a mirror need not have it.</summary>
+    /// <summary>
+    /// The first host that has or refuses the content decides. A 404 counts only from the last: a mirror need not have it.
+    /// </summary>
     private static async Task<HostAnswer> CombineAsync(Task<HostAnswer>[] requests)
     {
         await foreach (var request in Task.WhenEach(requests))
@@ -108,9 +118,13 @@ internal sealed partial class RegistryHealth(
         }
 
         var answers = await Task.WhenAll(requests);
-        return answers is [.., var last]
-            ? last with { Message = string.Join("; ", answers.Where(answer => answer.IsOutage || answer == last).Select(answer => answer.Message)) }
-            : s_noUpstream;
+        if (answers is not [.., var last])
+        {
+            return s_noUpstream;
+        }
+
+        var messages = answers.Where(answer => answer.IsOutage || answer == last).Select(answer => answer.Message);
+        return last with { Message = string.Join("; ", messages) };
     }
 
     private RegistryProbe? Request(UpstreamState state, RegistryPath? path, bool isSuspect, bool mayShare)
@@ -125,7 +139,8 @@ internal sealed partial class RegistryHealth(
     }
 
     private Task<HostAnswer>[] AskAll(UpstreamState state, RegistryPath? path, TimeSpan silence) =>
-        [.. routes.Of(state.Registry).Select(host => hosts.AskAsync(new HostRequest(host, state.Registry, path), silence, _stopping.Token))];
+        [.. routes.Of(state.Registry)
+            .Select(host => hosts.AskAsync(new HostRequest(host, state.Registry, path), silence, _stopping.Token))];
 
     private async Task RunAsync(UpstreamState state, RegistryProbe probe, TimeSpan silence)
     {

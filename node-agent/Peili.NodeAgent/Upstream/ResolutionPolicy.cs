@@ -38,7 +38,8 @@ internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries kno
     public async ValueTask<bool> IsOutageAsync(ContentRequest question, bool isSuspect, CancellationToken cancellationToken) =>
         // The cluster holds a tag under its registry's name, and a digest under none.
         question.Registry is not { } registry
-        || ((question.Digest is null || known.Contains(registry)) && !await health.IsUpAsync(registry, question.Path, isSuspect, cancellationToken));
+        || ((question.Digest is null || known.Contains(registry))
+            && !await health.IsUpAsync(registry, question.Path, isSuspect, cancellationToken));
 
     private bool IsPublic(ContentRequest question) =>
         question.Registry is { } registry && options.PublicImages.Any(group => ImageName.IsIn(group, registry, question.Path.Repository));

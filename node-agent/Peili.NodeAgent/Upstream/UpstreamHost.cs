@@ -22,7 +22,8 @@ internal sealed record UpstreamHost(string Url, bool IsRegistry)
     public bool HasCredentials => Settings.Headers.Keys.Any(RegistryHost.IsCredential);
 
     /// <summary>A host of a hosts.toml.</summary>
-    public static UpstreamHost Of(RegistryHost host, string registry) => new(host.Endpoint(registry), host.Is(registry)) { Settings = host };
+    public static UpstreamHost Of(RegistryHost host, string registry) =>
+        new(host.Endpoint(registry), host.Is(registry)) { Settings = host };
 
     /// <summary>This host as containerd tries it first: by HTTPS if it has TLS settings, even if its URL begins with http.</summary>
     public UpstreamHost AsSecured() =>

@@ -23,6 +23,8 @@ internal sealed record AgentReport
     /// <summary>Whether it answered when it was asked last.</summary>
     public bool IsReachable => Reply is not null && UnreachableSince is null;
 
-    /// <summary>The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.</summary>
+    /// <summary>
+    /// The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.
+    /// </summary>
     public IEnumerable<UpstreamRegistry> Outages => IsReachable ? Reply!.Upstreams.Where(registry => registry.Down) : [];
 }

@@ -15,5 +15,6 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     /// containerd reports the agent's 404 whatever the registry's reason was.
     /// </summary>
     public bool IsNotFound => Reason is not null && Message.Contains("failed to resolve", StringComparison.Ordinal)
-        && (Message.Contains("code = NotFound", StringComparison.Ordinal) || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
+        && (Message.Contains("code = NotFound", StringComparison.Ordinal)
+            || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
 }

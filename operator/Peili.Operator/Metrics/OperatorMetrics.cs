@@ -70,7 +70,8 @@ internal sealed class OperatorMetrics : IDisposable
 
     private static IEnumerable<Measurement<long>> CountOutages(ClusterCache cache) => cache.Mirrors.Items.Values
         .SelectMany(mirror => mirror.Status?.Outages ?? []).GroupBy(outage => outage.Host)
-        .Select(outages => new Measurement<long>(outages.Sum(outage => outage.Nodes), new KeyValuePair<string, object?>("registry", outages.Key)));
+        .Select(outages => new Measurement<long>(
+            outages.Sum(outage => outage.Nodes), new KeyValuePair<string, object?>("registry", outages.Key)));
 
     private static IEnumerable<Measurement<long>> CountImageSets(ClusterCache cache) => cache.ImageSets.Items.Values.Where(set => set.Status is not null)
         .SelectMany(set => new[] { ("wanted", set.Status!.Nodes.Wanted), ("ready", set.Status.Nodes.Ready), ("pulling", set.Status.Nodes.Pulling), ("failed", set.Status.Nodes.Failed), ("unavailable", set.Status.Nodes.Unavailable) }

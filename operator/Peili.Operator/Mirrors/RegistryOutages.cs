@@ -11,7 +11,9 @@ internal static class RegistryOutages
 {
     private const int MaxInMessage = 3;
 
-    /// <summary>Reads the agents' answers, which are newer than the statuses. A stored status counts until a new leader has asked its agent.</summary>
+    /// <summary>
+    /// Reads the agents' answers, which are newer than the statuses. A stored status counts until a new leader has asked its agent.
+    /// </summary>
     public static IReadOnlyList<RegistryOutage> Of(IEnumerable<(string Node, AgentReport? Report, NodeMirrorStatusStatus? Status)> nodes) =>
     [
         .. from node in nodes
@@ -33,7 +35,9 @@ internal static class RegistryOutages
             : string.Join(' ', outages.Take(MaxInMessage).Select(Describe)) + " See status.outages for all errors.",
     };
 
-    /// <summary>An event for each registry that went down or recovered. Notes repeat, so that a flapping registry gives one series of events.</summary>
+    /// <summary>
+    /// An event for each registry that went down or recovered. Notes repeat, so that a flapping registry gives one series of events.
+    /// </summary>
     public static IEnumerable<(bool IsWarning, string Reason, string Note)> EventsOf(
         IReadOnlyList<RegistryOutage> before, IReadOnlyList<RegistryOutage> now) =>
     [

@@ -105,7 +105,9 @@ internal sealed class NodeStatusWriter(
             || age >= s_counterPeriod;
     }
 
-    /// <summary>The fields whose change causes a write. Errors differ with each request. In a large cluster, registries that are up cause none.</summary>
+    /// <summary>
+    /// The fields whose change causes a write. Errors differ with each request. In a large cluster, registries that are up cause none.
+    /// </summary>
     private IEnumerable<UpstreamStatus> UpstreamsOf(NodeMirrorStatusStatus status) => status.Upstreams
         .Where(registry => registry.State == UpstreamState.Down || reports.Count <= AgentPoller.SmallCluster)
         .Select(registry => registry with { Message = "" });

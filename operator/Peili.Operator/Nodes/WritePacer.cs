@@ -32,7 +32,9 @@ internal sealed class WritePacer(TimeSpan interval)
         }
     }
 
-    /// <summary>Drops the turn of a node that has nothing to write, if it has come. A later one stays, or a flapping node would reserve many.</summary>
+    /// <summary>
+    /// Drops the turn of a node that has nothing to write, if it has come. A later one stays, or a flapping node would reserve many.
+    /// </summary>
     public void Expire(string node, DateTimeOffset now)
     {
         lock (_lock)

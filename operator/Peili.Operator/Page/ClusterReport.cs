@@ -15,7 +15,8 @@ internal static class ClusterReport
             mirror.Status?.Conditions ?? [],
             mirror.Status?.Nodes ?? new NodeCounts(),
             mirror.Status?.Flavors ?? [],
-            [.. view.DaemonSets.Where(set => Label(set, Node.MirrorLabel) == mirror.Metadata.Name).Select(RolloutOf).OrderBy(rollout => rollout.Flavor, StringComparer.Ordinal)],
+            [.. view.DaemonSets.Where(set => Label(set, Node.MirrorLabel) == mirror.Metadata.Name).Select(RolloutOf)
+                .OrderBy(rollout => rollout.Flavor, StringComparer.Ordinal)],
             mirror.Status?.Outages ?? [])),
     ];
 

@@ -7,7 +7,8 @@ using Peili.Reporting;
 namespace Peili.Bench.Herd;
 
 /// <summary>
-/// Nodes that want one new image: all at once and two at a time, with agents and without, in turns and in one run. Exit status 0: all targets were met;
+/// Nodes that want one new image: all at once and two at a time, with agents and without, in turns and in one run. Exit status 0: all
+/// targets were met;
 /// 1: a target was missed, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class HerdCommand
@@ -70,7 +71,8 @@ internal static class HerdCommand
             together.Add(Show(screen, $"{Nodes} nodes at once, with agents", await herd.PullAsync(herd.Nodes, withAgents: true, cancellationToken)));
         }
 
-        var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen).RunAsync(key, cancellationToken);
+        var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen)
+            .RunAsync(key, cancellationToken);
         var without = Show(screen, $"{Nodes} nodes at once, without agents", await herd.PullAsync(herd.Nodes, withAgents: false, cancellationToken));
         var rolling = await RollAsync(herd, screen, withAgents: true, cancellationToken);
         var rollingWithout = await RollAsync(herd, screen, withAgents: false, cancellationToken);

@@ -9,7 +9,8 @@ using Peili.Reporting;
 namespace Peili.Bench.Large;
 
 /// <summary>
-/// Large blobs: from several nodes that have them, to several that want them, through two agents against two nginx, and unpacked. Exit status 0: all targets were met;
+/// Large blobs: from several nodes that have them, to several that want them, through two agents against two nginx, and unpacked. Exit
+/// status 0: all targets were met;
 /// 1: a target was missed, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class LargeCommand

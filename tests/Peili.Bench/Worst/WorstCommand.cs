@@ -9,7 +9,8 @@ using Spectre.Console;
 namespace Peili.Bench.Worst;
 
 /// <summary>
-/// Tries to prove wrong that no pull is worse for having an agent: one pull with and one without, for each of a table of faults. Exit status 0: all are within their limits;
+/// Tries to prove wrong that no pull is worse for having an agent: one pull with and one without, for each of a table of faults. Exit
+/// status 0: all are within their limits;
 /// 1: one is not, or it could not measure; 64: it was told nonsense.
 /// </summary>
 internal static class WorstCommand

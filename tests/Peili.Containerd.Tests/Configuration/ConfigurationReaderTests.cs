@@ -15,7 +15,8 @@ public sealed class ConfigurationReaderTests : IDisposable
     [InlineData("v2.1.4-k3s1", 2, 1, 4, true)]
     [InlineData("2.3", 2, 3, 0)]
     [InlineData("2.4.0-beta.0", 2, 4, 0)]
-    public void A_release_is_read_from_what_containerd_calls_its_version(string version, int major, int minor, int patch, bool isK3s = false)
+    public void A_release_is_read_from_what_containerd_calls_its_version(
+        string version, int major, int minor, int patch, bool isK3s = false)
     {
         ReleaseNumber.TryParse(version, out var number).ShouldBeTrue();
         number.ShouldBe(new ReleaseNumber(major, minor, patch) { IsK3s = isK3s });

@@ -19,7 +19,9 @@ public sealed class K3sHostsTests
 
     private static readonly ReleaseNumber[] s_k3s = [Parse("v1.7.23-k3s2"), Parse("v2.1.5-k3s1.33")];
 
-    /// <summary>The folder and text that k3s wrote, the registry to mirror, existingHosts: Replace, and the hosts that k3s must ask.</summary>
+    /// <summary>
+    /// The folder and text that k3s wrote, the registry to mirror, existingHosts: Replace, and the hosts that k3s must ask.
+    /// </summary>
     public static TheoryData<string?, string?, string, bool, string[]> Nodes => new()
     {
         { null, null, "_default", false, [Agent, Hub] },
@@ -60,7 +62,8 @@ public sealed class K3sHostsTests
     {
         foreach (var release in s_k3s)
         {
-            foreach (var releases in (IReadOnlyList<ReleaseNumber>[])[[release], [release with { IsK3s = false }], HostsSettings.AllReleases])
+            foreach (var releases in (IReadOnlyList<ReleaseNumber>[])[[release], [release with { IsK3s = false }],
+                HostsSettings.AllReleases])
             {
                 using var certs = new CertsDirectory();
                 if (text is not null)
@@ -132,7 +135,8 @@ public sealed class K3sHostsTests
         Asked(certs, s_k3s[1]).ShouldBe([Agent]);
     }
 
-    private static ReleaseNumber Parse(string version) => ReleaseNumber.TryParse(version, out var number) ? number : throw new FormatException(version);
+    private static ReleaseNumber Parse(string version) =>
+        ReleaseNumber.TryParse(version, out var number) ? number : throw new FormatException(version);
 
     private static string[] Asked(CertsDirectory certs, ReleaseNumber release) =>
     [

@@ -226,7 +226,8 @@ internal sealed partial class ContainerdProcess : IAsyncDisposable
     /// <summary>Returns the reason why no containerd can be started here, or null.</summary>
     public static string? WhyNot(string? release = null) =>
         !Environment.IsPrivilegedProcess ? "containerd runs as root only"
-        : FindProgram("containerd", release) is null || FindProgram("ctr", release) is null ? $"containerd {release} or ctr is not installed"
+        : FindProgram("containerd", release) is null || FindProgram("ctr", release) is null
+            ? $"containerd {release} or ctr is not installed"
         : null;
 
     public static void SkipUnlessAvailable(string? release = null) => Assert.SkipWhen(WhyNot(release) is not null, WhyNot(release) ?? "");

@@ -33,7 +33,10 @@ internal static class FullStatus
             new NodeFinding { Reason = "ConfigPathList", Severity = FindingSeverity.Warning, Message = "n", Evidence = "e", Remedy = "r" },
         ],
         Registries = [new RegistryStatus { Host = "docker.io", State = RegistryState.Mirrored }, new RegistryStatus { Host = "_default", State = RegistryState.Mirrored }],
-        Upstreams = [new UpstreamStatus { Host = "docker.io", State = UpstreamState.Down, Since = s_time, Reason = "RateLimited", Message = "m" }],
+        Upstreams = [new UpstreamStatus
+        {
+            Host = "docker.io", State = UpstreamState.Down, Since = s_time, Reason = "RateLimited", Message = "m",
+        }],
         PodSecurity = new NodePodSecurityStatus { Enforce = "privileged", Satisfied = true },
         Agent = new AgentStatus { Version = "0.1.0", Ready = true, Since = s_time, Address = "10.0.0.5:29951", RegistryAuth = RegistryAuthentication.Header },
         Overlay = new OverlayStatus { Members = 3, Alive = 3, Suspect = 0, Digests = 812, Images = 96 },

@@ -76,7 +76,14 @@ public sealed class ProblemFinderTests
     [Fact]
     public void Outage_is_reported_with_its_nodes_age_and_cause()
     {
-        var outage = new RegistryOutage { Host = "docker.io", Nodes = 2, Since = s_now.AddMinutes(-20), Reason = "RateLimited", Message = "a: 429" };
+        var outage = new RegistryOutage
+        {
+            Host = "docker.io",
+            Nodes = 2,
+            Since = s_now.AddMinutes(-20),
+            Reason = "RateLimited",
+            Message = "a: 429",
+        };
         var mirror = s_mirror with { Status = s_mirror.Status! with { Nodes = new NodeCounts { Selected = 3 }, Outages = [outage] } };
 
         Find(s_operator, [mirror]).ShouldHaveSingleItem().ShouldBe(new Problem(

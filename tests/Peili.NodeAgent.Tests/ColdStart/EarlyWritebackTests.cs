@@ -18,7 +18,8 @@ public sealed partial class EarlyWritebackTests
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
         var store = agent.Store;
-        Assert.SkipWhen(new DriveInfo(store.Root).DriveType == DriveType.Ram, "the temporary folder is in memory, where nothing is written to a disk");
+        Assert.SkipWhen(new DriveInfo(store.Root)
+            .DriveType == DriveType.Ram, "the temporary folder is in memory, where nothing is written to a disk");
 
         // The kernel also writes by itself, older files first. A round in which it did shows nothing.
         await Eventually.IsTrueAsync(
@@ -26,7 +27,8 @@ public sealed partial class EarlyWritebackTests
             {
                 using var untouched = ImitatedIngest.Open(store, 4096);
                 using var ingest = ImitatedIngest.Open(store, Written + 1);
-                Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null, "the kernel has no cachestat (Linux 6.5), which counts the unwritten pages of a file");
+                Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null,
+                    "the kernel has no cachestat (Linux 6.5), which counts the unwritten pages of a file");
                 await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
                 agent.Services.GetRequiredService<Leases>().Begin(ingest.Digest, "registry.test", "team/app").Path = ["second"];
 

@@ -23,7 +23,8 @@ public sealed class LostTimeTests(Nodes nodes)
         await using var second = await TestAgent.StartInOverlayAsync(containerd, "second", [first.Peer]);
         var path = $"/v2/team/app/blobs/{nodes.Layer}?ns={upstream.Address}";
         await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(second.Registry, path)).Status == 200, "the first is found");
-        await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<RegistryHealth>().IsUpAsync($"{upstream.Address}", null, false, CancellationToken.None), "upstream answers");
+        await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<RegistryHealth>()
+            .IsUpAsync($"{upstream.Address}", null, false, CancellationToken.None), "upstream answers");
         outage.HasBegun = true;
         second.Services.GetRequiredService<ClusterOverlay>().Node!.ReportFailure("first");
         using var ingest = new ImitatedIngest(second.Store, nodes.Image.Blobs[nodes.Layer]);

@@ -82,7 +82,8 @@ public sealed class PiecesTests
         await using var containerd = await ContainerdProcess.StartAsync();
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "second", [], options => options with { Relay = options.Relay with { Wait = wait } });
         var registry = $"{upstream.Address}";
-        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(registry, null, false, CancellationToken.None), "upstream answers");
+        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<RegistryHealth>()
+            .IsUpAsync(registry, null, false, CancellationToken.None), "upstream answers");
         using var sink = ImitatedIngest.Open(agent.Store, Length);
         sink.Write(Piece);
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(sink.Digest)?.Length == Piece, "the ingest is seen");

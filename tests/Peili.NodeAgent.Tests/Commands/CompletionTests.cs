@@ -65,7 +65,9 @@ public sealed class CompletionTests
     public async Task Fish_completes_too(string line, string completed)
     {
         Assert.SkipUnless(File.Exists("/usr/bin/fish"), "fish is not installed (scripts/install-packages)");
-        var start = new ProcessStartInfo("/usr/bin/fish", ["--no-config", "-c", $"peili-agent completion fish | source; complete -C '{line}'"]) { UseShellExecute = false, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("/usr/bin/fish", ["--no-config", "-c",
+            $"peili-agent completion fish | source; complete -C '{line}'"])
+        { UseShellExecute = false, RedirectStandardOutput = true };
         start.Environment["PATH"] = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
         using var fish = Process.Start(start)!;
 
@@ -86,7 +88,9 @@ public sealed class CompletionTests
         script.ShouldNotContain("PROGRAM", Case.Sensitive);
         script.ShouldNotContain("FUNCTION", Case.Sensitive);
         Assert.SkipUnless(File.Exists("/usr/bin/" + shell), $"{shell} is not installed (scripts/install-packages)");
-        using var reader = Process.Start(new ProcessStartInfo("/usr/bin/" + shell, ["-n"]) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardError = true })!;
+        using var reader = Process.Start(new ProcessStartInfo(
+            "/usr/bin/" + shell, ["-n"])
+        { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardError = true })!;
         await reader.StandardInput.WriteAsync(script);
         reader.StandardInput.Close();
         (await reader.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldBeEmpty();

@@ -173,7 +173,8 @@ public sealed class ControlTests : IDisposable
         await agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, isSuspect: true, Cancellation);
 
         await Eventually.IsTrueAsync(
-            async () => (await client.StatusAsync(agent.Peer, Cancellation)).Upstreams is [{ Down: true, Reason: "Unreachable" }], "it is down");
+            async () => (await client.StatusAsync(agent.Peer, Cancellation))
+                .Upstreams is [{ Down: true, Reason: "Unreachable" }], "it is down");
         await Eventually.IsTrueAsync(
             async () => (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion > before, "it is announced");
         var report = (await agent.ReadStatusAsync()).Upstreams.ShouldHaveSingleItem();

@@ -114,7 +114,8 @@ public sealed class NamedPullTests(Nodes nodes)
         await using var agent = await StartAsync(hosts, options => options with { PrivateImages = Enum.Parse<PrivateImages>(privateImages) });
         foreach (var isKept in new[] { false, true })
         {
-            agent.Services.GetRequiredService<KeptImages>().Set(isKept ? ["registry.test/team/app:1", $"registry.test/team/app@{nodes.Image.Target}"] : [], []);
+            agent.Services.GetRequiredService<KeptImages>()
+                .Set(isKept ? ["registry.test/team/app:1", $"registry.test/team/app@{nodes.Image.Target}"] : [], []);
             foreach (var target in new[] { Tag, "/v2/team/app/manifests/1?ns=registry.test", $"/v2/team/app/manifests/{nodes.Image.Target}?ns=registry.test" })
             {
                 using var client = await RawClient.ConnectAsync(agent.Registry);

@@ -37,7 +37,7 @@ public sealed class OutageReportTests
     {
         var down = s_down with { Registry = "z.test", Message = $"{new string('x', 5000)}: 429" };
 
-        var report = UpstreamReport.Of([.. Enumerable.Range(0, 100).Select(number => s_up with { Registry = $"r{number}.test" }), down]);
+        var report = UpstreamReports.Of([.. Enumerable.Range(0, 100).Select(number => s_up with { Registry = $"r{number}.test" }), down]);
 
         (report.Count, report[0].Registry, report[0].Message.Length).ShouldBe((16, "z.test", 512));
         report[0].Message.ShouldEndWith(": 429");

@@ -95,7 +95,8 @@ public sealed class SlowPeerTests(Nodes nodes)
         }));
         await scenario.StartAsync();
         scenario.Know(upstream);
-        (await scenario.Agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        (await scenario.Agent.Services.GetRequiredService<RegistryHealth>()
+            .IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
 
         ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
     });
@@ -124,7 +125,8 @@ public sealed class SlowPeerTests(Nodes nodes)
         await scenario.StartAsync();
         scenario.Know(upstream);
         scenario.Agent.Locator.Gone[holder.Peer] = true;
-        (await scenario.Agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        (await scenario.Agent.Services.GetRequiredService<RegistryHealth>()
+            .IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
 
         ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
     });

@@ -11,7 +11,9 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Hosting;
 
-/// <summary>The agent tests its hosts files by a pull of a real containerd, and reverts them if a miss no longer reaches the registry.</summary>
+/// <summary>
+/// The agent tests its hosts files by a pull of a real containerd, and reverts them if a miss no longer reaches the registry.
+/// </summary>
 [Tier(Tier.Integration)]
 public sealed class HostsGuardTests : IDisposable
 {
@@ -66,7 +68,8 @@ public sealed class HostsGuardTests : IDisposable
     {
         await using var containerd = await ContainerdProcess.StartWithCriAsync(release);
         var hasFault = true;
-        await using var reader = Read(containerd, () => hasFault ? Written.Replace("server = \"\"", NoRegistry, StringComparison.Ordinal) : Written);
+        await using var reader = Read(containerd, () =>
+            hasFault ? Written.Replace("server = \"\"", NoRegistry, StringComparison.Ordinal) : Written);
         await using (var agent = await StartAsync(containerd))
         {
             await IsRevertedAsync(agent);
@@ -133,7 +136,12 @@ public sealed class HostsGuardTests : IDisposable
         {
             using var directory = new TestDirectory();
             var time = new ManualTimeProvider();
-            var options = TestOptions.Default with { HostsDirectory = directory.PathOf("certs.d"), StatePath = directory.Path, Hosts = wishes };
+            var options = TestOptions.Default with
+            {
+                HostsDirectory = directory.PathOf("certs.d"),
+                StatePath = directory.Path,
+                Hosts = wishes,
+            };
             using var agent = AgentHost.Build(options, services => services.AddSingleton<TimeProvider>(time));
             var keeper = agent.Services.GetRequiredService<HostsKeeper>();
             time.Advance(TimeSpan.FromMinutes(1));

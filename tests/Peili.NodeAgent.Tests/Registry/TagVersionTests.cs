@@ -19,7 +19,8 @@ public sealed class TagVersionTests : IDisposable
     {
         TagVersion[] versions =
         [
-            Version(1, ImageCompleteness.Complete, 10), Version(2, ImageCompleteness.Complete, 20), Version(3, ImageCompleteness.Complete, 20),
+            Version(1, ImageCompleteness.Complete, 10), Version(2, ImageCompleteness.Complete, 20),
+            Version(3, ImageCompleteness.Complete, 20),
             Version(4, ImageCompleteness.Partial, 30), Version(5, ImageCompleteness.OtherPlatform, 40), TagVersion.Parse(DigestOf(6), null),
         ];
         var random = new Random(1);
@@ -39,7 +40,8 @@ public sealed class TagVersionTests : IDisposable
     [InlineData("17 20000", false)]
     [InlineData("Complete 999999999999999999", false)]
     public void A_header_that_cannot_be_read_counts_as_that_of_an_old_agent(string? header, bool isValid) =>
-        TagVersion.Parse(DigestOf(1), header).ShouldBe(isValid ? Version(1, ImageCompleteness.Complete, 20) : Version(1, ImageCompleteness.Unknown, 0));
+        TagVersion.Parse(DigestOf(1), header)
+            .ShouldBe(isValid ? Version(1, ImageCompleteness.Complete, 20) : Version(1, ImageCompleteness.Unknown, 0));
 
     [Fact]
     public void An_index_is_complete_only_for_the_platforms_whose_layers_are_here()

@@ -18,7 +18,8 @@ internal sealed class HealthWithoutCri : IDisposable
         _containerd = new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, time);
         _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, NullLogger<ContainerdProbe>.Instance);
         Known = new KnownRegistries(routes);
-        Health = new RegistryHealth(routes, Known, new HostProbe(_probe, new RegistryClient(proxy), time), time, NullLogger<RegistryHealth>.Instance);
+        Health = new RegistryHealth(
+            routes, Known, new HostProbe(_probe, new RegistryClient(proxy), time), time, NullLogger<RegistryHealth>.Instance);
     }
 
     public KnownRegistries Known { get; }

@@ -82,7 +82,9 @@ public sealed class PullPolicyTests : IDisposable
         clock.Behind.TotalSeconds.ShouldBe(lost, 0.001);
     }
 
-    /// <summary>Rule: blobs of one image share the way from upstream. Without it the last of them goes upstream as well, and slows down all others.</summary>
+    /// <summary>
+    /// Rule: blobs of one image share the way from upstream. Without it the last of them goes upstream as well, and slows down all others.
+    /// </summary>
     [Fact]
     public void While_the_image_itself_comes_from_upstream_its_other_layers_wait_for_nothing()
     {

@@ -23,7 +23,8 @@ public sealed class PullRetriesTests
         using var upstream = new HealthWithoutCri(time);
         var policy = new PullPolicy(TestOptions.Default, upstream.Health, time);
         var retries = new PullRetries(policy, upstream.Health, time);
-        var blob = new ContentRequest(new RegistryPath("team/app", ContentKind.Blob, new RegistryReference(s_layer, null)), "registry.test");
+        var blob = new ContentRequest(
+            new RegistryPath("team/app", ContentKind.Blob, new RegistryReference(s_layer, null)), "registry.test");
         var tag = blob with { Path = new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, "1")) };
         retries.AddMiss(blob, s_layer, hasLeftHolder);
         time.Advance(TimeSpan.FromSeconds(seconds));

@@ -105,8 +105,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
             exchange.Request.Target.StartsWith("/v2/cache/app/", StringComparison.Ordinal) ? 200 : 404));
         using var hosts = new TestDirectory();
         var mirror = $"host.\"http://{_upstream.Address}\"";
-        var probe = CreateProbe(
-            hosts, $"server = \"http://{await FakePeer.RefusingAsync()}\"\n[{mirror}]\n[{mirror}.rewrite]\n\"^team/(.*)\" = \"cache/$1\"\n");
+        var server = $"server = \"http://{await FakePeer.RefusingAsync()}\"";
+        var probe = CreateProbe(hosts, $"{server}\n[{mirror}]\n[{mirror}.rewrite]\n\"^team/(.*)\" = \"cache/$1\"\n");
 
         (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
     }
@@ -265,7 +265,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         using var hosts = new TestDirectory();
         var probe = CreateProbe(hosts, $"server = \"http://{_upstream.Address}\"\n[host.\"http://{cache.Address}\"]\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken).WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeTrue();
+        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)
+            .WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeTrue();
     }
 
     /// <summary>What was known an hour ago decides nothing: the first pull after it gets the registry's word.</summary>
@@ -419,7 +420,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_registry_that_makes_no_URL_is_left_to_containerd() => (await _probe.IsUpAsync("registry.test:99999", Tag, isSuspect: false, CancellationToken.None)).ShouldBeTrue();
+    public async Task A_registry_that_makes_no_URL_is_left_to_containerd() =>
+        (await _probe.IsUpAsync("registry.test:99999", Tag, isSuspect: false, CancellationToken.None)).ShouldBeTrue();
 
     private static RegistryPath Parse(string text) => RegistryPath.TryParse(text, out var path, out _) ? path : throw new InvalidOperationException(text);
 
@@ -442,7 +444,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         }
     }
 
-    private Task<bool> AskAsync(RegistryPath? path) => _probe.IsUpAsync(Registry, path, isSuspect: false, TestContext.Current.CancellationToken);
+    private Task<bool> AskAsync(RegistryPath? path) =>
+        _probe.IsUpAsync(Registry, path, isSuspect: false, TestContext.Current.CancellationToken);
 
     /// <summary>Seconds, by the clock that stands still, until a question is answered with no.</summary>
     private async Task<double> WaitAsync()

@@ -14,7 +14,8 @@ public sealed class ResolutionTableTests
     public void Each_documented_row_is_what_the_agent_does(string start, string row)
     {
         var verdict = Enum.Parse<RegistryVerdict>(row);
-        var cells = File.ReadLines(Checkout.PathOf("docs", "concepts.md")).Single(line => line.StartsWith($"| {start}", StringComparison.Ordinal))
+        var cells = File.ReadLines(Checkout.PathOf("docs", "concepts.md"))
+            .Single(line => line.StartsWith($"| {start}", StringComparison.Ordinal))
             .Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         TagResolution[] columns = [TagResolution.WhenUpstreamDown, TagResolution.Never, TagResolution.Always];
 

@@ -133,7 +133,8 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         const string upgrade = "peili.test/peili-agent:next";
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.3.0", upgrade], Cancellation)).OutputOrThrow("ctr images tag");
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.3.0", upgrade], Cancellation))
+                .OutputOrThrow("ctr images tag");
         }
 
         await cluster.ApplyMirrorAsync("default", new JsonObject { ["agent"] = new JsonObject { ["image"] = upgrade } });

@@ -16,7 +16,10 @@ public sealed class OutageRulesTests
     {
         var stored = new NodeMirrorStatusStatus
         {
-            Upstreams = [new UpstreamStatus { Host = "quay.io", State = UpstreamState.Down, Since = s_start, Reason = "Timeout", Message = "m" }],
+            Upstreams = [new UpstreamStatus
+            {
+                Host = "quay.io", State = UpstreamState.Down, Since = s_start, Reason = "Timeout", Message = "m",
+            }],
         };
 
         var outages = RegistryOutages.Of(
@@ -31,7 +34,10 @@ public sealed class OutageRulesTests
 
         outages.ShouldBe(
         [
-            new RegistryOutage { Host = "docker.io", Nodes = 3, Since = s_start.AddSeconds(1), Reason = "RateLimited", Message = "b: error" },
+            new RegistryOutage
+            {
+                Host = "docker.io", Nodes = 3, Since = s_start.AddSeconds(1), Reason = "RateLimited", Message = "b: error",
+            },
             new RegistryOutage { Host = "quay.io", Nodes = 1, Since = s_start, Reason = "Timeout", Message = "not-asked: m" },
         ]);
     }

@@ -10,7 +10,7 @@ public sealed class PullResultTests
     [Theory]
     [InlineData("failed to resolve reference \"r.test/a:1\": r.test/a:1: not found", true)]
     [InlineData("failed to resolve image: r.test/a:1: not found", true)]
-    [InlineData("failed to copy: httpReadSeeker: failed open: content at http://127.0.0.1:29950/v2/a/manifests/sha256:0 not found: not found", false)]
+    [InlineData("httpReadSeeker: failed open: content at http://127.0.0.1:29950/v2/a/manifests/1 not found: not found", false)]
     [InlineData("failed to copy: httpReadSeeker: failed open: could not fetch content descriptor sha256:0 from remote: not found", false)]
     [InlineData("no match for platform in manifest: not found", false)]
     public void A_failed_download_is_no_deletion(string error, bool isDeleted) =>

@@ -219,7 +219,8 @@ public sealed partial class FakeRegistry
         return host != _backend ? RedirectAsync(context, UrlOf(_backend) + path)
             : !IsAuthorized(context.Request.Headers.Authorization.ToString(), repository) ? RefuseAsync(context, repository)
             : stored.IsBlocked ? SendErrorAsync(context, 403, "DENIED")
-            : LimitsAnonymousClients && context.Request.Headers.Authorization != "Bearer owner" ? SendErrorAsync(context, 429, "TOOMANYREQUESTS")
+            : LimitsAnonymousClients && context.Request.Headers.Authorization != "Bearer owner"
+                ? SendErrorAsync(context, 429, "TOOMANYREQUESTS")
             : FaultAt(Step.Manifest) is { } overload ? FailAsync(context, overload)
             : match.Groups["kind"].Value == "manifests" ? AnswerManifestAsync(context, stored, reference)
             : AnswerBlobAsync(context, stored, reference);
