@@ -84,8 +84,14 @@ internal sealed class ReferralEndpoint(
         }
 
         using var found = await local.OpenAsync(question, cancellationToken);
-        return (found is not null || (await peers.LocateAsync(question, cancellationToken)).Count > 0)
-            && await resolution.IsOutageAsync(question, isSuspect: false, cancellationToken) && !IsRateLimited(question);
+        if (found is null && (await peers.LocateAsync(question, cancellationToken)).Count == 0)
+        {
+            return false;
+        }
+
+        // This request has no secret, so it cannot have an unknown registry probed. containerd's next request can.
+        return !resolution.MayProbe(question)
+            || (await resolution.IsOutageAsync(question, isSuspect: false, cancellationToken) && !IsRateLimited(question));
     }
 
     /// <summary>A probe is anonymous, and the pull's credentials may have a higher limit. If they do not, containerd comes back.</summary>

@@ -65,6 +65,9 @@ internal sealed partial class ContainerdProbe(
 
         using var folder = TryCreateFolder(request.Host);
 
+        // An agent that stops does not wait for its probes, so the folder goes at once.
+        await using var stopping = cancellationToken.Register(() => folder?.Dispose());
+
         // Where certs.d is read-only, the probe takes the way of a real pull. containerd would forward the secret with the redirect.
         if (folder is null && (access.Secret is not null || !request.Host.IsRegistry))
         {
@@ -124,7 +127,7 @@ internal sealed partial class ContainerdProbe(
 
     private ProbeFolder? TryCreateFolder(UpstreamHost host)
     {
-        if (options.HostsDirectory is not { } directory)
+        if (options.HostsDirectory is not { } directory || HostsTarget.IsReleased(options.StatePath))
         {
             return null;
         }

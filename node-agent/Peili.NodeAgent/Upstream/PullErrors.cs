@@ -45,8 +45,11 @@ internal static partial class PullErrors
             var answer = HostAnswer.OfStatus(int.Parse(match.Groups["status"].ValueSpan, CultureInfo.InvariantCulture), message);
 
             // A token server's 404 is not the image's.
-            return answer.Outcome == HostOutcome.Missing ? answer with { Outcome = HostOutcome.Refused }
-                : answer with { MayBePage = answer.Status == 403 };
+            return answer with
+            {
+                Outcome = answer.Outcome == HostOutcome.Missing ? HostOutcome.Refused : answer.Outcome,
+                MayBePage = answer.Status is 403 or 404,
+            };
         }
 
         // containerd 1 does not report a 404 if a later request fails: the one among the blobs, which the agent aborts.

@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Peili.Containerd;
+using Peili.NodeAgent.Registry;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;
@@ -23,7 +24,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
     /// <summary>Sends a request whose answer is used, so the host's certificate must be trusted.</summary>
     /// <exception cref="OperationCanceledException">The token fired.</exception>
     public async Task<HostAnswer> AskAsync(HostRequest request, CancellationToken cancellationToken) =>
-        (await TryAskAsync(request, isVerified: true, cancellationToken)).Answer;
+        (await TryAskAsync(request, request.Host.Settings, RegistryTrust.MayIssueTokens, cancellationToken)).Answer;
 
     /// <summary>
     /// Sends a request that only shows whether the host works. containerd may trust a CA that the agent cannot read, so an unknown CA is
@@ -32,18 +33,20 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
     /// <exception cref="OperationCanceledException">The token fired.</exception>
     public async Task<HostAnswer> ProbeAsync(HostRequest request, CancellationToken cancellationToken)
     {
-        var (answer, isUntrusted) = await TryAskAsync(request, isVerified: true, cancellationToken);
-        return isUntrusted ? (await TryAskAsync(request, isVerified: false, cancellationToken)).Answer : answer;
+        // A probe gets its token in any domain, as containerd does for the same request.
+        var (answer, isUntrusted) = await TryAskAsync(request, request.Host.Settings, RegistryTrust.MayRedirect, cancellationToken);
+        var unverified = new RegistryHost(request.Host.Url) { SkipVerify = true };
+        return isUntrusted ? (await TryAskAsync(request, unverified, RegistryTrust.MayRedirect, cancellationToken)).Answer : answer;
     }
 
     private async Task<(HostAnswer Answer, bool IsUntrusted)> TryAskAsync(
-        HostRequest request, bool isVerified, CancellationToken cancellationToken)
+        HostRequest request, RegistryHost settings, Func<Uri, Uri, bool> mayIssueTokens, CancellationToken cancellationToken)
     {
         var url = request.Host.UrlOf(request.Path, request.Registry);
         RegistryConnection connection;
         try
         {
-            connection = new RegistryConnection(isVerified ? request.Host.Settings : new RegistryHost(url) { SkipVerify = true }, proxy);
+            connection = new RegistryConnection(settings, proxy);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
         {
@@ -54,9 +57,12 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         {
             try
             {
-                var answer = await FollowAsync(connection, new Uri(url), cancellationToken);
-                var needsCheck = request.Path is not null && answer.MayBePage;
-                return (needsCheck ? await CheckPageAsync(connection, request, answer, cancellationToken) : answer, false);
+                var (answer, from) = await FollowAsync(connection, new Uri(url), mayIssueTokens, cancellationToken);
+
+                // A CDN may reject the HEAD request for a blob with a page, and serve the GET.
+                var isPage = answer.MayBePage && request.Path?.Kind == ContentKind.Manifest
+                    && (answer.Outcome == HostOutcome.Found || await IsFilteredAsync(connection, from, cancellationToken));
+                return (isPage ? answer with { Outcome = HostOutcome.NotARegistry, Message = $"{answer.Message}, a page" } : answer, false);
             }
             catch (UriFormatException exception)
             {
@@ -70,7 +76,9 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         }
     }
 
-    private static async Task<HostAnswer> FollowAsync(RegistryConnection connection, Uri url, CancellationToken cancellationToken)
+    /// <summary>Returns the last response, and the URL that it came from.</summary>
+    private static async Task<(HostAnswer Answer, Uri From)> FollowAsync(
+        RegistryConnection connection, Uri url, Func<Uri, Uri, bool> mayIssueTokens, CancellationToken cancellationToken)
     {
         var (first, token) = (url, (string?)null);
         var tokenHost = url.Authority;
@@ -91,23 +99,27 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
 
             if (response.StatusCode != HttpStatusCode.Unauthorized || token is not null
                 || BearerChallenge.Find(response.Headers.WwwAuthenticate) is not { } challenge
-                || !RegistryTrust.MayIssueTokens(url, challenge.Realm))
+                || !mayIssueTokens(url, challenge.Realm))
             {
-                return Read(url, response);
+                return (Read(url, response), url);
             }
 
-            (token, var status) = await connection.ReadTokenAsync(challenge, cancellationToken);
+            using var issued = await connection.RequestTokenAsync(challenge, cancellationToken);
+            token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
             if (token is null)
             {
-                return HostAnswer.OfStatus(status, Describe(challenge.Realm, status)) is { IsOutage: true } outage
-                    ? outage
-                    : Read(url, response);
+                // Without a token the registry's 401 stands, unless the token server has failed.
+                var failure = Read(challenge.Realm, issued);
+                var isPage = failure.MayBePage && IsHtml(issued.Content.Headers.ContentType?.MediaType);
+                return failure.IsOutage || (isPage && failure.Outcome == HostOutcome.Found)
+                    ? (failure, challenge.Realm)
+                    : (Read(url, response) with { MayBePage = isPage }, challenge.Realm);
             }
 
             tokenHost = url.Authority;
         }
 
-        return new HostAnswer(HostOutcome.NotARegistry, $"{first} redirects without end") { Status = 307 };
+        return (new HostAnswer(HostOutcome.NotARegistry, $"{first} redirects without end") { Status = 307 }, url);
     }
 
     private static HostAnswer Read(Uri url, HttpResponseMessage response)
@@ -125,16 +137,12 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         return answer with { MayBePage = isText || (IsHtml(type) && status is 403 or 404) };
     }
 
-    /// <summary>
-    /// A proxy in front of a registry may refuse one image with a page. A filter answers the base of the API with one too.
-    /// </summary>
-    private static async Task<HostAnswer> CheckPageAsync(
-        RegistryConnection connection, HostRequest request, HostAnswer answer, CancellationToken cancellationToken)
+    /// <summary>A proxy in front of a registry may refuse one image with a page. A filter rejects the base of the API too.</summary>
+    private static async Task<bool> IsFilteredAsync(RegistryConnection connection, Uri from, CancellationToken cancellationToken)
     {
-        var isPage = answer.Outcome == HostOutcome.Found
-            || (await FollowAsync(connection, new Uri(request.Host.UrlOf(null, request.Registry)), cancellationToken))
-                is { MayBePage: true, Outcome: not HostOutcome.Found };
-        return isPage ? answer with { Outcome = HostOutcome.NotARegistry, Message = $"{answer.Message}, a web page" } : answer;
+        using var request = new HttpRequestMessage(HttpMethod.Head, new Uri(from, "/v2/"));
+        using var response = await connection.SendAsync(request, cancellationToken);
+        return Read(from, response) is { MayBePage: true, Outcome: not HostOutcome.Found };
     }
 
     private static HostOutcome OutcomeOf(Exception exception)

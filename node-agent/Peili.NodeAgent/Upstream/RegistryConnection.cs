@@ -66,18 +66,18 @@ internal sealed class RegistryConnection : IDisposable
     /// <summary>Sends a request; redirects are the caller's.</summary>
     public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => _http.SendAsync(request, cancellationToken);
 
-    /// <summary>Fetches a token for a client without credentials. The token is null if none is issued.</summary>
-    public async Task<(string? Token, int Status)> ReadTokenAsync(BearerChallenge challenge, CancellationToken cancellationToken)
+    /// <summary>Requests a token for a client without credentials.</summary>
+    public async Task<HttpResponseMessage> RequestTokenAsync(BearerChallenge challenge, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, challenge.TokenUrl);
-        using var response = await _http.SendAsync(request, cancellationToken);
-        return (response.IsSuccessStatusCode ? await ReadTokenAsync(response, cancellationToken) : null, (int)response.StatusCode);
+        return await _http.SendAsync(request, cancellationToken);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private static async Task<string?> ReadTokenAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    /// <summary>Reads the token of a response; null if it has none.</summary>
+    public static async Task<string?> ReadTokenAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         var body = new byte[MaxToken];
         await using var stream = await response.Content.ReadAsStreamAsync(cancellationToken);

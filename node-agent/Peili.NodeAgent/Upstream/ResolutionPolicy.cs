@@ -36,10 +36,14 @@ internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries kno
     /// <param name="isSuspect">True if containerd has already asked the registry in vain.</param>
     /// <param name="cancellationToken">Cancels the wait for the registry.</param>
     public async ValueTask<bool> IsOutageAsync(ContentRequest question, bool isSuspect, CancellationToken cancellationToken) =>
-        // The cluster holds a tag under its registry's name, and a digest under none.
         question.Registry is not { } registry
-        || ((question.Digest is null || known.Contains(registry))
-            && !await health.IsUpAsync(registry, question.Path, isSuspect, cancellationToken));
+        || (MayProbe(question) && !await health.IsUpAsync(registry, question.Path, isSuspect, cancellationToken));
+
+    /// <summary>
+    /// Returns true if the registry of a held image may be probed. The cluster holds a tag under its registry's name, but a digest under
+    /// any name that a client chooses.
+    /// </summary>
+    public bool MayProbe(ContentRequest question) => question.Digest is null || (question.Registry is { } name && known.Contains(name));
 
     private bool IsPublic(ContentRequest question) =>
         question.Registry is { } registry && options.PublicImages.Any(group => ImageName.IsIn(group, registry, question.Path.Repository));

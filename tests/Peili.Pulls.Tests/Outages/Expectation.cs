@@ -79,9 +79,13 @@ internal static class Expectation
         // Only a GET of the manifest reaches the fault. A probe must not send one, because rate limits count it.
         { Fault.Step: Step.ManifestDownload } or { Fault.Step: Step.StoredManifest, Behavior.Head: HeadAnswer.NotAllowed } => true,
 
-        // The agent has no way to the registry. containerd's probe names no existing manifest, and reports a status without its body.
+        // Only the token's path on the registry's own host has the page. A web server that refuses anonymous clients does the same.
+        { Fault: { Step: Step.Token, Failure: Failure.Page403 or Failure.Page404 }, Behavior.Authentication: Authentication.OwnTokens } =>
+            true,
+
+        // The agent has no way to the registry, and containerd reports a status without its content type.
         { Behavior.Route: Route.ContainerdProxy or Route.NoClusterDns } =>
-            situation.Fault is { Step: Step.StoredManifest } or { Failure: Failure.Page403 or Failure.Page404 },
+            situation is { Fault.Failure: Failure.Page403 or Failure.Page404 } or { MirrorFailure: Failure.Page403 },
         _ => false,
     };
 }
