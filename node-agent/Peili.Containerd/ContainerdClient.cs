@@ -93,13 +93,14 @@ public sealed class ContainerdClient : IDisposable
         return images;
     }
 
-    /// <summary>Returns the time of an image's last pull or import; null if there is no such image.</summary>
-    public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(string name, TimeSpan timeout, CancellationToken cancellationToken = default)
+    /// <summary>Returns the time of an image's last pull or import; null if no image has this name and target.</summary>
+    public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(
+        string name, Digest target, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         try
         {
             var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
-            return response.Image?.UpdatedAt is { } at
+            return response.Image?.UpdatedAt is { } at && response.Image.Target?.Digest == target.ToString()
                 ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
                 : null;
         }

@@ -41,6 +41,7 @@ internal static class AgentHost
         replace?.Invoke(builder.Services);
 
         var agent = builder.Build();
+        agent.Services.GetRequiredService<ContainerdProbe>().DeleteLeftovers();
         agent.Run(agent.Services.GetRequiredService<RequestDispatcher>().HandleAsync);
         return agent;
     }
@@ -95,6 +96,7 @@ internal static class AgentHost
         services.AddSingleton<RegistryTags>();
         services.AddSingleton<KeptImages>();
         services.AddSingleton<NamedPulls>();
+        services.AddSingleton<AdoptedTags>();
         services.AddSingleton<LocalTags>();
         services.AddSingleton<TagSelection>();
         services.AddSingleton<ReferrerIndex>();

@@ -95,7 +95,9 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         }
     }
 
-    /// <summary>Restores the original files and runs the control. If it reaches the registry they stay, otherwise ours are written again.</summary>
+    /// <summary>
+    /// Restores the original files and runs the control. If it reaches the registry they stay, otherwise ours are written again.
+    /// </summary>
     /// <param name="revision">The revision with which a miss did not reach the registry.</param>
     /// <param name="control">Runs the same pull again.</param>
     /// <returns>The result of the control; unknown if the files have changed meanwhile.</returns>
@@ -205,7 +207,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     /// Whether to wait for containerd's version. Without it, files would get a form for all releases, which agents of 0.1.0 cannot read. Nothing is pulled meanwhile, and
     /// files that this agent wrote earlier are kept.
     /// </summary>
-    private bool IsWaitingForVersion => watcher.State.Version is null && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null
+    private bool IsWaitingForVersion => watcher.State.Version is null
+        && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null
         || _reverted.Exists);
 
     private static string ConfigOf(string? flavor, FlavorCatalog flavors) => (flavor is null ? null : flavors.Get(flavor).Paths.Config) ?? flavors.Unknown.Paths.Config!;

@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Registry;
 /// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
 /// </summary>
 internal sealed class NameResolution(
-    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, PeerServices peers)
+    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, AdoptedTags adopted, PeerServices peers)
 {
     /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
     public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
@@ -52,6 +52,7 @@ internal sealed class NameResolution(
             }
         }
 
+        adopted.Release(question.QualifiedName);
         return Left(question, $"what it means, and who may have it, is left to {question.Registry} (--resolve-tags, --private-images)");
     }
 

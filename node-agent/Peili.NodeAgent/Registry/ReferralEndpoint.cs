@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Registry;
 /// </summary>
 internal sealed class ReferralEndpoint(
     Referrals referrals, ResolutionPolicy resolution, RegistryHealth health, LocalContent local, PeerServices peers,
-    PullRetries retries, RequestCounters requests)
+    PullRetries retries, AdoptedTags adopted, RequestCounters requests)
 {
     private const int MaxReasonLength = 300;
 
@@ -57,6 +57,7 @@ internal sealed class ReferralEndpoint(
             return;
         }
 
+        adopted.Release(question.QualifiedName);
         Referrals.Redirect(http.Response, url);
     }
 

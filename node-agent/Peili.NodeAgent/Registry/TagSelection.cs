@@ -9,7 +9,8 @@ namespace Peili.NodeAgent.Registry;
 /// Resolves a tag in an outage, when its holders may disagree: to the digest that the registry named last, among those that are
 /// complete for this node's platform. Every node compares the same holders, so all get the same digest.
 /// </summary>
-internal sealed class TagSelection(LocalTags localTags, PeerServices peers, PeerClient client, OtherMembers members, TimeProvider time)
+internal sealed class TagSelection(
+    LocalTags localTags, AdoptedTags adopted, PeerServices peers, PeerClient client, OtherMembers members, TimeProvider time)
 {
     /// <summary>The most holders that one lookup returns. Fewer are all there are.</summary>
     private const int LookupSize = 3;
@@ -41,7 +42,7 @@ internal sealed class TagSelection(LocalTags localTags, PeerServices peers, Peer
             return null;
         }
 
-        localTags.Adopt(request.QualifiedName, chosen);
+        adopted.Add(request.QualifiedName, chosen);
         return chosen.Digest;
     }
 

@@ -33,8 +33,22 @@ internal sealed partial class ContainerdProbe(
 
     private readonly ConcurrentDictionary<string, ProbePull> _pulls = new(StringComparer.Ordinal);
     private readonly Lazy<CriClient> _cri = new(() => new CriClient(options.ContainerdSocket));
-    private readonly Lock _lock = new();
-    private bool _hasDeletedLeftovers;
+
+    /// <summary>Deletes the folders that a killed agent left. To be called before the first probe.</summary>
+    public void DeleteLeftovers()
+    {
+        try
+        {
+            if (options.HostsDirectory is { } directory)
+            {
+                ProbeFolder.DeleteAll(directory);
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            LogNoFolder(options.HostsDirectory!, exception.Message);
+        }
+    }
 
     /// <summary>Returns true if a request on the registry listener belongs to a probe, also one that has ended.</summary>
     public static bool Owns(HttpRequest request) => request.Path.Value?.Contains(MarkerPrefix, StringComparison.Ordinal) == true;
@@ -79,7 +93,8 @@ internal sealed partial class ContainerdProbe(
         var pull = _pulls[marker] = new ProbePull(request.Host.AsSecured().UrlOf(request.Path, request.Registry), onSent);
         try
         {
-            return await PullAsync($"{folder?.Registry ?? request.Registry}/{repository}@{marker}", marker, pull, cancellationToken);
+            var answer = await PullAsync($"{folder?.Registry ?? request.Registry}/{repository}@{marker}", marker, pull, cancellationToken);
+            return answer is null ? null : answer with { IsTentative = IsTentative(request.Host, answer, hasFolder: folder is not null) };
         }
         finally
         {
@@ -95,6 +110,14 @@ internal sealed partial class ContainerdProbe(
             _cri.Value.Dispose();
         }
     }
+
+    /// <summary>
+    /// After a redirect containerd drops credentials in headers, and does not fall back from HTTPS to HTTP. Without a folder it uses the
+    /// settings of the agent's host, and the registry may have a CA in a file that the agent cannot see.
+    /// </summary>
+    private static bool IsTentative(UpstreamHost host, HostAnswer answer, bool hasFolder) => host.HasCredentials
+        || (!hasFolder && (host.Settings.IsSecured || host.Settings.Headers.Count > 0))
+        || (answer.Outcome == HostOutcome.TlsFailure && (!hasFolder || host.AsSecured() != host));
 
     private async Task<HostAnswer?> PullAsync(string reference, string marker, ProbePull pull, CancellationToken cancellationToken)
     {
@@ -134,15 +157,6 @@ internal sealed partial class ContainerdProbe(
 
         try
         {
-            lock (_lock)
-            {
-                if (!_hasDeletedLeftovers)
-                {
-                    ProbeFolder.DeleteAll(directory);
-                    _hasDeletedLeftovers = true;
-                }
-            }
-
             var agent = new RegistryHost(HostsTarget.AgentUrl(options.RegistryAddress).GetLeftPart(UriPartial.Authority));
             return ProbeFolder.Create(directory, agent.WithSettingsOf(host.Settings) with { Headers = host.ForwardedHeaders });
         }
@@ -175,7 +189,7 @@ internal sealed partial class ContainerdProbe(
     [LoggerMessage(EventId = 503, Level = LogLevel.Debug, Message = "containerd's probe of {Url} ended: {Error}")]
     private partial void LogError(string url, string error);
 
-    [LoggerMessage(EventId = 504, Level = LogLevel.Debug, Message = "Cannot create a folder for a probe in {Directory}: {Reason}")]
+    [LoggerMessage(EventId = 504, Level = LogLevel.Debug, Message = "Cannot use a folder for probes in {Directory}: {Reason}")]
     private partial void LogNoFolder(string directory, string reason);
 
     [LoggerMessage(EventId = 505, Level = LogLevel.Debug, Message = "The empty ingest of {Marker} is left to garbage collection: {Reason}")]

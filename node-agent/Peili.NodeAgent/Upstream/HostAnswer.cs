@@ -16,6 +16,9 @@ internal sealed record HostAnswer(HostOutcome Outcome, string Message)
     /// <summary>True if the response may be a web page. containerd does not report the content type of every response.</summary>
     public bool MayBePage { get; init; }
 
+    /// <summary>True if containerd sent the request without some of the host's certificates or headers.</summary>
+    public bool IsTentative { get; init; }
+
     /// <summary>True if no client can use the host for this request.</summary>
     public bool IsOutage => Outcome is not (HostOutcome.Found or HostOutcome.Refused or HostOutcome.Missing);
 

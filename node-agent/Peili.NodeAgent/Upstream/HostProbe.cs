@@ -36,13 +36,20 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
 
     private async Task<HostAnswer> AskOnceAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
-        var evidence = await containerd.AskAsync(request, onSent, cancellationToken);
-
-        // containerd falls back to HTTP for a host with TLS settings and an http URL, but not after a redirect.
-        if (evidence is null || (evidence.Outcome == HostOutcome.TlsFailure && request.Host.AsSecured() != request.Host))
+        if (await containerd.AskAsync(request, onSent, cancellationToken) is not { } evidence)
         {
             onSent();
             return await own.ProbeAsync(request, cancellationToken);
+        }
+
+        // These four outcomes depend on certificates or credentials. The agent's own request has all of them.
+        if (evidence.IsTentative
+            && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
+        {
+            var second = await TryOwnAsync(request, ProbeTiming.Silence, cancellationToken);
+            return second is { Status: not null } or { Outcome: HostOutcome.TlsFailure } ? second
+                : evidence.IsOutage ? evidence with { Outcome = HostOutcome.Refused }
+                : evidence;
         }
 
         if (request.Path is null)
@@ -51,18 +58,16 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
             return evidence.Outcome == HostOutcome.NotARegistry ? evidence with { Outcome = HostOutcome.Found } : evidence;
         }
 
-        // containerd drops credentials in headers when it follows the probe's redirect.
-        var lackedCredentials = request.Host.HasCredentials && !evidence.IsOutage;
-        return lackedCredentials || evidence.MayBePage
-            ? await TryOwnAsync(request, cancellationToken) is { Status: not null } second
-                && (lackedCredentials || second.Outcome == HostOutcome.NotARegistry) ? second : evidence
+        return evidence.MayBePage
+            && await TryOwnAsync(request, ProbeTiming.Prompt, cancellationToken) is { Outcome: HostOutcome.NotARegistry } page
+            ? page
             : evidence;
     }
 
     /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
-    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(ProbeTiming.Prompt, time);
+        using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {

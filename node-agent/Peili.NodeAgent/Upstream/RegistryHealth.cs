@@ -138,9 +138,12 @@ internal sealed partial class RegistryHealth(
         return probe;
     }
 
+    /// <summary>A URL that hosts.toml has twice is asked once: with its first entry's credentials, in the place of its last.</summary>
     private Task<HostAnswer>[] AskAll(UpstreamState state, RegistryPath? path, TimeSpan silence) =>
-        [.. routes.Of(state.Registry)
-            .Select(host => hosts.AskAsync(new HostRequest(host, state.Registry, path), silence, _stopping.Token))];
+    [
+        .. routes.Of(state.Registry).Index().GroupBy(entry => entry.Item.Url).OrderBy(same => same.Last().Index)
+            .Select(same => hosts.AskAsync(new HostRequest(same.First().Item, state.Registry, path), silence, _stopping.Token)),
+    ];
 
     private async Task RunAsync(UpstreamState state, RegistryProbe probe, TimeSpan silence)
     {

@@ -13,6 +13,9 @@ internal sealed class RegistryProbe(RegistryPath? path, TimeSpan startedAt)
     /// <summary>The start, on the clock of its <see cref="UpstreamState"/>.</summary>
     public TimeSpan StartedAt => startedAt;
 
+    /// <summary>True if the probe was sent ahead of its interval.</summary>
+    public bool IsEarly { get; init; }
+
     /// <summary>The end; null while the probe is pending.</summary>
     public TimeSpan? EndedAt { get; set; }
 

@@ -8,9 +8,16 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
     /// <summary>Beyond this number of pending probes, requests share the newest one.</summary>
     private const int MaxPendingProbes = 64;
 
+    private const int MaxRefused = 256;
+
     private readonly Lock _lock = new();
     private readonly long _origin = time.GetTimestamp();
     private readonly List<RegistryProbe> _probes = [];
+
+    /// <summary>
+    /// Content whose last probe was refused. Pulls of it fail at a healthy registry too, so they do not suggest an outage.
+    /// </summary>
+    private readonly HashSet<RegistryPath> _refused = [];
     private TaskCompletionSource _generalOutage = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Outage? _outage;
     private DateTimeOffset? _since;
@@ -92,7 +99,8 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
                 return same;
             }
 
-            if (_outage is null && now < _nextProbeAt - (isSuspect ? ProbeTiming.HealthyInterval : TimeSpan.Zero))
+            var mayBeEarly = isSuspect && path is not null && !_refused.Contains(path);
+            if (_outage is null && now < _nextProbeAt - (mayBeEarly ? ProbeTiming.HealthyInterval : TimeSpan.Zero))
             {
                 return null;
             }
@@ -104,7 +112,7 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
             }
 
             isNew = true;
-            _probes.Add(new RegistryProbe(path, now));
+            _probes.Add(new RegistryProbe(path, now) { IsEarly = now < _nextProbeAt });
             return _probes[^1];
         }
     }
@@ -114,9 +122,8 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
     {
         lock (_lock)
         {
-            var next = (_nextProbeAt > probe.StartedAt ? _nextProbeAt : probe.StartedAt) + ProbeTiming.HealthyInterval;
-            var latest = Now + (2 * ProbeTiming.HealthyInterval);
-            _nextProbeAt = _outage is not null ? TimeSpan.Zero : next < latest ? next : latest;
+            var next = (probe.IsEarly ? _nextProbeAt : probe.StartedAt) + ProbeTiming.HealthyInterval;
+            _nextProbeAt = _outage is null && next > _nextProbeAt ? next : _nextProbeAt;
         }
     }
 
@@ -133,8 +140,18 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
                 return Set(null, before);
             }
 
+            if (probe.Path is { } path && !_refused.Remove(path) && _refused.Count >= MaxRefused)
+            {
+                _refused.Clear();
+            }
+
             if (!answer.IsOutage)
             {
+                if (probe.Path is not null && answer.Outcome != HostOutcome.Found)
+                {
+                    _refused.Add(probe.Path);
+                }
+
                 (_upAt, _lastDuration) = (now, now - probe.StartedAt);
                 if (before is not null && !before.EndsWith(probe.Path, answer))
                 {
@@ -148,7 +165,8 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
 
             // A probe that was sent into the outage can time out after a later one has succeeded.
             var isStale = answer.Outcome == HostOutcome.Timeout && _upAt - _lastDuration > probe.StartedAt;
-            var isGeneral = before?.IsGeneral ?? (probe.Path is null || answer.Outcome == HostOutcome.Timeout);
+            var isGeneral = before?.IsGeneral == true || probe.Path is null
+                || (answer.Outcome == HostOutcome.Timeout && before?.Path != probe.Path);
             return !isStale && Set(new Outage(probe.Path ?? before?.Path, answer, isGeneral), before);
         }
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Tests.Support;
@@ -55,6 +56,26 @@ public sealed class TagVersionTests : IDisposable
         Check(index, "riscv64").ShouldBe(ImageCompleteness.OtherPlatform);
         Check(amd64, "arm64").ShouldBe(ImageCompleteness.OtherPlatform, "a single manifest names its platform in the config");
         Check(Put("<html>"), "amd64").ShouldBe(ImageCompleteness.OtherPlatform);
+    }
+
+    [Fact]
+    public void A_pull_in_an_outage_keeps_the_time_of_its_source_until_the_registry_answers_again()
+    {
+        const string Name = "registry.test/app:1";
+        var time = new ManualTimeProvider();
+        var source = Version(1, ImageCompleteness.Complete, 10);
+        AdoptedTags Start() => new(TestOptions.Default with { StatePath = _root.Path }, time, NullLogger<AdoptedTags>.Instance);
+        Start().Add(Name, source);
+        var inOutage = time.GetUtcNow();
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        Start().NamedAt(Name, source.Digest, inOutage).ShouldBe(source.NamedAt);
+        Start().NamedAt(Name, DigestOf(2), inOutage).ShouldBe(inOutage);
+        Start().Release(Name);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Start().NamedAt(Name, source.Digest, inOutage).ShouldBe(source.NamedAt, "the registry may have refused the pull");
+        Start().NamedAt(Name, source.Digest, time.GetUtcNow()).ShouldBe(time.GetUtcNow());
     }
 
     private static Digest DigestOf(byte number) => Digest.Of([.. Enumerable.Repeat(number, Digest.ByteLength)]);

@@ -99,6 +99,17 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_registry_that_is_listed_twice_is_asked_with_its_credentials()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(exchange.Request.Authorization is null ? 401 : 503));
+        using var hosts = new TestDirectory();
+        var url = $"\"http://{Registry}\"";
+        var probe = CreateProbe(hosts, $"server = {url}\n[host.{url}]\n[host.{url}.header]\nAuthorization = \"Basic eDp5\"\n");
+
+        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task A_rewrite_of_k3s_applies_to_the_probe()
     {
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(

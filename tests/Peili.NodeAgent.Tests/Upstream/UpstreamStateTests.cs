@@ -49,6 +49,25 @@ public sealed class UpstreamStateTests
     }
 
     [Fact]
+    public void Neither_repeated_refusals_nor_a_recovery_use_up_the_early_probe()
+    {
+        Ask(Image(1), s_limited);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        var probes = Enumerable.Range(1, 3).Select(image => _state.Request(Image(image), isSuspect: false, mayShare: true, out _)!)
+            .ToList();
+        foreach (var probe in probes)
+        {
+            _state.Record(probe, probe == probes[2] ? s_refused : s_found);
+            _state.RecordRegistryAnswer(probe);
+        }
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        Ask(Image(3), s_refused, isSuspect: true).ShouldBeFalse();
+        Ask(Image(4), s_limited, isSuspect: true).ShouldBeTrue();
+    }
+
+    [Fact]
     public void Pulls_that_start_together_share_a_probe()
     {
         var first = _state.Request(Image(1), isSuspect: false, mayShare: true, out _);

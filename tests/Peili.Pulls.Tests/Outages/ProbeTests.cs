@@ -100,6 +100,22 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         pull.ImageId.ShouldBe(Comparison.IdOf(expected.Image), OutageCluster.Describe(node, registry));
     });
 
+    /// <summary>containerd drops the header when it follows the probe's redirect.</summary>
+    [Fact]
+    public Task Credentials_in_hosts_toml_count_against_the_limit_for_anonymous_clients() => OnEachReleaseAsync(async node =>
+    {
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var old = await Nodes.PushHeldAsync(registry, "team/app", node);
+        var moved = registry.Push(old.Repository, await Nodes.BuildAsync());
+        var hosts = $"server = \"{registry.Url}\"\n[header]\nAuthorization = \"Bearer owner\"\n[host]\n";
+        await OutageCluster.WriteHostsAsync(node, registry, hosts);
+        registry.LimitsAnonymousClients = true;
+
+        await ShouldPullAsync(node, registry, moved);
+
+        OutageCluster.RemoveHosts(node, registry);
+    });
+
     /// <summary>These answers make a probe look like the beginning of a real pull, or make the agent cancel it.</summary>
     [Fact]
     public Task Probe_leaves_no_image_ingest_or_lease() => OnEachReleaseAsync(async node =>
