@@ -52,7 +52,7 @@ public sealed class PackedImageTests : ClusterTest
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["LAYER_CACHE"] = layerCache },
+            Environment = { ["LAYER_CACHE"] = layerCache, ["REPOSITORY_URL"] = "https://git.example/team/peili" },
         })!;
         var output = packing.StandardOutput.ReadToEndAsync(Cancellation);
         var error = await packing.StandardError.ReadToEndAsync(Cancellation);
