@@ -9,17 +9,18 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
         using var deadline = new CancellationTokenSource(ProbeTiming.Timeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var sent = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var answer = AskOnceAsync(request, () => sent.TrySetResult(time.GetTimestamp()), ending.Token);
+        var first = AskFirstAsync(request, () => sent.TrySetResult(time.GetTimestamp()), ending.Token);
         try
         {
             // The clock starts when the request leaves, so that a busy containerd is not taken for a silent host.
-            if (await Task.WhenAny(answer, sent.Task) == sent.Task && silence < ProbeTiming.Timeout
-                && await IsSilentAsync(request, answer, await sent.Task, silence, ending.Token))
+            if (await Task.WhenAny(first, sent.Task) == sent.Task && silence < ProbeTiming.Timeout
+                && await IsSilentAsync(request, first, await sent.Task, silence, ending.Token))
             {
                 return TimedOut(request, silence);
             }
 
-            return await answer;
+            var (answer, isContainerds) = await first;
+            return isContainerds ? await RefineAsync(request, answer, ending.Token) : answer;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -34,19 +35,26 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
     private static HostAnswer TimedOut(HostRequest request, TimeSpan timeout) =>
         new(HostOutcome.Timeout, $"{request.Host.Url}: no answer within {timeout.TotalSeconds:0} s");
 
-    private async Task<HostAnswer> AskOnceAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
+    private async Task<(HostAnswer Answer, bool IsContainerds)> AskFirstAsync(
+        HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
-        if (await containerd.AskAsync(request, onSent, cancellationToken) is not { } evidence)
+        if (await containerd.AskAsync(request, onSent, cancellationToken) is { } evidence)
         {
-            onSent();
-            return await own.ProbeAsync(request, cancellationToken);
+            return (evidence, true);
         }
 
+        onSent();
+        return (await own.ProbeAsync(request, cancellationToken), false);
+    }
+
+    /// <summary>Adds what containerd's evidence leaves open. The host has responded, so it no longer counts as silent.</summary>
+    private async Task<HostAnswer> RefineAsync(HostRequest request, HostAnswer evidence, CancellationToken cancellationToken)
+    {
         // These four outcomes depend on certificates or credentials. The agent's own request has all of them.
         if (evidence.IsTentative
             && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
         {
-            var second = await TryOwnAsync(request, ProbeTiming.Silence, cancellationToken);
+            var second = await TryOwnAsync(request, cancellationToken);
             return second is { Status: not null } or { Outcome: HostOutcome.TlsFailure } ? second
                 : evidence.IsOutage ? evidence with { Outcome = HostOutcome.Refused }
                 : evidence;
@@ -59,15 +67,15 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
         }
 
         return evidence.MayBePage
-            && await TryOwnAsync(request, ProbeTiming.Prompt, cancellationToken) is { Outcome: HostOutcome.NotARegistry } page
+            && await TryOwnAsync(request, cancellationToken) is { Outcome: HostOutcome.NotARegistry } page
             ? page
             : evidence;
     }
 
     /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
-    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(timeout, time);
+        using var deadline = new CancellationTokenSource(ProbeTiming.Silence, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {

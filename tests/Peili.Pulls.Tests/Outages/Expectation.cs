@@ -83,6 +83,12 @@ internal static class Expectation
         { Fault: { Step: Step.Token, Failure: Failure.Page403 or Failure.Page404 }, Behavior.Authentication: Authentication.OwnTokens } =>
             true,
 
+        // The agent follows a registry to another host only by HTTPS.
+        {
+            Fault: { Step: Step.Token or Step.Redirect, Failure: Failure.Page403 or Failure.Page404 },
+            Behavior.Transport: Transport.PlainHttp,
+        } => true,
+
         // The agent has no way to the registry, and containerd reports a status without its content type.
         { Behavior.Route: Route.ContainerdProxy or Route.NoClusterDns } =>
             situation is { Fault.Failure: Failure.Page403 or Failure.Page404 } or { MirrorFailure: Failure.Page403 },
