@@ -9,7 +9,6 @@ using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
 using Peili.Operator.Cluster;
-using Peili.Operator.Mirrors;
 using Peili.Operator.Resources;
 using Peili.Operator.Tests.Support;
 

@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Models;
 using Peili.NodeAgent.Tests.Metrics;
-using Peili.Operator.Metrics;
+using Peili.Operator.Installation;
 using Peili.Operator.Resources;
 using Peili.Operator.Tests.Support;
 using Peili.Prometheus.Tests.Support;

@@ -3,8 +3,7 @@ using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
-using Peili.Operator.Commands;
-using Peili.Operator.Hosting;
+using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Cluster;

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Net;
 using System.Net.Sockets;
 using Peili.Hosting;
+using Peili.Operator.Common;
 using Peili.Operator.Hosting;
 using Peili.Operator.Resources;
 

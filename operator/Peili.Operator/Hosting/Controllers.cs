@@ -6,6 +6,7 @@ using Peili.Kubernetes.Queues;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
+using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Metrics;

@@ -2,18 +2,21 @@ using Peili.Kubernetes.LeaderElection;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Hosting;
 
 /// <summary>Has this replica lead, or stand by until it may: only one of them writes.</summary>
 internal sealed partial class Leadership(
-    KubernetesClient client, ClusterCache cache, Controllers controllers, OperatorOptions options, IHostApplicationLifetime lifetime, ILogger<Leadership> logger)
+    KubernetesClient client,
+    ClusterCache cache,
+    Controllers controllers,
+    LeaderState state,
+    OperatorOptions options,
+    IHostApplicationLifetime lifetime,
+    ILogger<Leadership> logger)
 {
     private const string Lease = "peili-operator";
-
-    /// <summary>Whether this replica leads.</summary>
-    public bool IsLeading { get; private set; }
 
     /// <summary>Whether this replica led and does no more.</summary>
     public bool IsLost { get; private set; }
@@ -40,14 +43,14 @@ internal sealed partial class Leadership(
     private async Task LeadAsync(CancellationToken cancellationToken)
     {
         LogLeading(options.Identity);
-        IsLeading = true;
+        state.IsLeading = true;
         try
         {
             await controllers.RunAsync(cancellationToken);
         }
         finally
         {
-            IsLeading = false;
+            state.IsLeading = false;
         }
     }
 

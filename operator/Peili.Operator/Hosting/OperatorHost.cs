@@ -11,7 +11,7 @@ using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Metrics;
@@ -144,6 +144,7 @@ internal static class OperatorHost
         services.AddSingleton<MirrorController>();
         services.AddSingleton<InstallationController>();
         services.AddSingleton<Controllers>();
+        services.AddSingleton<LeaderState>();
         services.AddSingleton<Leadership>();
         services.AddSingleton<OperatorMetrics>();
         services.AddSingleton<MetricsEndpoint>();

@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Manifests;
-using Peili.Operator.Mirrors;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Images;

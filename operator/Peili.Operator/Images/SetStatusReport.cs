@@ -1,7 +1,7 @@
 using System.Globalization;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Images;
 

@@ -6,10 +6,8 @@ using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Manifests;
-using Peili.Operator.Metrics;
-using Peili.Operator.Mirrors;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Installation;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Operator.Manifests;
 
 namespace Peili.Operator.Mirrors;
 

@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Operator.Installation;
 using Peili.Operator.Manifests;
-using Peili.Operator.Metrics;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
@@ -20,9 +20,6 @@ internal static class AgentDaemonSet
 
     /// <summary>A Kubernetes name has 63 characters where it becomes a label.</summary>
     private const int LongestName = 63;
-
-    /// <summary>The annotation of a DaemonSet with the port that its agents are reached at.</summary>
-    public const string PeerPort = "peili.dev/peer-port";
 
     /// <summary>Its name.</summary>
     public static string NameOf(string mirror, string flavor)
@@ -45,7 +42,7 @@ internal static class AgentDaemonSet
         var paths = AgentPaths.Of(spec.Containerd, flavor, unknown);
         (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, flavor.Name)];
         var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, flavor.Name), labels);
-        rendered["metadata"]!["annotations"] = new JsonObject { [PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
+        rendered["metadata"]!["annotations"] = new JsonObject { [DaemonSet.PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
         var set = rendered["spec"]!;
         set["selector"] = new JsonObject { ["matchLabels"] = Manifest.Labels(labels) };
         set["updateStrategy"]!["rollingUpdate"] = new JsonObject { ["maxUnavailable"] = IntOrString(spec.UpdateStrategy.MaxUnavailable) };

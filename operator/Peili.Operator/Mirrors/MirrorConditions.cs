@@ -1,6 +1,8 @@
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Common;
 using Peili.Operator.Nodes;
+using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
 

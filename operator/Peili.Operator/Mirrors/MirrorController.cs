@@ -7,7 +7,7 @@ using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 

@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Operator.Nodes;
+using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
 

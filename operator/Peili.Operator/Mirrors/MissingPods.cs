@@ -2,7 +2,7 @@ using System.Text.Json;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;

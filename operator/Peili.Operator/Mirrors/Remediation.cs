@@ -3,7 +3,8 @@ using Peili.Crds;
 using Peili.Flavors;
 using Peili.Kubernetes.Events;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
+using Peili.Operator.Manifests;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Peili.Crds;
 using Peili.Flavors;
 using Peili.Operator.Cluster;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;

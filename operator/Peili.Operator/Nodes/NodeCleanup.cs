@@ -3,8 +3,8 @@ using Peili.Crds;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Common;
+using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;

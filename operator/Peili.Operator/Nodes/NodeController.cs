@@ -3,7 +3,6 @@ using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Mirrors;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;

@@ -1,7 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Flavors;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Resources;
 using FindingSeverity = Peili.Crds.FindingSeverity;
 
 namespace Peili.Operator.Nodes;

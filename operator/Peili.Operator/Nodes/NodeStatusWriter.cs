@@ -3,8 +3,7 @@ using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;

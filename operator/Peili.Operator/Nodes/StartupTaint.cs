@@ -6,7 +6,7 @@ using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Resources;
 

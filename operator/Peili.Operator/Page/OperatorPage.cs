@@ -4,6 +4,7 @@ using System.Text.Json;
 using Peili.Crds;
 using Peili.Hosting;
 using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Pages;
 
 namespace Peili.Operator.Page;

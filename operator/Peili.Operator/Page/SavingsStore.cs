@@ -3,8 +3,7 @@ using System.Text.Json.Nodes;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
-using Peili.Operator.Hosting;
+using Peili.Operator.Common;
 using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
 
@@ -19,7 +18,7 @@ internal sealed partial class SavingsStore(
     KubernetesClient client,
     AppliedObjects applied,
     ClusterCache cache,
-    Leadership leadership,
+    LeaderState leadership,
     OperatorOptions options,
     TimeProvider time,
     ILogger<SavingsStore> logger)

@@ -7,6 +7,9 @@ namespace Peili.Operator.Resources;
 [KubernetesEntity(Group = "apps", ApiVersion = "v1", Kind = "DaemonSet", PluralName = "daemonsets")]
 internal sealed record DaemonSet : KubernetesObject
 {
+    /// <summary>The annotation with the peer port of its agents.</summary>
+    public const string PeerPort = "peili.dev/peer-port";
+
     public DaemonSetStatus? Status { get; init; }
 
     /// <summary>Whether its status is about the newest revision.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Flavors;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Manifests;
 using Peili.Operator.Mirrors;
 
 namespace Peili.Operator.Tests.Rules;

@@ -1,4 +1,4 @@
-using Peili.Operator.Hosting;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Tests.Rules;
 

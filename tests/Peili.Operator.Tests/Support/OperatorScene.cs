@@ -11,7 +11,7 @@ using Peili.Kubernetes.Rest;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Hosting;
 using Peili.Operator.Resources;
 

@@ -10,7 +10,7 @@ using Peili.Crds;
 using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Models;
 using Peili.NodeAgent.Tests.Support;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Hosting;
 using Peili.Operator.Page;
 using Peili.Operator.Resources;

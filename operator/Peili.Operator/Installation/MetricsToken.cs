@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Peili.Operator.Installation;
 
-namespace Peili.Operator.Metrics;
+namespace Peili.Operator.Installation;
 
 /// <summary>The Secret with the bearer token of every metrics listener. Who scrapes refers to it; whoever puts another token there replaces it.</summary>
 internal static class MetricsToken

@@ -1,7 +1,7 @@
 using Peili.Crds;
 using Peili.Flavors;
 
-namespace Peili.Operator.Mirrors;
+namespace Peili.Operator.Manifests;
 
 /// <summary>Where a node's containerd has what the agent needs: what the spec says, else what the flavor says.</summary>
 internal sealed record AgentPaths(string Socket, string Content, string Hosts, string Config, string? Units, string? MoreHosts)

@@ -5,9 +5,9 @@ using OpenTelemetry.Metrics;
 using Peili.Crds;
 using Peili.Hosting;
 using Peili.Operator.Cluster;
-using Peili.Operator.Hosting;
+using Peili.Operator.Common;
 
-namespace Peili.Operator.Metrics;
+namespace Peili.Operator.Hosting;
 
 /// <summary>All metrics of the operator; docs/metrics.md says what each is for. No label is ever a node's name or an address.</summary>
 internal sealed class OperatorMetrics : IDisposable
@@ -21,7 +21,7 @@ internal sealed class OperatorMetrics : IDisposable
     private readonly MetricScrapes _scrapes;
 
     public OperatorMetrics(
-        OperatorMeter meter, ClusterCache cache, Controllers controllers, Leadership leadership, IServiceProvider services)
+        OperatorMeter meter, ClusterCache cache, Controllers controllers, LeaderState leadership, IServiceProvider services)
     {
         Add(meter.Meter, cache, controllers, leadership);
         _provider = MetricScrapes.AddTo(Sdk.CreateMeterProviderBuilder()
@@ -35,7 +35,7 @@ internal sealed class OperatorMetrics : IDisposable
 
     public void Dispose() => _provider.Dispose();
 
-    private static void Add(Meter meter, ClusterCache cache, Controllers controllers, Leadership leadership)
+    private static void Add(Meter meter, ClusterCache cache, Controllers controllers, LeaderState leadership)
     {
         var version = typeof(OperatorMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
         meter.CreateObservableGauge(

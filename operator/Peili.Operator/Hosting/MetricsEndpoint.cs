@@ -4,11 +4,11 @@ using System.Security.Authentication;
 using Peili.Hosting;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
-using Peili.Operator.Commands;
+using Peili.Operator.Common;
 using Peili.Operator.Installation;
 using Peili.Operator.Resources;
 
-namespace Peili.Operator.Metrics;
+namespace Peili.Operator.Hosting;
 
 /// <summary>
 /// The operator's <c>/metrics</c>: under a certificate of the installation's authority, for who has the token of the Secret. Replicas that stand by

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Peili.Crds;
 
-namespace Peili.Operator.Mirrors;
+namespace Peili.Operator.Resources;
 
 /// <summary>Whether a RegistryMirror may change anything.</summary>
 internal static class MirrorState

@@ -2,10 +2,9 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
-using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
 
-namespace Peili.Operator.Mirrors;
+namespace Peili.Operator.Manifests;
 
 /// <summary>Pods that run a command of the agent once on a node, with the root of its host.</summary>
 internal static class HostPod

@@ -1,4 +1,4 @@
-namespace Peili.Operator.Mirrors;
+namespace Peili.Operator.Common;
 
 /// <summary>Names of nodes in a sentence.</summary>
 internal static class Names

@@ -1,7 +1,7 @@
 using System.Net;
 using Peili.Hosting;
 
-namespace Peili.Operator.Commands;
+namespace Peili.Operator.Common;
 
 /// <summary>What <c>peili-operator run</c> was told, checked.</summary>
 internal sealed record OperatorOptions
@@ -24,7 +24,7 @@ internal sealed record OperatorOptions
     /// <summary>Listener of the metrics; null for none.</summary>
     public IPEndPoint? MetricsAddress { get; init; }
 
-    /// <summary>The key of one more taint that new nodes have until their agent serves; null for none but <see cref="Resources.Node.StartupTaint"/> and its like.</summary>
+    /// <summary>The key of an additional startup taint; null for none.</summary>
     public string? StartupTaint { get; init; }
 
     public required LogLevel LogLevel { get; init; }

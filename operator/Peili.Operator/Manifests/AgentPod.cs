@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Operator.Resources;
 
-namespace Peili.Operator.Mirrors;
+namespace Peili.Operator.Manifests;
 
 /// <summary>What <c>spec.agent</c> says of every pod with the agents' image, those of cleanup and remediation included.</summary>
 internal static class AgentPod

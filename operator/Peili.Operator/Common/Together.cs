@@ -1,4 +1,4 @@
-namespace Peili.Operator.Hosting;
+namespace Peili.Operator.Common;
 
 /// <summary>Runs the parts of one whole.</summary>
 internal static class Together

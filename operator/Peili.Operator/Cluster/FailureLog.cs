@@ -1,4 +1,4 @@
-namespace Peili.Operator.Hosting;
+namespace Peili.Operator.Cluster;
 
 /// <summary>Logs what goes wrong with the API server where work goes on by itself.</summary>
 internal sealed partial class FailureLog(ILogger<FailureLog> logger)
