@@ -33,7 +33,7 @@ internal static partial class ApiPage
     ]);
 
     private static IEnumerable<string> Kind<T>(ResourceKind<T> kind, string introduction, T example)
-        where T : KubernetesObject, new()
+        where T : ApiObject, new()
     {
         var definition = Manifests.Of(kind);
         var fields = JsonSerializer.SerializeToNode(example, kind.TypeInfo)!.AsObject();

@@ -15,7 +15,7 @@ internal static class Manifests
 
     /// <summary>The manifest of a kind.</summary>
     public static Definition Of<T>(ResourceKind<T> kind)
-        where T : KubernetesObject, new()
+        where T : ApiObject, new()
     {
         var defaults = JsonSerializer.SerializeToNode(new T(), kind.TypeInfo)!.AsObject();
         return new Definition(kind.Group, kind.Version, kind.Plural, kind.Kind, typeof(T), SchemaBuilder.Root(typeof(T), defaults));

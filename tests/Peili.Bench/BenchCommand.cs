@@ -50,7 +50,7 @@ internal static class BenchCommand
             // Ctrl-C reaches the programs of the cluster, too: whatever broke then, broke for that reason.
             return Refuse("interrupted", Interruption.ExitStatus);
         }
-        catch (Exception exception) when (exception is InvalidOperationException or IOException or TimeoutException or JsonException or KubernetesException)
+        catch (Exception exception) when (exception is InvalidOperationException or IOException or TimeoutException or JsonException or ApiException)
         {
             return Refuse(exception.Message, Failure);
         }

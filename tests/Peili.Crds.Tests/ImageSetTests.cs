@@ -77,7 +77,7 @@ public sealed class ImageSetTests(Servers servers)
     public async Task An_old_server_enforces_how_texts_are_written(string message)
     {
         var rule = s_cases.Single(rule => rule.Message == message);
-        using var client = new ServerClient(KubernetesClientConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
+        using var client = new ServerClient(ClusterConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
         await ShouldEnforceAsync(client, rule, "");
     }
 
@@ -85,7 +85,7 @@ public sealed class ImageSetTests(Servers servers)
     [MemberData(nameof(RefusedByBounds))]
     public async Task Every_kind_of_bound_refuses(string spec)
     {
-        using var old = new ServerClient(KubernetesClientConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
+        using var old = new ServerClient(ClusterConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
         using var client = (await servers.GetNewAsync()).Connect();
 
         (await old.RefusalOfSetAsync(ObjectOf(spec))).ShouldNotBeNull(spec);
@@ -136,7 +136,7 @@ public sealed class ImageSetTests(Servers servers)
         }
     }
 
-    private static KubernetesObject ObjectOf(string text) => Read(text).Deserialize<KubernetesObject>(JsonSerializerOptions.Web)!;
+    private static ApiObject ObjectOf(string text) => Read(text).Deserialize<ApiObject>(JsonSerializerOptions.Web)!;
 
     private static JsonObject Read(string text)
     {

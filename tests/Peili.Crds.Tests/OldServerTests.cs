@@ -51,7 +51,7 @@ public sealed class OldServerTests(Servers servers)
     [MemberData(nameof(Patterns))]
     public async Task What_is_wrongly_written_is_refused(string message)
     {
-        using var client = new ServerClient(KubernetesClientConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
+        using var client = new ServerClient(ClusterConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
         var rule = RuleCases.All.Single(rule => rule.Message == message);
 
         // Built with a newer Go than it was written for, this server takes an empty string for null (kubernetes/kubernetes#99804).
@@ -70,7 +70,7 @@ public sealed class OldServerTests(Servers servers)
     [MemberData(nameof(BoundCases.Refused), MemberType = typeof(BoundCases))]
     public async Task Every_kind_of_bound_refuses(string spec)
     {
-        using var client = new ServerClient(KubernetesClientConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
+        using var client = new ServerClient(ClusterConfiguration.Build(KubeConfig.Load((await servers.GetOldAsync()).KubeConfig)));
 
         (await client.RefusalOfAsync(RegistryMirrorJson.WithSpec(spec))).ShouldNotBeNull(spec);
     }

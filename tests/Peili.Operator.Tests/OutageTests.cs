@@ -1,7 +1,6 @@
 using Peili.AgentApi;
 using Peili.Containerd.Tests.Support;
 using Peili.Crds;
-using Peili.Operator.Resources;
 using Peili.Operator.Tests.Support;
 
 namespace Peili.Operator.Tests;

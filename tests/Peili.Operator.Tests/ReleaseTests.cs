@@ -119,7 +119,7 @@ public sealed class ReleaseTests(SharedControlPlane shared)
         return server;
     }
 
-    private static async Task<KubernetesClient> ConnectAsync(WebApplication server)
+    private static async Task<ApiClient> ConnectAsync(WebApplication server)
     {
         var file = Path.GetTempFileName();
         try
@@ -133,7 +133,7 @@ public sealed class ReleaseTests(SharedControlPlane shared)
                 }
                 """,
                 Cancellation);
-            return new KubernetesClient(KubernetesClientConfiguration.Build(KubeConfig.Load(file)));
+            return new ApiClient(ClusterConfiguration.Build(KubeConfig.Load(file)));
         }
         finally
         {

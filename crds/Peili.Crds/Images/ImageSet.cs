@@ -21,7 +21,7 @@ namespace Peili.Crds;
 [PrinterColumn("Message", """.status.conditions[?(@.type=="Ready")].message""", Wide = true, Description = "Message of the condition Ready.")]
 [PrinterColumn("Age", ".metadata.creationTimestamp", Type = "date", Description = "Creation time.")]
 [Rule("self.metadata.name.size() <= 40 && self.metadata.name.matches(r'" + Patterns.ShortName + "')", Messages.ImageSetName)]
-public sealed record ImageSet : KubernetesObject
+public sealed record ImageSet : ApiObject
 {
     /// <summary>Images to pull, and the nodes that need them.</summary>
     public ImageSetSpec Spec { get; init => field = value ?? new ImageSetSpec(); } = new();

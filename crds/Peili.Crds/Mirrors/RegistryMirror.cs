@@ -23,7 +23,7 @@ namespace Peili.Crds;
 [Rule(
     "self.metadata.name.size() <= 40 && self.metadata.name.matches(r'" + Patterns.ShortName + "')",
     Messages.Name)]
-public sealed record RegistryMirror : KubernetesObject
+public sealed record RegistryMirror : ApiObject
 {
     /// <summary>Selected nodes, mirrored registries and settings of the agents. All fields are optional: an empty spec mirrors every registry on every Linux node.</summary>
     public RegistryMirrorSpec Spec { get; init => field = value ?? new RegistryMirrorSpec(); } = new();

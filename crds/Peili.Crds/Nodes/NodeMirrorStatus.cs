@@ -19,7 +19,7 @@ namespace Peili.Crds;
 [PrinterColumn("Digests", ".status.overlay.digests", Type = "integer", Description = "Number of blobs that the node offers to others.")]
 [PrinterColumn("Reason", """.status.conditions[?(@.type=="Ready")].reason""", Wide = true, Description = "Reason of the condition Ready.")]
 [PrinterColumn("Age", ".metadata.creationTimestamp", Type = "date", Description = "Creation time.")]
-public sealed record NodeMirrorStatus : KubernetesObject
+public sealed record NodeMirrorStatus : ApiObject
 {
     /// <summary>Observed state of the node.</summary>
     public NodeMirrorStatusStatus? Status { get; init; }

@@ -16,7 +16,7 @@ internal sealed class FieldCheck
     public IReadOnlyList<ValidationError> Errors => _errors;
 
     /// <summary>Adds an error for each field of the spec that could not be read. Unreadable fields of the status are written again.</summary>
-    public void IsReadable(KubernetesObject of)
+    public void IsReadable(ApiObject of)
     {
         foreach (var path in of.Unreadable.Where(path => !path.StartsWith("status", StringComparison.Ordinal)))
         {

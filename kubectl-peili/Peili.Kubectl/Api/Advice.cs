@@ -7,7 +7,7 @@ namespace Peili.Kubectl.Api;
 internal static class Advice
 {
     /// <summary>What it said, and what to do next.</summary>
-    public static string For(KubernetesException exception) => exception.StatusCode switch
+    public static string For(ApiException exception) => exception.StatusCode switch
     {
         null => $"{exception.Message}. Check that the cluster is running (kubectl cluster-info) and that --context is correct",
         HttpStatusCode.Unauthorized => $"{exception.Message}: the API server rejected the credentials. Log in again, or select another --context",

@@ -5,7 +5,7 @@ namespace Peili.Kubectl.Api;
 
 /// <summary>The operator's Deployment, as far as it counts here.</summary>
 [KubernetesEntity(Group = "apps", ApiVersion = "v1", Kind = "Deployment", PluralName = "deployments")]
-internal sealed record Deployment : KubernetesObject
+internal sealed record Deployment : ApiObject
 {
     public DeploymentSpec? Spec { get; init; }
 

@@ -10,7 +10,7 @@ namespace Peili.Kubectl.Api;
 /// <param name="server">Its address.</param>
 /// <param name="inNamespace">The installation's namespace.</param>
 /// <param name="kubectl">What kubectl has to be told to reach the same cluster as the same user.</param>
-internal sealed class Installation(KubernetesClient client, Uri server, string inNamespace, IReadOnlyList<string> kubectl) : IDisposable
+internal sealed class Installation(ApiClient client, Uri server, string inNamespace, IReadOnlyList<string> kubectl) : IDisposable
 {
     /// <summary>What the operator's Deployment and its Lease are called.</summary>
     public const string OperatorName = "peili-operator";
@@ -19,7 +19,7 @@ internal sealed class Installation(KubernetesClient client, Uri server, string i
 
     public const string OperatorSelector = "app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
 
-    public KubernetesClient Client => client;
+    public ApiClient Client => client;
 
     public Uri Server => server;
 
@@ -39,7 +39,7 @@ internal sealed class Installation(KubernetesClient client, Uri server, string i
         {
             return ByName((await client.ListAsync(CrdKinds.ImageSet, new ListOptions(), cancellationToken)).Items);
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             return [];
         }
@@ -65,17 +65,17 @@ internal sealed class Installation(KubernetesClient client, Uri server, string i
     public void Dispose() => client.Dispose();
 
     private async Task<IReadOnlyList<T>> ReadAsync<T>(ResourceKind<T> kind, string selector, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         (await client.ListAsync(kind, new ListOptions { Namespace = inNamespace, LabelSelector = selector }, cancellationToken)).Items;
 
     private async Task<IReadOnlyList<T>> ReadOwnAsync<T>(ResourceKind<T> kind, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         try
         {
             return (await client.ListAsync(kind, new ListOptions(), cancellationToken)).Items;
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             throw new IOException(
                 $"{server} has no {kind.Plural}.{kind.Group}: Peili is not installed in this cluster. Install it (kubectl apply -k config/default), or select another cluster with --context", exception);
@@ -83,6 +83,6 @@ internal sealed class Installation(KubernetesClient client, Uri server, string i
     }
 
     private static T[] ByName<T>(IEnumerable<T> items)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         [.. items.OrderBy(item => item.Metadata.Name, StringComparer.Ordinal)];
 }

@@ -9,6 +9,6 @@ namespace Peili.Kubectl.Api;
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(Pod))]
 [JsonSerializable(typeof(Deployment))]
-[JsonSerializable(typeof(KubernetesObject))]
+[JsonSerializable(typeof(ApiObject))]
 [JsonSerializable(typeof(JsonNode))]
 internal sealed partial class PluginJson : JsonSerializerContext;

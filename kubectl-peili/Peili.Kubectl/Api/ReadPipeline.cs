@@ -12,13 +12,13 @@ internal static class ReadPipeline
     public static ResiliencePipeline Instance { get; } = new ResiliencePipelineBuilder { Name = "api-reads" }
         .AddRetry(new RetryStrategyOptions
         {
-            ShouldHandle = new PredicateBuilder().Handle<KubernetesException>(exception => exception.IsTransient),
+            ShouldHandle = new PredicateBuilder().Handle<ApiException>(exception => exception.IsTransient),
             MaxRetryAttempts = 3,
             Delay = TimeSpan.FromMilliseconds(200),
             BackoffType = DelayBackoffType.Exponential,
             UseJitter = true,
             DelayGenerator = static retry => ValueTask.FromResult<TimeSpan?>(
-                retry.Outcome.Exception is KubernetesException { RetryAfter: { } asked } ? (asked < s_longest ? asked : s_longest) : null),
+                retry.Outcome.Exception is ApiException { RetryAfter: { } asked } ? (asked < s_longest ? asked : s_longest) : null),
         })
         .Build();
 }

@@ -98,7 +98,7 @@ internal sealed class BundleCollector(Installation installation, BundleArchive a
         var items = new JsonArray();
         foreach (var item in await source.ReadAsync(installation.Client, cancellationToken))
         {
-            var json = JsonSerializer.SerializeToNode(item with { ApiVersion = source.Kind.ApiVersion, Kind = source.Kind.Kind }, PluginJson.Default.KubernetesObject)!.AsObject();
+            var json = JsonSerializer.SerializeToNode(item with { ApiVersion = source.Kind.ApiVersion, Kind = source.Kind.Kind }, PluginJson.Default.ApiObject)!.AsObject();
 
             // A node's images are many, and here nobody asks for them.
             (json["status"] as JsonObject)?.Remove("images");
@@ -151,7 +151,7 @@ internal sealed class BundleCollector(Installation installation, BundleArchive a
         {
             await add();
         }
-        catch (Exception exception) when (exception is KubernetesException or AgentException or JsonException)
+        catch (Exception exception) when (exception is ApiException or AgentException or JsonException)
         {
             archive.Miss(path, exception.Message);
         }

@@ -8,8 +8,8 @@ namespace Peili.Kubectl.Bundle;
 /// <param name="Kind">Their kind.</param>
 /// <param name="Namespace">Their namespace; null for objects of the whole cluster.</param>
 /// <param name="FieldSelector">Which of them; null for all.</param>
-internal sealed record ObjectSource(string Name, ResourceKind<KubernetesObject> Kind, string? Namespace = null, string? FieldSelector = null)
+internal sealed record ObjectSource(string Name, ResourceKind<ApiObject> Kind, string? Namespace = null, string? FieldSelector = null)
 {
-    public async Task<IReadOnlyList<KubernetesObject>> ReadAsync(KubernetesClient client, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<ApiObject>> ReadAsync(ApiClient client, CancellationToken cancellationToken) =>
         (await client.ListAsync(Kind, new ListOptions { Namespace = Namespace, FieldSelector = FieldSelector }, cancellationToken)).Items;
 }

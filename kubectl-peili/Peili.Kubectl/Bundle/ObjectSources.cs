@@ -28,5 +28,5 @@ internal static class ObjectSources
         new("events-of-nodemirrorstatuses", Events, "default", "involvedObject.kind=NodeMirrorStatus"),
     ];
 
-    private static ResourceKind<KubernetesObject> Events => ResourceKinds.Any("", "v1", "events", "Event", isNamespaced: true);
+    private static ResourceKind<ApiObject> Events => ResourceKinds.Any("", "v1", "events", "Event", isNamespaced: true);
 }

@@ -58,7 +58,7 @@ internal static class CheckCommand
         {
             whyNot = exception.Message;
         }
-        catch (KubernetesException exception)
+        catch (ApiException exception)
         {
             whyNot = Advice.For(exception);
         }

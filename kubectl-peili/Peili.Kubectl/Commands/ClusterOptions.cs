@@ -61,12 +61,12 @@ internal static class ClusterOptions
     {
         var (file, context, timeout) = (parsed.GetValue(s_kubeConfig), parsed.GetValue(s_context), parsed.GetValue(s_timeout));
         var configuration = file is null
-            ? KubernetesClientConfiguration.BuildDefaultConfig(context)
-            : KubernetesClientConfiguration.Build(KubeConfig.Load(file), context);
-        var options = new KubernetesClientOptions { UserAgent = $"kubectl-peili/{PluginVersion.Current}", Reads = ReadPipeline.Instance };
+            ? ClusterConfiguration.BuildDefaultConfig(context)
+            : ClusterConfiguration.Build(KubeConfig.Load(file), context);
+        var options = new ApiClientOptions { UserAgent = $"kubectl-peili/{PluginVersion.Current}", Reads = ReadPipeline.Instance };
         timeout = timeout > TimeSpan.Zero ? timeout : options.Timeout;
         return new Installation(
-            new KubernetesClient(configuration, options with { Timeout = longest < timeout ? longest.Value : timeout }),
+            new ApiClient(configuration, options with { Timeout = longest < timeout ? longest.Value : timeout }),
             new Uri(configuration.Host),
             parsed.GetRequiredValue(s_namespace),
             [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }]);

@@ -46,7 +46,7 @@ internal static class Completion
 
     /// <summary>Offers the names of objects of the cluster that the command line so far names.</summary>
     public static Func<CompletionContext, IEnumerable<CompletionItem>> Names<T>(Func<Installation, CancellationToken, Task<IReadOnlyList<T>>> read)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         Of(parsed =>
         {
             using var installation = ClusterOptions.Connect(parsed, s_patience);
@@ -65,7 +65,7 @@ internal static class Completion
         {
             return [.. read().Select(name => new CompletionItem(name))];
         }
-        catch (Exception exception) when (exception is KubernetesException or KubeConfigException or IOException or OperationCanceledException)
+        catch (Exception exception) when (exception is ApiException or KubeConfigException or IOException or OperationCanceledException)
         {
             return [];
         }

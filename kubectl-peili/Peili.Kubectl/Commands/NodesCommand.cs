@@ -91,7 +91,7 @@ internal static class NodesCommand
         {
             return await installation.ReadNodesAsync(cancellationToken);
         }
-        catch (KubernetesException exception)
+        catch (ApiException exception)
         {
             throw new IOException(Advice.For(exception), exception);
         }

@@ -38,7 +38,7 @@ internal static class PluginCommandLine
         {
             return Refuse(exception.Message, ExitStatus.Usage);
         }
-        catch (KubernetesException exception)
+        catch (ApiException exception)
         {
             return Refuse(Advice.For(exception), ExitStatus.CouldNotTell);
         }

@@ -14,7 +14,7 @@ internal static class Allowed
         {
             return await reading;
         }
-        catch (KubernetesException exception) when (exception.StatusCode == HttpStatusCode.Forbidden)
+        catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.Forbidden)
         {
             unread.Add($"{what}: {exception.Message}");
             return null;

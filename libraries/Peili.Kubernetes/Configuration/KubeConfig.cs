@@ -60,7 +60,7 @@ public sealed record KubeConfig
     /// <param name="context">Its name; null for the current one.</param>
     /// <param name="time">The clock of tokens.</param>
     /// <exception cref="KubeConfigException">It is missing or wrong, or what it names is.</exception>
-    internal KubernetesClientConfiguration Resolve(string? context, TimeProvider time)
+    internal ClusterConfiguration Resolve(string? context, TimeProvider time)
     {
         if (Contexts.Count == 0)
         {

@@ -61,7 +61,7 @@ internal static class KubeConfigFile
 
     /// <summary>The server of a cluster.</summary>
     /// <exception cref="KubeConfigException">Something in it is wrong.</exception>
-    public static KubernetesClientConfiguration ReadCluster(YamlFields fields) => new()
+    public static ClusterConfiguration ReadCluster(YamlFields fields) => new()
     {
         Host = (fields.Address("server", "https", "http") ?? throw fields.Wrong("server", "must be set")).OriginalString,
         TlsServerName = fields.Optional("tls-server-name"),
@@ -73,7 +73,7 @@ internal static class KubeConfigFile
 
     /// <summary>Who calls. Of several credentials that one counts that kubectl takes.</summary>
     /// <exception cref="KubeConfigException">Something in it is wrong.</exception>
-    public static void ReadUser(YamlFields fields, KubernetesClientConfiguration into, TimeProvider time)
+    public static void ReadUser(YamlFields fields, ClusterConfiguration into, TimeProvider time)
     {
         if (fields.Child("auth-provider") is { } provider)
         {
@@ -134,7 +134,7 @@ internal static class KubeConfigFile
         return tab > 0 ? (tab, "the line begins with a tab, must be spaces") : (line, exception.Message);
     }
 
-    private static void ReadCertificate(YamlFields fields, KubernetesClientConfiguration into)
+    private static void ReadCertificate(YamlFields fields, ClusterConfiguration into)
     {
         if (ReadPem(fields, "client-certificate") is not { } certificate)
         {

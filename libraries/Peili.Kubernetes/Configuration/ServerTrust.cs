@@ -6,14 +6,14 @@ using k8s.Exceptions;
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>Decides whether a server's certificate is the cluster's. A file of authorities that changes is read again.</summary>
-internal sealed class ServerTrust(KubernetesClientConfiguration cluster)
+internal sealed class ServerTrust(ClusterConfiguration cluster)
 {
     private readonly Lock _lock = new();
     private (string Pem, X509Certificate2Collection Authorities)? _read;
 
     /// <summary>The authorities, PEM; null for the machine's own.</summary>
     /// <exception cref="KubeConfigException">Their file cannot be read.</exception>
-    public static string? PemOf(KubernetesClientConfiguration cluster)
+    public static string? PemOf(ClusterConfiguration cluster)
     {
         try
         {

@@ -12,7 +12,7 @@ public static class EntityReconciler
     /// <exception cref="ReconciliationException">The controller returned a failure that has no exception of its own, which is thrown otherwise.</exception>
     public static async Task<TimeSpan?> ReconcileAsync<TEntity>(
         this IEntityController<TEntity> controller, Informer<TEntity> informer, NamespacedName key, CancellationToken cancellationToken)
-        where TEntity : KubernetesObject, new()
+        where TEntity : ApiObject, new()
     {
         ArgumentNullException.ThrowIfNull(controller);
         ArgumentNullException.ThrowIfNull(informer);

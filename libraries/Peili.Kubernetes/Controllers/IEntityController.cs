@@ -5,7 +5,7 @@ namespace Peili.Kubernetes.Controllers;
 /// <summary>Brings what belongs to an entity to where its spec wants it. As in KubeOps.</summary>
 /// <typeparam name="TEntity">The kind.</typeparam>
 public interface IEntityController<TEntity>
-    where TEntity : KubernetesObject
+    where TEntity : ApiObject
 {
     /// <summary>Reconciles an entity that is there, also one that waits for its finalizers.</summary>
     Task<ReconciliationResult<TEntity>> ReconcileAsync(TEntity entity, CancellationToken cancellationToken);

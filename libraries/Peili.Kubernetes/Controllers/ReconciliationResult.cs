@@ -7,7 +7,7 @@ namespace Peili.Kubernetes.Controllers;
 /// <typeparam name="TEntity">The kind.</typeparam>
 [SuppressMessage("Design", "CA1000:Do not declare static members on generic types", Justification = "KubeOps does.")]
 public sealed record ReconciliationResult<TEntity>
-    where TEntity : KubernetesObject
+    where TEntity : ApiObject
 {
     private ReconciliationResult(TEntity entity) => Entity = entity;
 

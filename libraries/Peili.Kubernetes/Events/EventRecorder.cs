@@ -22,15 +22,15 @@ public sealed class EventRecorder
     private const int MaxNote = 1024;
     private const int MaxNamePrefix = 200;
 
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly EventRecorderOptions _options;
-    private readonly Channel<(EventKey Key, EventsV1Event Event)> _waiting =
-        Channel.CreateBounded<(EventKey, EventsV1Event)>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<(EventKey Key, ClusterEvent Event)> _waiting =
+        Channel.CreateBounded<(EventKey, ClusterEvent)>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private readonly Dictionary<EventKey, RecordedSeries> _series = [];
 
     /// <summary>Makes a recorder; <see cref="RunAsync"/> does the writing.</summary>
-    public EventRecorder(KubernetesClient client, EventRecorderOptions options)
+    public EventRecorder(ApiClient client, EventRecorderOptions options)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
@@ -45,7 +45,7 @@ public sealed class EventRecorder
     /// <param name="action">What was done or tried, one word in CamelCase.</param>
     /// <param name="note">What happened, for a person; at most 1024 characters of it are kept.</param>
     public void Record<T>(ResourceKind<T> kind, T regarding, bool isWarning, string reason, string action, string note)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(kind);
         ArgumentNullException.ThrowIfNull(regarding);
@@ -53,7 +53,7 @@ public sealed class EventRecorder
         var (meta, type) = (regarding.Metadata, isWarning ? "Warning" : "Normal");
         var kept = note.Length <= MaxNote ? note : note[..MaxNote];
         var now = _client.Time.GetUtcNow();
-        var recorded = new EventsV1Event
+        var recorded = new ClusterEvent
         {
             Metadata = new ObjectMeta { Namespace = meta.Namespace ?? NamespaceOfClusterObjects, Name = NameFor(meta.Name ?? "") },
             EventTime = now,
@@ -106,7 +106,7 @@ public sealed class EventRecorder
         }
     }
 
-    private async Task TakeAsync(EventKey key, EventsV1Event recorded, CancellationToken cancellationToken)
+    private async Task TakeAsync(EventKey key, ClusterEvent recorded, CancellationToken cancellationToken)
     {
         var seenAt = recorded.EventTime!.Value;
         if (_series.TryGetValue(key, out var series) && seenAt - series.LastSeen < _options.SeriesTimeout)
@@ -122,7 +122,7 @@ public sealed class EventRecorder
         }
 
         _series[key] = new RecordedSeries(recorded.Key, seenAt);
-        await TryAsync(() => _client.CreateAsync(EventsV1Event.ResourceKind, recorded, cancellationToken));
+        await TryAsync(() => _client.CreateAsync(ClusterEvent.ResourceKind, recorded, cancellationToken));
     }
 
     private async Task FlushAsync(CancellationToken cancellationToken)
@@ -133,7 +133,7 @@ public sealed class EventRecorder
             if (series.Count > series.Written)
             {
                 series.Written = series.Count;
-                await TryAsync(() => _client.PatchAsync(EventsV1Event.ResourceKind, series.Key, SeriesOf(series), cancellationToken));
+                await TryAsync(() => _client.PatchAsync(ClusterEvent.ResourceKind, series.Key, SeriesOf(series), cancellationToken));
             }
             else if (now - series.LastSeen >= _options.SeriesTimeout)
             {
@@ -149,7 +149,7 @@ public sealed class EventRecorder
         {
             await write();
         }
-        catch (Exception exception) when (exception is KubernetesException or KubeConfigException)
+        catch (Exception exception) when (exception is ApiException or KubeConfigException)
         {
             _options.Failed?.Invoke(exception);
         }

@@ -11,7 +11,7 @@ namespace Peili.Kubernetes.LeaderElection;
 /// </summary>
 public sealed class LeaderElector
 {
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly LeaderElectionOptions _options;
     private readonly TimeProvider _time;
     private Lease? _observed;
@@ -19,7 +19,7 @@ public sealed class LeaderElector
 
     /// <summary>Makes an elector that does nothing yet.</summary>
     /// <exception cref="ArgumentException">The times do not fit each other.</exception>
-    public LeaderElector(KubernetesClient client, LeaderElectionOptions options)
+    public LeaderElector(ApiClient client, LeaderElectionOptions options)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
@@ -135,12 +135,12 @@ public sealed class LeaderElector
             Observe(await _client.ReplaceAsync(Lease.ResourceKind, Mine(lease), either.Token));
             return true;
         }
-        catch (KubernetesException exception) when (exception.IsConflict || exception.IsAlreadyExists)
+        catch (ApiException exception) when (exception.IsConflict || exception.IsAlreadyExists)
         {
             // Another was quicker; the next look says who.
             return false;
         }
-        catch (Exception exception) when (exception is KubernetesException or KubeConfigException)
+        catch (Exception exception) when (exception is ApiException or KubeConfigException)
         {
             _options.Failed?.Invoke(exception);
             return false;
@@ -166,7 +166,7 @@ public sealed class LeaderElector
             var released = lease with { Spec = lease.Spec with { HolderIdentity = "", LeaseDurationSeconds = 1, RenewTime = _time.GetUtcNow() } };
             Observe(await _client.ReplaceAsync(Lease.ResourceKind, released, limit.Token));
         }
-        catch (Exception exception) when (exception is KubernetesException or KubeConfigException or OperationCanceledException)
+        catch (Exception exception) when (exception is ApiException or KubeConfigException or OperationCanceledException)
         {
             _options.Failed?.Invoke(exception);
         }

@@ -6,7 +6,7 @@ namespace Peili.Kubernetes.Models;
 
 /// <summary>Who holds something for a while.</summary>
 [KubernetesEntity(Group = "coordination.k8s.io", ApiVersion = "v1", Kind = "Lease", PluralName = "leases")]
-public sealed record Lease : KubernetesObject
+public sealed record Lease : ApiObject
 {
     /// <summary>The kind.</summary>
     public static ResourceKind<Lease> ResourceKind { get; } = ResourceKinds.Of(ModelJson.Default.Lease);

@@ -17,8 +17,8 @@ namespace Peili.Kubernetes.Rest;
 /// </summary>
 internal sealed class ApiConnection : IDisposable
 {
-    private readonly KubernetesClientConfiguration _configuration;
-    private readonly KubernetesClientOptions _options;
+    private readonly ClusterConfiguration _configuration;
+    private readonly ApiClientOptions _options;
     private readonly Uri _server;
     private readonly ServiceClientCredentials? _credentials;
     private readonly HttpMessageHandler? _given;
@@ -29,7 +29,7 @@ internal sealed class ApiConnection : IDisposable
     /// <param name="options">Bounds.</param>
     /// <param name="handler">What answers in the network's stead; null for the network.</param>
     /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
-    public ApiConnection(KubernetesClientConfiguration configuration, KubernetesClientOptions options, HttpMessageHandler? handler)
+    public ApiConnection(ClusterConfiguration configuration, ApiClientOptions options, HttpMessageHandler? handler)
     {
         (_configuration, _options, _given) = (configuration, options, handler);
         _server = new Uri(configuration.Host.TrimEnd('/') + "/");
@@ -38,7 +38,7 @@ internal sealed class ApiConnection : IDisposable
     }
 
     /// <summary>Sends a request and returns its answer as soon as its headers are there. The caller disposes it.</summary>
-    /// <exception cref="KubernetesException">The server refused, or there was no answer.</exception>
+    /// <exception cref="ApiException">The server refused, or there was no answer.</exception>
     public async Task<HttpResponseMessage> SendAsync(ApiRequest request, CallDeadline deadline)
     {
         var credential = await AuthenticateAsync(null, deadline);
@@ -65,7 +65,7 @@ internal sealed class ApiConnection : IDisposable
     }
 
     /// <summary>Reads an answer, whole, within the bound.</summary>
-    /// <exception cref="KubernetesException">It is too long, or ended early.</exception>
+    /// <exception cref="ApiException">It is too long, or ended early.</exception>
     public async Task<ReadOnlyMemory<byte>> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
         var bound = _options.MaxAnswerBytes;
@@ -92,10 +92,10 @@ internal sealed class ApiConnection : IDisposable
         }
         catch (Exception exception) when (exception is IOException or HttpRequestException)
         {
-            throw new KubernetesException($"the API server's answer ended early: {exception.Message}", exception);
+            throw new ApiException($"the API server's answer ended early: {exception.Message}", exception);
         }
 
-        KubernetesException TooLong() => new($"the API server's answer is longer than {bound} bytes");
+        ApiException TooLong() => new($"the API server's answer is longer than {bound} bytes");
     }
 
     public void Dispose() => _current.Connections.Dispose();
@@ -141,7 +141,7 @@ internal sealed class ApiConnection : IDisposable
         {
             // The handler lets the socket's own exception through where a connection breaks the moment it is made.
             var reason = exception.InnerException is AuthenticationException or IOException or KubeConfigException ? exception.InnerException.Message : exception.Message;
-            throw new KubernetesException($"no answer from {_server}: {reason}", exception);
+            throw new ApiException($"no answer from {_server}: {reason}", exception);
         }
         finally
         {
@@ -210,7 +210,7 @@ internal sealed class ApiConnection : IDisposable
         return new HttpMessageInvoker(handler);
     }
 
-    private async Task<KubernetesException> RefusalAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
+    private async Task<ApiException> RefusalAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
         var body = await ReadAsync(answer, cancellationToken);
         var retryAfter = answer.Headers.RetryAfter?.Delta;
@@ -219,7 +219,7 @@ internal sealed class ApiConnection : IDisposable
             // Servers give no reason with their own failures, and many webhooks none with a refusal.
             if (JsonSerializer.Deserialize(body.Span, ModelJson.Default.V1Status) is { } status && (status.Reason ?? status.Message) is not null)
             {
-                return new KubernetesException(status, answer.StatusCode, retryAfter);
+                return new ApiException(status, answer.StatusCode, retryAfter);
             }
         }
         catch (JsonException)
@@ -229,6 +229,6 @@ internal sealed class ApiConnection : IDisposable
 
         var text = System.Text.Encoding.UTF8.GetString(body.Span[..Math.Min(body.Length, 200)]).Trim();
         var said = new V1Status { Code = (int)answer.StatusCode, Message = $"the API server answered {(int)answer.StatusCode}: {text}" };
-        return new KubernetesException(said, answer.StatusCode, retryAfter);
+        return new ApiException(said, answer.StatusCode, retryAfter);
     }
 }

@@ -7,10 +7,10 @@ namespace Peili.Kubernetes.Rest;
 public static class Finalizers
 {
     /// <summary>Puts it on, unless it is there or the object is being deleted. Returns the object as it is then; null where it is gone.</summary>
-    /// <exception cref="KubernetesException">The object is no longer the version that was given, among other reasons.</exception>
+    /// <exception cref="ApiException">The object is no longer the version that was given, among other reasons.</exception>
     public static Task<T?> AddFinalizerAsync<T>(
-        this KubernetesClient client, ResourceKind<T> kind, T to, string finalizer, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        this ApiClient client, ResourceKind<T> kind, T to, string finalizer, CancellationToken cancellationToken)
+        where T : ApiObject =>
         to.Metadata.DeletionTimestamp is not null || to.Metadata.Finalizers?.Contains(finalizer) == true
             ? Task.FromResult<T?>(to)
             : SetAsync(client, kind, to, [.. to.Metadata.Finalizers ?? [], finalizer], cancellationToken);
@@ -18,15 +18,15 @@ public static class Finalizers
     /// <summary>Takes it off, wherever it stands among others. Returns the object as it is then; null where it is gone.</summary>
     /// <inheritdoc cref="AddFinalizerAsync"/>
     public static Task<T?> RemoveFinalizerAsync<T>(
-        this KubernetesClient client, ResourceKind<T> kind, T from, string finalizer, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        this ApiClient client, ResourceKind<T> kind, T from, string finalizer, CancellationToken cancellationToken)
+        where T : ApiObject =>
         from.Metadata.Finalizers?.Contains(finalizer) != true
             ? Task.FromResult<T?>(from)
             : SetAsync(client, kind, from, from.Metadata.Finalizers.Where(other => other != finalizer), cancellationToken);
 
     private static Task<T?> SetAsync<T>(
-        KubernetesClient client, ResourceKind<T> kind, T of, IEnumerable<string> finalizers, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        ApiClient client, ResourceKind<T> kind, T of, IEnumerable<string> finalizers, CancellationToken cancellationToken)
+        where T : ApiObject =>
         client.PatchAsync(
             kind,
             of.Key,

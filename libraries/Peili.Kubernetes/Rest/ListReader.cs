@@ -8,7 +8,7 @@ internal static class ListReader
 {
     /// <exception cref="JsonException">It is no list, or an item is no object.</exception>
     public static (string? Version, string? Continue) Read<T>(ReadOnlySpan<byte> page, ResourceKind<T> kind, Func<T, T> trim, List<T> into)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var reader = new Utf8JsonReader(page, new JsonReaderOptions { MaxDepth = 256 });
         var isList = false;
@@ -35,7 +35,7 @@ internal static class ListReader
     }
 
     private static void ReadItems<T>(ReadOnlySpan<byte> page, ref Utf8JsonReader reader, ResourceKind<T> kind, Func<T, T> trim, List<T> into)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         reader.Read();
         if (reader.TokenType == JsonTokenType.Null)

@@ -9,7 +9,7 @@ namespace Peili.Kubernetes.Rest;
 
 /// <summary>
 /// Reads one object of the API. A newer version of its definition can allow values that the record does not support. Such fields are skipped and listed in
-/// <see cref="KubernetesObject.Unreadable"/>, so that one object never stops a list or a watch.
+/// <see cref="ApiObject.Unreadable"/>, so that one object never stops a list or a watch.
 /// </summary>
 internal static partial class ObjectReader
 {
@@ -18,7 +18,7 @@ internal static partial class ObjectReader
 
     /// <exception cref="JsonException">The text is no JSON object, or its metadata does not fit the record.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, ResourceKind<T> kind)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         try
         {
@@ -31,7 +31,7 @@ internal static partial class ObjectReader
     }
 
     private static T ReadRest<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> typeInfo, JsonException exception)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
         var content = JsonNode.Parse(ref reader)!;

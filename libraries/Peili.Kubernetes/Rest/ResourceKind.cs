@@ -12,7 +12,7 @@ namespace Peili.Kubernetes.Rest;
 /// <param name="IsNamespaced">Whether its objects are in namespaces.</param>
 /// <param name="TypeInfo">How the record is read and written.</param>
 public sealed record ResourceKind<T>(string Group, string Version, string Plural, string Kind, bool IsNamespaced, JsonTypeInfo<T> TypeInfo)
-    where T : KubernetesObject
+    where T : ApiObject
 {
     /// <summary>As in <c>apps/v1</c>, or <c>v1</c> for the core group.</summary>
     public string ApiVersion => Group.Length == 0 ? Version : $"{Group}/{Version}";

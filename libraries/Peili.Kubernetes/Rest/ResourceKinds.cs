@@ -11,15 +11,15 @@ public static class ResourceKinds
 {
     /// <summary>The kind of a record, as its <see cref="KubernetesEntityAttribute"/> and <see cref="EntityScopeAttribute"/> say.</summary>
     public static ResourceKind<T> Of<T>(JsonTypeInfo<T> typeInfo)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var entity = typeof(T).GetCustomAttribute<KubernetesEntityAttribute>() ?? throw new ArgumentException($"{typeof(T)} must have [KubernetesEntity]", nameof(typeInfo));
         var isNamespaced = typeof(T).GetCustomAttribute<EntityScopeAttribute>()?.Scope is not EntityScope.Cluster;
         return new ResourceKind<T>(entity.Group, entity.ApiVersion, entity.PluralName, entity.Kind, isNamespaced, typeInfo);
     }
 
-    /// <summary>A kind whose fields are all in <see cref="KubernetesObject.Unknown"/>, but for the metadata.</summary>
+    /// <summary>A kind whose fields are all in <see cref="ApiObject.Unknown"/>, but for the metadata.</summary>
     /// <inheritdoc cref="ResourceKind{T}(string, string, string, string, bool, System.Text.Json.Serialization.Metadata.JsonTypeInfo{T})"/>
-    public static ResourceKind<KubernetesObject> Any(string group, string version, string plural, string kind, bool isNamespaced) =>
-        new(group, version, plural, kind, isNamespaced, ModelJson.Default.KubernetesObject);
+    public static ResourceKind<ApiObject> Any(string group, string version, string plural, string kind, bool isNamespaced) =>
+        new(group, version, plural, kind, isNamespaced, ModelJson.Default.ApiObject);
 }

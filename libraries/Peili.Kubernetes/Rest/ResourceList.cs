@@ -6,4 +6,4 @@ namespace Peili.Kubernetes.Rest;
 /// <param name="Items">The objects.</param>
 /// <param name="ResourceVersion">The version of the whole: a watch from here tells what comes after.</param>
 public sealed record ResourceList<T>(IReadOnlyList<T> Items, string ResourceVersion)
-    where T : KubernetesObject;
+    where T : ApiObject;

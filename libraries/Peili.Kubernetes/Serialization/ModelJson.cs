@@ -9,11 +9,11 @@ namespace Peili.Kubernetes.Serialization;
 /// <summary>How the models of this library are read and written, without reflection.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, MaxDepth = 256)]
-[JsonSerializable(typeof(KubernetesObject))]
+[JsonSerializable(typeof(ApiObject))]
 [JsonSerializable(typeof(V1Status))]
 [JsonSerializable(typeof(Condition))]
 [JsonSerializable(typeof(Lease))]
-[JsonSerializable(typeof(EventsV1Event))]
+[JsonSerializable(typeof(ClusterEvent))]
 [JsonSerializable(typeof(VersionInfo))]
 [JsonSerializable(typeof(ExecCredentialResponse))]
 [JsonSerializable(typeof(JsonNode))]

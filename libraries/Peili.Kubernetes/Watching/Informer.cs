@@ -12,12 +12,12 @@ namespace Peili.Kubernetes.Watching;
 /// objects changed, not how: who is told looks at <see cref="Items"/>. Safe for use by many threads.
 /// </summary>
 public sealed class Informer<T>
-    where T : KubernetesObject
+    where T : ApiObject
 {
     // A watch that ends sooner is a failure even where the server ends it in order; one that lives as long ends the row of failures.
     private static readonly TimeSpan s_shortestWatch = TimeSpan.FromSeconds(1);
 
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly ResourceKind<T> _kind;
     private readonly InformerOptions _options;
     private readonly Func<T, T> _trim;
@@ -34,7 +34,7 @@ public sealed class Informer<T>
     /// <param name="kind">What is followed.</param>
     /// <param name="options">How.</param>
     /// <param name="trim">What is kept of an object; null for all of it. Namespace, name, uid and resourceVersion must stay.</param>
-    public Informer(KubernetesClient client, ResourceKind<T> kind, InformerOptions? options = null, Func<T, T>? trim = null)
+    public Informer(ApiClient client, ResourceKind<T> kind, InformerOptions? options = null, Func<T, T>? trim = null)
     {
         (_client, _kind, _options) = (client, kind, options ?? new InformerOptions());
         _trim = trim ?? (static item => item);
@@ -76,10 +76,10 @@ public sealed class Informer<T>
             {
                 await FollowAsync(cancellationToken);
             }
-            catch (Exception exception) when (exception is KubernetesException or KubeConfigException)
+            catch (Exception exception) when (exception is ApiException or KubeConfigException)
             {
                 var delay = _backoff.Next();
-                if (exception is KubernetesException { RetryAfter: { } asked } && asked > delay && asked <= TimeSpan.FromMinutes(5))
+                if (exception is ApiException { RetryAfter: { } asked } && asked > delay && asked <= TimeSpan.FromMinutes(5))
                 {
                     delay = asked;
                 }
@@ -108,7 +108,7 @@ public sealed class Informer<T>
         {
             await WatchAsync(_version, cancellationToken);
         }
-        catch (KubernetesException exception) when (exception.IsExpired)
+        catch (ApiException exception) when (exception.IsExpired)
         {
             _version = null;
             if (_client.Time.GetElapsedTime(_listed) < _options.LongestDelay)
@@ -140,7 +140,7 @@ public sealed class Informer<T>
                 {
                     _version = null;
                     var status = change.Status ?? new V1Status();
-                    throw new KubernetesException(status, (HttpStatusCode)(status.Code ?? 500));
+                    throw new ApiException(status, (HttpStatusCode)(status.Code ?? 500));
                 }
 
                 Take(change);
@@ -157,7 +157,7 @@ public sealed class Informer<T>
 
         if (Lived() < s_shortestWatch)
         {
-            throw new KubernetesException($"the watch of {_kind.Plural} ended at once");
+            throw new ApiException($"the watch of {_kind.Plural} ended at once");
         }
 
         TimeSpan Lived() => _client.Time.GetElapsedTime(start);

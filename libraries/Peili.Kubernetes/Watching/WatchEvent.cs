@@ -9,4 +9,4 @@ namespace Peili.Kubernetes.Watching;
 /// <param name="ResourceVersion">From where a watch would go on; null for an error.</param>
 /// <param name="Status">The error; null for anything else.</param>
 public sealed record WatchEvent<T>(WatchEventType Type, T? Resource, string? ResourceVersion, V1Status? Status)
-    where T : KubernetesObject;
+    where T : ApiObject;

@@ -10,7 +10,7 @@ internal static class WatchEventParser
 {
     /// <exception cref="JsonException">It is no event, or its object is none.</exception>
     public static WatchEvent<T> Parse<T>(ReadOnlySpan<byte> line, ResourceKind<T> kind)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var content = Split(line, out var type);
         switch (type)
@@ -19,7 +19,7 @@ internal static class WatchEventParser
                 return new WatchEvent<T>(type, null, null, JsonSerializer.Deserialize(content, ModelJson.Default.V1Status));
             case WatchEventType.Bookmark:
                 // It has nothing but a version, whatever the kind's record requires.
-                var bookmark = JsonSerializer.Deserialize(content, ModelJson.Default.KubernetesObject);
+                var bookmark = JsonSerializer.Deserialize(content, ModelJson.Default.ApiObject);
                 return new WatchEvent<T>(type, null, VersionOf(bookmark), null);
             default:
                 var changed = ObjectReader.Read(content, kind);
@@ -64,6 +64,6 @@ internal static class WatchEventParser
         _ => throw new JsonException($"\"{name}\" is no type of an event"),
     };
 
-    private static string VersionOf(KubernetesObject? changed) =>
+    private static string VersionOf(ApiObject? changed) =>
         changed?.Metadata.ResourceVersion ?? throw new JsonException("an event's object must have metadata.resourceVersion");
 }

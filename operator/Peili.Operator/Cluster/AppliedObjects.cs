@@ -23,9 +23,9 @@ internal sealed class AppliedObjects(ClusterWriter writer)
     /// <param name="live">The informer that follows the kind.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The object as it stands now, which the informer may not have yet.</returns>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
     public async Task<T> KeepAsync<T>(ResourceKind<T> kind, JsonObject rendered, Informer<T> live, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var any = ResourceKinds.Any(kind.Group, kind.Version, kind.Plural, kind.Kind, kind.IsNamespaced);
         var metadata = rendered["metadata"]!;
@@ -39,7 +39,7 @@ internal sealed class AppliedObjects(ClusterWriter writer)
 
         var applied = await writer.ApplyAsync(any, rendered, cancellationToken);
         _applied[entry] = (hash, SeenOf(applied.Metadata));
-        return JsonSerializer.SerializeToNode(applied, OperatorJson.Default.KubernetesObject).Deserialize(kind.TypeInfo)!;
+        return JsonSerializer.SerializeToNode(applied, OperatorJson.Default.ApiObject).Deserialize(kind.TypeInfo)!;
     }
 
     /// <summary>What tells two renderings apart.</summary>

@@ -17,7 +17,7 @@ internal sealed class ClusterCache
     private readonly ConcurrentDictionary<string, NamespacedName> _agentPods = new(StringComparer.Ordinal);
     private readonly List<(Func<CancellationToken, Task> Run, Func<CancellationToken, Task> WaitForSync, Func<bool> HasSynced)> _informers = [];
 
-    public ClusterCache(KubernetesClient client, OperatorOptions options, FailureLog log)
+    public ClusterCache(ApiClient client, OperatorOptions options, FailureLog log)
     {
         var ours = new ListOptions { Namespace = options.Namespace, LabelSelector = AgentSelector };
         Mirrors = Add(new Informer<RegistryMirror>(client, CrdKinds.RegistryMirror, Of(new ListOptions()), Trim));
@@ -26,10 +26,10 @@ internal sealed class ClusterCache
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
         Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), Trim));
         Secrets = Add(new Informer<Secret>(client, Kinds.Secret, Of(new ListOptions { Namespace = options.Namespace }), Trim));
-        ConfigMaps = Add(new Informer<KubernetesObject>(client, Kinds.ConfigMap, Of(ours), Trim));
-        Services = Add(new Informer<KubernetesObject>(client, Kinds.Service, Of(ours), Trim));
-        ServiceAccounts = Add(new Informer<KubernetesObject>(client, Kinds.ServiceAccount, Of(ours), Trim));
-        Namespaces = Add(new Informer<KubernetesObject>(client, Kinds.Namespace, Of(new ListOptions { FieldSelector = $"metadata.name={options.Namespace}" }), Trim));
+        ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), Trim));
+        Services = Add(new Informer<ApiObject>(client, Kinds.Service, Of(ours), Trim));
+        ServiceAccounts = Add(new Informer<ApiObject>(client, Kinds.ServiceAccount, Of(ours), Trim));
+        Namespaces = Add(new Informer<ApiObject>(client, Kinds.Namespace, Of(new ListOptions { FieldSelector = $"metadata.name={options.Namespace}" }), Trim));
 
         // Nothing waits for it: an operator may be newer than the definitions that it finds.
         ImageSets = new Informer<ImageSet>(client, CrdKinds.ImageSet, Of(new ListOptions()), Trim);
@@ -53,13 +53,13 @@ internal sealed class ClusterCache
 
     public Informer<Secret> Secrets { get; }
 
-    public Informer<KubernetesObject> ConfigMaps { get; }
+    public Informer<ApiObject> ConfigMaps { get; }
 
-    public Informer<KubernetesObject> Services { get; }
+    public Informer<ApiObject> Services { get; }
 
-    public Informer<KubernetesObject> ServiceAccounts { get; }
+    public Informer<ApiObject> ServiceAccounts { get; }
 
-    public Informer<KubernetesObject> Namespaces { get; }
+    public Informer<ApiObject> Namespaces { get; }
 
     /// <summary>The pod of the agent on a node; null where there is none.</summary>
     public Pod? AgentPodOn(string node) => _agentPods.TryGetValue(node, out var key) ? Pods.Items.GetValueOrDefault(key) : null;
@@ -74,7 +74,7 @@ internal sealed class ClusterCache
     public Task RunAsync(CancellationToken cancellationToken) => Together.RunAsync(cancellationToken, [.. _informers.Select(informer => informer.Run), ImageSets.RunAsync]);
 
     private Informer<T> Add<T>(Informer<T> informer)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         _informers.Add((informer.RunAsync, informer.WaitForSyncAsync, () => informer.HasSynced));
         return informer;
@@ -97,7 +97,7 @@ internal sealed class ClusterCache
 
     // What the records name is enough, for nobody writes these objects back. The managed fields alone are half of a node.
     private static T Trim<T>(T item)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         item.Unknown = null;
         item.Metadata.Unknown = null;

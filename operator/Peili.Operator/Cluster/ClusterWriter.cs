@@ -8,7 +8,7 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Cluster;
 
 /// <summary>Everything the operator writes goes through here, 20 writes a second at most, so that a large cluster's API server does not notice.</summary>
-internal sealed class ClusterWriter(KubernetesClient client, Refusals refusals) : IDisposable
+internal sealed class ClusterWriter(ApiClient client, Refusals refusals) : IDisposable
 {
     /// <summary>Who owns what the operator writes.</summary>
     public const string FieldManager = "peili-operator";
@@ -35,13 +35,13 @@ internal sealed class ClusterWriter(KubernetesClient client, Refusals refusals) 
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="subresource">As in <c>status</c>.</param>
     /// <param name="mirror">Which RegistryMirror is told when it is refused; null for the one that the object's label names, else all of them.</param>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
-    public Task<KubernetesObject> ApplyAsync(ResourceKind<KubernetesObject> kind, JsonObject applied, CancellationToken cancellationToken, string? subresource = null, string? mirror = null) =>
-        ApplyAsync(kind, applied.Deserialize(OperatorJson.Default.KubernetesObject)!, cancellationToken, subresource, mirror);
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
+    public Task<ApiObject> ApplyAsync(ResourceKind<ApiObject> kind, JsonObject applied, CancellationToken cancellationToken, string? subresource = null, string? mirror = null) =>
+        ApplyAsync(kind, applied.Deserialize(OperatorJson.Default.ApiObject)!, cancellationToken, subresource, mirror);
 
-    /// <inheritdoc cref="ApplyAsync(ResourceKind{KubernetesObject}, JsonObject, CancellationToken, string?, string?)"/>
+    /// <inheritdoc cref="ApplyAsync(ResourceKind{ApiObject}, JsonObject, CancellationToken, string?, string?)"/>
     public async Task<T> ApplyAsync<T>(ResourceKind<T> kind, T applied, CancellationToken cancellationToken, string? subresource = null, string? mirror = null)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         await WaitAsync(cancellationToken);
         return await refusals.HeedAsync(
@@ -52,9 +52,9 @@ internal sealed class ClusterWriter(KubernetesClient client, Refusals refusals) 
     }
 
     /// <summary>Creates an object.</summary>
-    /// <exception cref="KubernetesException">It is there already, or the server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">It is there already, or the server refused it, or did not answer.</exception>
     public async Task<T> CreateAsync<T>(ResourceKind<T> kind, JsonObject created, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         await WaitAsync(cancellationToken);
         var typed = created.Deserialize(kind.TypeInfo)!;
@@ -67,27 +67,27 @@ internal sealed class ClusterWriter(KubernetesClient client, Refusals refusals) 
     /// <param name="patch">The change.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="mirror">Which RegistryMirror is told when it is refused; null for all of them, empty for none.</param>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
     public async Task<T?> PatchAsync<T>(ResourceKind<T> kind, NamespacedName key, Patch patch, CancellationToken cancellationToken, string? mirror = null)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         await WaitAsync(cancellationToken);
         return await refusals.HeedAsync($"{kind.Kind} {key}", mirror, IsOfNodes(kind), client.PatchAsync(kind, key, patch, cancellationToken));
     }
 
     /// <summary>Deletes an object; false where there is none.</summary>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
     public async Task<bool> DeleteAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         await WaitAsync(cancellationToken);
         return await refusals.HeedAsync($"deletion of {kind.Kind} {key}", null, IsOfNodes(kind), client.DeleteAsync(kind, key, cancellationToken));
     }
 
     /// <summary>Puts the finalizer on an object, or takes it off.</summary>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
     public async Task<T?> SetFinalizerAsync<T>(ResourceKind<T> kind, T on, string finalizer, bool isWanted, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         if (on.Metadata.Finalizers?.Contains(finalizer) == true == isWanted)
         {
@@ -106,7 +106,7 @@ internal sealed class ClusterWriter(KubernetesClient client, Refusals refusals) 
 
     // The pods that the operator makes itself are each for one node.
     private static bool IsOfNodes<T>(ResourceKind<T> kind)
-        where T : KubernetesObject => kind.Kind is "Node" or "NodeMirrorStatus" or "Pod";
+        where T : ApiObject => kind.Kind is "Node" or "NodeMirrorStatus" or "Pod";
 
     private async ValueTask WaitAsync(CancellationToken cancellationToken)
     {

@@ -38,7 +38,7 @@ internal sealed class Refusals(TimeProvider time)
 
             return written;
         }
-        catch (KubernetesException exception) when (exception.IsRefused)
+        catch (ApiException exception) when (exception.IsRefused)
         {
             var isNews = !_refused.TryGetValue(what, out var before) || before.Message != exception.Message;
             _refused[what] = (mirror, exception.Message, isOfNodes, time.GetUtcNow());

@@ -14,10 +14,10 @@ internal static class StatusJson
         JsonSerializer.SerializeToUtf8Bytes(one, type).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other, type));
 
     /// <summary>Applies the status of an object, and nothing else of it: what its record would write by default is others'.</summary>
-    /// <exception cref="KubernetesException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
     public static Task ApplyStatusAsync<T, TStatus>(
         this ClusterWriter writer, ResourceKind<T> kind, string name, TStatus status, JsonTypeInfo<TStatus> type, CancellationToken cancellationToken, string? mirror = null)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var json = JsonSerializer.SerializeToNode(status, type)!;
         Prune(json);

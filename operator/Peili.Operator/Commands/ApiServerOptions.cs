@@ -21,7 +21,7 @@ internal static class ApiServerOptions
 
     /// <summary>The API server that the options name.</summary>
     /// <exception cref="KubeConfigException">There is no such file or context.</exception>
-    public static KubernetesClientConfiguration Read(ParseResult parsed) => parsed.GetValue(KubeConfig) is { } file
-        ? KubernetesClientConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(file), parsed.GetValue(Context))
-        : KubernetesClientConfiguration.BuildDefaultConfig(parsed.GetValue(Context));
+    public static ClusterConfiguration Read(ParseResult parsed) => parsed.GetValue(KubeConfig) is { } file
+        ? ClusterConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(file), parsed.GetValue(Context))
+        : ClusterConfiguration.BuildDefaultConfig(parsed.GetValue(Context));
 }

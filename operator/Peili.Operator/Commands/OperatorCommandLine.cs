@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using k8s.Exceptions;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Commands;
 
@@ -27,7 +28,7 @@ internal static class OperatorCommandLine
         {
             return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
         }
-        catch (Exception exception) when (exception is KubeConfigException or KubernetesException or IOException or TimeoutException)
+        catch (Exception exception) when (exception is KubeConfigException or ApiException or IOException or TimeoutException)
         {
             return Refuse(exception.Message, Failure);
         }

@@ -28,7 +28,7 @@ internal static class ReleaseCommand
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            using var client = new KubernetesClient(ApiServerOptions.Read(parsed));
+            using var client = new ApiClient(ApiServerOptions.Read(parsed));
             if (parsed.GetValue(s_helmRelease) is { } release)
             {
                 await new UninstallConfirmation(client).RequireAsync(release, cancellationToken);

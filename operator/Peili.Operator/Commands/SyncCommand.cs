@@ -58,7 +58,7 @@ internal static class SyncCommand
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            using var client = new KubernetesClient(ApiServerOptions.Read(parsed));
+            using var client = new ApiClient(ApiServerOptions.Read(parsed));
             var release = parsed.GetRequiredValue(s_release);
             await new HelmMirrors(client, release[0], release[1]).SyncAsync(parsed.GetRequiredValue(s_mirrors), Console.Out, cancellationToken);
             return 0;

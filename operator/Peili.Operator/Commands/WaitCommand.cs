@@ -21,7 +21,7 @@ internal static class WaitCommand
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            using var client = new KubernetesClient(ApiServerOptions.Read(parsed));
+            using var client = new ApiClient(ApiServerOptions.Read(parsed));
             await RunAsync(client, TimeProvider.System, parsed.GetValue(s_timeout) ?? GoDuration.Parse(DefaultTimeout), cancellationToken);
             Console.WriteLine("RegistryMirrors are served");
             return 0;
@@ -31,7 +31,7 @@ internal static class WaitCommand
 
     /// <summary>Waits.</summary>
     /// <exception cref="TimeoutException">They are not served by then.</exception>
-    internal static async Task RunAsync(KubernetesClient client, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
+    internal static async Task RunAsync(ApiClient client, TimeProvider time, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var begun = time.GetTimestamp();
         var served = new ResiliencePipelineBuilder { Name = "registrymirrors-served", TimeProvider = time }
@@ -46,12 +46,12 @@ internal static class WaitCommand
         {
             await served.ExecuteAsync(async token => await client.ListAsync(CrdKinds.RegistryMirror, new ListOptions(), token), cancellationToken);
         }
-        catch (KubernetesException exception) when (MayPass(exception))
+        catch (ApiException exception) when (MayPass(exception))
         {
             throw new TimeoutException(
                 $"RegistryMirrors are not served after {timeout.TotalSeconds:0} s ({exception.Message}): run kubectl describe crd registrymirrors.{CrdKinds.Group}", exception);
         }
     }
 
-    private static bool MayPass(Exception? exception) => exception is KubernetesException { IsNotFound: true } or KubernetesException { IsTransient: true };
+    private static bool MayPass(Exception? exception) => exception is ApiException { IsNotFound: true } or ApiException { IsTransient: true };
 }

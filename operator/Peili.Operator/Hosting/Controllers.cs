@@ -190,7 +190,7 @@ internal sealed partial class Controllers(
 
     private void Failed(string item, Exception exception)
     {
-        if (exception is KubernetesException or AgentUnreachableException or InvalidDataException)
+        if (exception is ApiException or AgentUnreachableException or InvalidDataException)
         {
             LogFailed(item, exception.Message);
         }

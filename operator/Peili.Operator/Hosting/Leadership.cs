@@ -8,7 +8,7 @@ namespace Peili.Operator.Hosting;
 
 /// <summary>Has this replica lead, or stand by until it may: only one of them writes.</summary>
 internal sealed partial class Leadership(
-    KubernetesClient client,
+    ApiClient client,
     ClusterCache cache,
     Controllers controllers,
     LeaderState state,

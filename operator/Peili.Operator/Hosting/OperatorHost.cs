@@ -36,7 +36,7 @@ internal static class OperatorHost
     /// <param name="options">What it was told.</param>
     /// <param name="configuration">Its API server.</param>
     /// <param name="replace">Puts other services in the place of the operator's own, for tests.</param>
-    public static WebApplication Build(OperatorOptions options, KubernetesClientConfiguration configuration, Action<IServiceCollection>? replace = null)
+    public static WebApplication Build(OperatorOptions options, ClusterConfiguration configuration, Action<IServiceCollection>? replace = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddLogfmt(options.LogLevel);
@@ -100,22 +100,22 @@ internal static class OperatorHost
         });
     }
 
-    private static void AddServices(IServiceCollection services, OperatorOptions options, KubernetesClientConfiguration configuration)
+    private static void AddServices(IServiceCollection services, OperatorOptions options, ClusterConfiguration configuration)
     {
         services.AddSingleton(options);
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<OperatorMeter>();
-        services.AddSingleton(provider => new KubernetesClient(
+        services.AddSingleton(provider => new ApiClient(
             configuration,
-            new KubernetesClientOptions { UserAgent = ClusterWriter.FieldManager, PageSize = ListedAtOnce, Answered = provider.GetRequiredService<OperatorMeter>().CountRequest }));
+            new ApiClientOptions { UserAgent = ClusterWriter.FieldManager, PageSize = ListedAtOnce, Answered = provider.GetRequiredService<OperatorMeter>().CountRequest }));
         services.AddSingleton(_ => FlavorCatalog.Load());
         services.AddSingleton<FailureLog>();
-        services.AddSingleton(provider => new ClusterCache(provider.GetRequiredService<KubernetesClient>(), options, provider.GetRequiredService<FailureLog>()));
+        services.AddSingleton(provider => new ClusterCache(provider.GetRequiredService<ApiClient>(), options, provider.GetRequiredService<FailureLog>()));
         services.AddSingleton<Refusals>();
         services.AddSingleton<ClusterWriter>();
         services.AddSingleton<AppliedObjects>();
         services.AddSingleton(provider => new EventRecorder(
-            provider.GetRequiredService<KubernetesClient>(),
+            provider.GetRequiredService<ApiClient>(),
             new EventRecorderOptions { Controller = "peili.dev/operator", Instance = options.Identity, Failed = provider.GetRequiredService<FailureLog>().Recorded }));
 
         services.AddSingleton<OperatorCredentials>();

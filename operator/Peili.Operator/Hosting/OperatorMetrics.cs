@@ -6,6 +6,7 @@ using Peili.Crds;
 using Peili.Hosting;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Metrics;
 
 namespace Peili.Operator.Hosting;
 

@@ -17,7 +17,7 @@ namespace Peili.Operator.Images;
 internal sealed partial class ImageSetController(
     ClusterCache cache,
     ClusterWriter writer,
-    KubernetesClient client,
+    ApiClient client,
     AppliedObjects applied,
     WatchedImages watched,
     AgentPoller poller,
@@ -85,7 +85,7 @@ internal sealed partial class ImageSetController(
         {
             await reconcile(cancellationToken);
         }
-        catch (KubernetesException exception)
+        catch (ApiException exception)
         {
             LogFailed(what, exception.Message);
         }
@@ -306,12 +306,12 @@ internal sealed partial class ImageSetController(
                 await writer.ApplyAsync(HostPod.Kind, PullPod.Render(set, node, images, options.Namespace, agent, mounter), cancellationToken, mirror: NoMirror);
                 _created[PullPod.NameOf(set.Key.Name, node.Name)] = time.GetUtcNow();
             }
-            catch (KubernetesException exception) when (exception.IsRefused && mounter is not null && exception.Message.Contains("spec.volumes", StringComparison.Ordinal))
+            catch (ApiException exception) when (exception.IsRefused && mounter is not null && exception.Message.Contains("spec.volumes", StringComparison.Ordinal))
             {
                 // The feature gate ImageVolume is off.
                 _hasImageVolumes = false;
             }
-            catch (KubernetesException exception) when (exception.IsRefused)
+            catch (ApiException exception) when (exception.IsRefused)
             {
                 foreach (var image in images)
                 {

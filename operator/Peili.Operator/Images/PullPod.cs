@@ -100,7 +100,7 @@ internal static class PullPod
     /// <summary>Reads the reference that a pod was admitted with for an image; empty if it is the one in the spec.</summary>
     /// <param name="pod">The whole pod.</param>
     /// <param name="image">The reference, as in the spec.</param>
-    public static string AdmittedAs(KubernetesObject pod, string image)
+    public static string AdmittedAs(ApiObject pod, string image)
     {
         var spec = pod.Unknown!["spec"];
         var name = ContainerOf(image);

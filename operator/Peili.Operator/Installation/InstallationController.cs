@@ -65,7 +65,7 @@ internal sealed partial class InstallationController(
             {
                 await step();
             }
-            catch (Exception exception) when (exception is KubernetesException { IsTransient: false } or InvalidDataException or CryptographicException)
+            catch (Exception exception) when (exception is ApiException { IsTransient: false } or InvalidDataException or CryptographicException)
             {
                 failures.Add(exception);
             }
@@ -120,7 +120,7 @@ internal sealed partial class InstallationController(
         {
             await writer.CreateAsync(Kinds.Secret, SecretOf(MetricsToken.SecretName, MetricsToken.Create()), cancellationToken);
         }
-        catch (KubernetesException exception) when (exception.IsAlreadyExists)
+        catch (ApiException exception) when (exception.IsAlreadyExists)
         {
             LogTokenExists();
         }

@@ -12,7 +12,7 @@ internal static class HostPod
     private const int LongestName = 253;
 
     /// <summary>Pods, as they are rendered.</summary>
-    public static ResourceKind<KubernetesObject> Kind { get; } = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
+    public static ResourceKind<ApiObject> Kind { get; } = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
 
     /// <summary>The name of the pod that runs a command on a node.</summary>
     public static string NameOf(string command, string node) => $"peili-{command}-{node}" is var name && name.Length <= LongestName ? name : name[..LongestName].TrimEnd('-', '.');

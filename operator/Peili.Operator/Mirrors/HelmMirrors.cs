@@ -11,7 +11,7 @@ namespace Peili.Operator.Mirrors;
 /// <param name="client">The cluster.</param>
 /// <param name="inNamespace">The release's namespace.</param>
 /// <param name="name">Its name.</param>
-internal sealed class HelmMirrors(KubernetesClient client, string inNamespace, string name)
+internal sealed class HelmMirrors(ApiClient client, string inNamespace, string name)
 {
     private const string Hook = "helm.sh/hook";
     private const string Policy = "helm.sh/resource-policy";

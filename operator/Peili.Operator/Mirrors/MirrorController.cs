@@ -47,7 +47,7 @@ internal sealed partial class MirrorController(
     {
         var name = mirror.Key.Name;
         var isDeleted = mirror.Metadata.DeletionTimestamp is not null;
-        var refused = default(KubernetesException);
+        var refused = default(ApiException);
         if (!isDeleted && !(mirror.Metadata.Finalizers ?? []).Contains(Finalizer))
         {
             // Before the first effect; the informer brings it back with it.
@@ -128,14 +128,14 @@ internal sealed partial class MirrorController(
             mirror, SetsOf(mirror.Key.Name).Count == 0 || await RemoveAgentsAsync(mirror.Key.Name, cancellationToken) ? null : s_whileLeaving);
 
     /// <summary>Does it; what the server does not want is returned, to be a failure when it has been told.</summary>
-    private static async Task<KubernetesException?> TryAsync(Func<Task> write)
+    private static async Task<ApiException?> TryAsync(Func<Task> write)
     {
         try
         {
             await write();
             return null;
         }
-        catch (KubernetesException exception) when (exception.IsRefused)
+        catch (ApiException exception) when (exception.IsRefused)
         {
             return exception;
         }
@@ -170,7 +170,7 @@ internal sealed partial class MirrorController(
             await applied.KeepAsync(Kinds.Secret, configuration, cache.Secrets, cancellationToken);
         }
 
-        var refused = default(KubernetesException);
+        var refused = default(ApiException);
         foreach (var flavor in needed)
         {
             var hash = configuration is null ? null : AppliedObjects.HashOf(configuration["data"]!.AsObject());
@@ -207,7 +207,7 @@ internal sealed partial class MirrorController(
             {
                 return await applied.KeepAsync(Kinds.DaemonSet, rendered, cache.DaemonSets, cancellationToken);
             }
-            catch (KubernetesException refused) when (refused.Message.Contains(AgentDaemonSet.ProbeGrace, StringComparison.Ordinal))
+            catch (ApiException refused) when (refused.Message.Contains(AgentDaemonSet.ProbeGrace, StringComparison.Ordinal))
             {
                 _hasProbeGrace = false;
             }
@@ -253,7 +253,7 @@ internal sealed partial class MirrorController(
         {
             await writer.ApplyStatusAsync(CrdKinds.RegistryMirror, seen.Mirror.Metadata.Name!, status, CrdJson.Default.RegistryMirrorStatus, cancellationToken);
         }
-        catch (KubernetesException exception) when (exception.IsRefused)
+        catch (ApiException exception) when (exception.IsRefused)
         {
             events.Record(CrdKinds.RegistryMirror, seen.Mirror, isWarning: true, "StatusRefused", "Reconcile", $"The status cannot be updated and is outdated: {exception.Message}");
             throw;

@@ -11,7 +11,7 @@ namespace Peili.Operator.Mirrors;
 /// <param name="client">The cluster.</param>
 /// <param name="time">The clock.</param>
 /// <param name="output">Gets a line whenever what is waited for is something else.</param>
-internal sealed class MirrorRemoval(KubernetesClient client, TimeProvider time, TextWriter output)
+internal sealed class MirrorRemoval(ApiClient client, TimeProvider time, TextWriter output)
 {
     private const string OperatorPods = "kubectl get pods -A -l app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
@@ -20,7 +20,7 @@ internal sealed class MirrorRemoval(KubernetesClient client, TimeProvider time, 
 
     /// <summary>Deletes and waits.</summary>
     /// <exception cref="TimeoutException">Some are still there; they stay marked for deletion.</exception>
-    /// <exception cref="KubernetesException">The API server refuses.</exception>
+    /// <exception cref="ApiException">The API server refuses.</exception>
     public async Task RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         var begun = time.GetTimestamp();
@@ -28,7 +28,7 @@ internal sealed class MirrorRemoval(KubernetesClient client, TimeProvider time, 
             .AddRetry(new RetryStrategyOptions<bool>
             {
                 ShouldHandle = attempt => new(
-                    attempt.Outcome is { Exception: null, Result: false } or { Exception: KubernetesException { IsTransient: true } } && time.GetElapsedTime(begun) < timeout),
+                    attempt.Outcome is { Exception: null, Result: false } or { Exception: ApiException { IsTransient: true } } && time.GetElapsedTime(begun) < timeout),
                 MaxRetryAttempts = int.MaxValue,
                 Delay = s_interval,
             })
@@ -73,7 +73,7 @@ internal sealed class MirrorRemoval(KubernetesClient client, TimeProvider time, 
         {
             return (await client.ListAsync(CrdKinds.RegistryMirror, new ListOptions(), cancellationToken)).Items;
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             return []; // Their definition is not there.
         }

@@ -8,7 +8,7 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Mirrors;
 
 /// <summary>Finds out why a DaemonSet has fewer pods than nodes. Where the server refuses them, Kubernetes tells it in events alone.</summary>
-internal sealed class MissingPods(KubernetesClient client, ClusterCache cache, OperatorOptions options, TimeProvider time)
+internal sealed class MissingPods(ApiClient client, ClusterCache cache, OperatorOptions options, TimeProvider time)
 {
     /// <summary>Kubernetes tries again after 17 minutes at the latest.</summary>
     private static readonly TimeSpan s_recent = TimeSpan.FromMinutes(20);
@@ -39,7 +39,7 @@ internal sealed class MissingPods(KubernetesClient client, ClusterCache cache, O
                 .Select(item => (At: LastSeen(item), Message: Text(item, "message")))
                 .Where(item => item.At >= since).OrderByDescending(item => item.At).Select(item => item.Message).FirstOrDefault();
         }
-        catch (KubernetesException exception) when (exception.IsRefused)
+        catch (ApiException exception) when (exception.IsRefused)
         {
             return $"they are not created, and the events that say why may not be read ({exception.Message})";
         }
@@ -55,10 +55,10 @@ internal sealed class MissingPods(KubernetesClient client, ClusterCache cache, O
         return new[] { time.GetUtcNow() - s_recent, created, joined }.Max()!.Value;
     }
 
-    private static DateTimeOffset LastSeen(KubernetesObject item) =>
+    private static DateTimeOffset LastSeen(ApiObject item) =>
         new[] { Text(item, "lastTimestamp"), Text(item, "eventTime") }.Select(text => DateTimeOffset.TryParse(text, System.Globalization.CultureInfo.InvariantCulture, out var at) ? at : default)
             .Append(item.Metadata.CreationTimestamp ?? default).Max();
 
-    private static string? Text(KubernetesObject item, string field) =>
+    private static string? Text(ApiObject item, string field) =>
         item.Unknown?.TryGetValue(field, out var value) == true && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 }

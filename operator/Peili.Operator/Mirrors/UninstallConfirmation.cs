@@ -8,7 +8,7 @@ namespace Peili.Operator.Mirrors;
 /// Tells Helm's uninstall from somebody who applied what <c>helm template</c> printed, the Job that deletes every RegistryMirror with it. Helm notes in the release's record that it is
 /// being uninstalled before it makes the Job; a manifest cannot do that.
 /// </summary>
-internal sealed class UninstallConfirmation(KubernetesClient client)
+internal sealed class UninstallConfirmation(ApiClient client)
 {
     /// <summary>The ConfigMap by which a person confirms, where Helm keeps its records outside of the cluster.</summary>
     public const string ConfigMap = "peili-release";

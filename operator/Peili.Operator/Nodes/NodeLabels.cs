@@ -16,7 +16,7 @@ internal static class NodeLabels
     /// Sets them, or removes both where the RegistryMirror is null. They are applied, so that release 0.1.0, which removes only what was applied, can remove them after a rollback; and
     /// removed by name, because a kubelet's --node-labels or a NodePool may have set them, which apply would leave.
     /// </summary>
-    /// <exception cref="KubernetesException">Another node of its name is there, or the server refuses or does not answer.</exception>
+    /// <exception cref="ApiException">Another node of its name is there, or the server refuses or does not answer.</exception>
     public static Task SetAsync(ClusterWriter writer, Node node, string? mirror, string? flavor, CancellationToken cancellationToken)
     {
         var metadata = new JsonObject { ["uid"] = node.Metadata.Uid, ["labels"] = new JsonObject { [Node.MirrorLabel] = mirror, [Node.FlavorLabel] = flavor } };

@@ -14,7 +14,7 @@ namespace Peili.Operator.Nodes;
 
 /// <summary>Takes the startup taint off a node that waits for nothing any more.</summary>
 internal sealed class StartupTaint(
-    ClusterWriter writer, KubernetesClient client, Refusals refusals, StartupImages images, EventRecorder events, OperatorOptions options, TimeProvider time)
+    ClusterWriter writer, ApiClient client, Refusals refusals, StartupImages images, EventRecorder events, OperatorOptions options, TimeProvider time)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_whileRefused = TimeSpan.FromSeconds(30);
@@ -68,7 +68,7 @@ internal sealed class StartupTaint(
             Keep(node, history with { Refusal = null });
             return null;
         }
-        catch (KubernetesException exception) when (exception.IsRefused)
+        catch (ApiException exception) when (exception.IsRefused)
         {
             // The server says the same of a patch that was made for other taints. The informer brings those that there are now, and with them this node.
             if (!await HasStillAsync(node, cancellationToken))

@@ -49,5 +49,5 @@ internal static class ClusterReport
         set.Status?.NumberAvailable ?? 0,
         set.IsRolledOut);
 
-    private static string? Label(KubernetesObject item, string label) => item.Metadata.Labels?.GetValueOrDefault(label);
+    private static string? Label(ApiObject item, string label) => item.Metadata.Labels?.GetValueOrDefault(label);
 }

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Peili.Crds;
 using Peili.Hosting;
-using Peili.Operator.Commands;
 using Peili.Operator.Common;
 using Peili.Pages;
 

@@ -15,7 +15,7 @@ namespace Peili.Operator.Page;
 /// </summary>
 internal sealed partial class SavingsStore(
     SavingsHistory history,
-    KubernetesClient client,
+    ApiClient client,
     AppliedObjects applied,
     ClusterCache cache,
     LeaderState leadership,
@@ -66,7 +66,7 @@ internal sealed partial class SavingsStore(
                 await KeepAsync(cancellationToken);
             }
         }
-        catch (KubernetesException exception)
+        catch (ApiException exception)
         {
             LogFailed(exception.Message);
         }

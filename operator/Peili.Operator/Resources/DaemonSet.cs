@@ -5,7 +5,7 @@ namespace Peili.Operator.Resources;
 
 /// <summary>The agents of one RegistryMirror on the nodes of one flavor.</summary>
 [KubernetesEntity(Group = "apps", ApiVersion = "v1", Kind = "DaemonSet", PluralName = "daemonsets")]
-internal sealed record DaemonSet : KubernetesObject
+internal sealed record DaemonSet : ApiObject
 {
     /// <summary>The annotation with the peer port of its agents.</summary>
     public const string PeerPort = "peili.dev/peer-port";

@@ -15,16 +15,16 @@ internal static class Kinds
     public static ResourceKind<Secret> Secret { get; } = ResourceKinds.Of(OperatorJson.Default.Secret);
 
     /// <summary>Secrets whose content is nobody's business here.</summary>
-    public static ResourceKind<KubernetesObject> AnySecret { get; } = ResourceKinds.Any("", "v1", "secrets", "Secret", isNamespaced: true);
+    public static ResourceKind<ApiObject> AnySecret { get; } = ResourceKinds.Any("", "v1", "secrets", "Secret", isNamespaced: true);
 
-    public static ResourceKind<KubernetesObject> ConfigMap { get; } = ResourceKinds.Any("", "v1", "configmaps", "ConfigMap", isNamespaced: true);
+    public static ResourceKind<ApiObject> ConfigMap { get; } = ResourceKinds.Any("", "v1", "configmaps", "ConfigMap", isNamespaced: true);
 
-    public static ResourceKind<KubernetesObject> Service { get; } = ResourceKinds.Any("", "v1", "services", "Service", isNamespaced: true);
+    public static ResourceKind<ApiObject> Service { get; } = ResourceKinds.Any("", "v1", "services", "Service", isNamespaced: true);
 
-    public static ResourceKind<KubernetesObject> ServiceAccount { get; } = ResourceKinds.Any("", "v1", "serviceaccounts", "ServiceAccount", isNamespaced: true);
+    public static ResourceKind<ApiObject> ServiceAccount { get; } = ResourceKinds.Any("", "v1", "serviceaccounts", "ServiceAccount", isNamespaced: true);
 
     /// <summary>Events as Kubernetes' own controllers write them.</summary>
-    public static ResourceKind<KubernetesObject> CoreEvent { get; } = ResourceKinds.Any("", "v1", "events", "Event", isNamespaced: true);
+    public static ResourceKind<ApiObject> CoreEvent { get; } = ResourceKinds.Any("", "v1", "events", "Event", isNamespaced: true);
 
-    public static ResourceKind<KubernetesObject> Namespace { get; } = ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
+    public static ResourceKind<ApiObject> Namespace { get; } = ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
 }

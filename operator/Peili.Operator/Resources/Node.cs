@@ -8,7 +8,7 @@ namespace Peili.Operator.Resources;
 /// <summary>A node of the cluster.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Node", PluralName = "nodes")]
 [EntityScope(EntityScope.Cluster)]
-internal sealed record Node : KubernetesObject
+internal sealed record Node : ApiObject
 {
     public const string MirrorLabel = "peili.dev/mirror";
     public const string FlavorLabel = "peili.dev/flavor";

@@ -11,6 +11,6 @@ namespace Peili.Operator.Resources;
 [JsonSerializable(typeof(Pod))]
 [JsonSerializable(typeof(DaemonSet))]
 [JsonSerializable(typeof(Secret))]
-[JsonSerializable(typeof(KubernetesObject))]
+[JsonSerializable(typeof(ApiObject))]
 [JsonSerializable(typeof(JsonObject))]
 internal sealed partial class OperatorJson : JsonSerializerContext;

@@ -5,7 +5,7 @@ namespace Peili.Operator.Resources;
 
 /// <summary>A pod of an agent, or of a remediation.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Pod", PluralName = "pods")]
-internal sealed record Pod : KubernetesObject
+internal sealed record Pod : ApiObject
 {
     public PodSpec? Spec { get; init; }
 

@@ -6,7 +6,7 @@ namespace Peili.Operator.Resources;
 
 /// <summary>A Secret.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Secret", PluralName = "secrets")]
-internal sealed record Secret : KubernetesObject
+internal sealed record Secret : ApiObject
 {
     public IReadOnlyDictionary<string, byte[]>? Data { get; init; }
 

@@ -22,28 +22,28 @@ internal sealed class LargeCluster : IAsyncDisposable
     private const string Namespace = "peili-system";
     private const int WrittenAtOnce = 16;
 
-    private static readonly ResourceKind<KubernetesObject> s_nodes = ResourceKinds.Any("", "v1", "nodes", "Node", isNamespaced: false);
-    private static readonly ResourceKind<KubernetesObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
-    private static readonly ResourceKind<KubernetesObject> s_daemonSets = ResourceKinds.Any("apps", "v1", "daemonsets", "DaemonSet", isNamespaced: true);
-    private static readonly ResourceKind<KubernetesObject> s_mirrors =
+    private static readonly ResourceKind<ApiObject> s_nodes = ResourceKinds.Any("", "v1", "nodes", "Node", isNamespaced: false);
+    private static readonly ResourceKind<ApiObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
+    private static readonly ResourceKind<ApiObject> s_daemonSets = ResourceKinds.Any("apps", "v1", "daemonsets", "DaemonSet", isNamespaced: true);
+    private static readonly ResourceKind<ApiObject> s_mirrors =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
 
-    private static readonly ResourceKind<KubernetesObject> s_imageSets =
+    private static readonly ResourceKind<ApiObject> s_imageSets =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.ImageSet.Plural, CrdKinds.ImageSet.Kind, isNamespaced: false);
 
-    private static readonly ResourceKind<KubernetesObject> s_statuses =
+    private static readonly ResourceKind<ApiObject> s_statuses =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.NodeMirrorStatus.Plural, CrdKinds.NodeMirrorStatus.Kind, isNamespaced: false);
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(50);
 
     private readonly ControlPlane _controlPlane;
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly SimulatedAgents _agents;
     private readonly HttpClient _http;
     private SimulatedAgent? _last;
 
-    private LargeCluster(ControlPlane controlPlane, KubernetesClient client, SimulatedAgents agents)
+    private LargeCluster(ControlPlane controlPlane, ApiClient client, SimulatedAgents agents)
     {
         (_controlPlane, _client, _agents) = (controlPlane, client, agents);
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
@@ -62,8 +62,8 @@ internal sealed class LargeCluster : IAsyncDisposable
         {
             (await Command.RunAsync("kubectl", ["--kubeconfig", controlPlane.KubeConfig, "apply", "-k", Checkout.PathOf("crds", "manifests", "legacy")], "", cancellationToken))
                 .OutputOrThrow("kubectl apply");
-            var client = new KubernetesClient(KubernetesClientConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(controlPlane.KubeConfig)));
-            await client.ApplyAsync(Kinds.Namespace, new KubernetesObject { Metadata = new ObjectMeta { Name = Namespace } }, "bench", cancellationToken);
+            var client = new ApiClient(ClusterConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(controlPlane.KubeConfig)));
+            await client.ApplyAsync(Kinds.Namespace, new ApiObject { Metadata = new ObjectMeta { Name = Namespace } }, "bench", cancellationToken);
             var cluster = new LargeCluster(controlPlane, client, await SimulatedAgents.StartAsync(client, Namespace));
             for (var number = 0; number < agents; number++)
             {
@@ -103,7 +103,7 @@ internal sealed class LargeCluster : IAsyncDisposable
                 var node = await _client.GetAsync(s_nodes, Of(number), token);
                 var owner = new OwnerReference { ApiVersion = "v1", Kind = "Node", Name = NodeObjects.NameOf(number), Uid = node!.Metadata.Uid! };
                 await _client.ApplyAsync(
-                    s_statuses, new KubernetesObject { Metadata = new ObjectMeta { Name = NodeObjects.NameOf(number), OwnerReferences = [owner] } }, "peili-operator", token);
+                    s_statuses, new ApiObject { Metadata = new ObjectMeta { Name = NodeObjects.NameOf(number), OwnerReferences = [owner] } }, "peili-operator", token);
                 var status = model.Replace($"{NodeObjects.AddressOf(written)}:", $"{NodeObjects.AddressOf(number)}:", StringComparison.Ordinal);
                 await _client.PatchAsync(s_statuses, Of(number), Patch.Merge(new JsonObject { ["status"] = JsonNode.Parse(status) }), token, "status");
             },
@@ -244,7 +244,7 @@ internal sealed class LargeCluster : IAsyncDisposable
         }
     }
 
-    private Task<KubernetesObject> CreateAsync(ResourceKind<KubernetesObject> kind, JsonObject created, CancellationToken cancellationToken) =>
+    private Task<ApiObject> CreateAsync(ResourceKind<ApiObject> kind, JsonObject created, CancellationToken cancellationToken) =>
         _client.CreateAsync(kind, created.Deserialize(kind.TypeInfo)!, cancellationToken);
 
     private static NamespacedName Of(int number) => new(null, NodeObjects.NameOf(number));

@@ -6,5 +6,5 @@ namespace Peili.Crds.Tests.Support;
 /// <summary>Clients of the servers.</summary>
 internal static class Connections
 {
-    public static ServerClient Connect(this ControlPlane server) => new(KubernetesClientConfiguration.Build(KubeConfig.Load(server.KubeConfig)));
+    public static ServerClient Connect(this ControlPlane server) => new(ClusterConfiguration.Build(KubeConfig.Load(server.KubeConfig)));
 }

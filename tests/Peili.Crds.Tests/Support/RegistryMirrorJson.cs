@@ -12,7 +12,7 @@ public sealed record RegistryMirrorJson(string Json)
     public static RegistryMirrorJson WithSpec(string spec) => new($$"""{"spec":{{spec}}}""");
 
     /// <summary>For servers.</summary>
-    public KubernetesObject ToObject() => Named().Deserialize<KubernetesObject>(JsonSerializerOptions.Web)!;
+    public ApiObject ToObject() => Named().Deserialize<ApiObject>(JsonSerializerOptions.Web)!;
 
     /// <summary>As the operator reads it.</summary>
     public RegistryMirror ToRecord() => Named().Deserialize(CrdJson.Default.RegistryMirror)!;

@@ -8,25 +8,25 @@ using Peili.Kubernetes.Rest;
 namespace Peili.Crds.Tests.Support;
 
 /// <summary>Our kinds on one server, by the operator's own client.</summary>
-internal sealed class ServerClient(KubernetesClientConfiguration configuration) : IDisposable
+internal sealed class ServerClient(ClusterConfiguration configuration) : IDisposable
 {
-    private static readonly ResourceKind<KubernetesObject> s_definitions =
+    private static readonly ResourceKind<ApiObject> s_definitions =
         ResourceKinds.Any("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", isNamespaced: false);
 
-    private static readonly ResourceKind<KubernetesObject> s_sets =
+    private static readonly ResourceKind<ApiObject> s_sets =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.ImageSet.Plural, CrdKinds.ImageSet.Kind, isNamespaced: false);
 
-    private static readonly ResourceKind<KubernetesObject> s_mirrors =
+    private static readonly ResourceKind<ApiObject> s_mirrors =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
 
-    public KubernetesClient Client { get; } = new(configuration);
+    public ApiClient Client { get; } = new(configuration);
 
     /// <summary>Creates the definitions, with rules.</summary>
     public async Task InstallAsync()
     {
         foreach (var definition in new[] { Manifests.Of(CrdKinds.RegistryMirror), Manifests.Of(CrdKinds.NodeMirrorStatus), Manifests.Of(CrdKinds.ImageSet) })
         {
-            await Client.CreateAsync(s_definitions, definition.ToJson().Deserialize<KubernetesObject>(JsonSerializerOptions.Web)!, CancellationToken.None);
+            await Client.CreateAsync(s_definitions, definition.ToJson().Deserialize<ApiObject>(JsonSerializerOptions.Web)!, CancellationToken.None);
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed class ServerClient(KubernetesClientConfiguration configuration) 
             await Client.ListAsync(s_definitions, new ListOptions(), cancellationToken);
             return true;
         }
-        catch (KubernetesException)
+        catch (ApiException)
         {
             return false;
         }
@@ -60,9 +60,9 @@ internal sealed class ServerClient(KubernetesClientConfiguration configuration) 
     public Task<string?> RefusalOfAsync(RegistryMirrorJson mirror) => RefusalOfAsync(s_mirrors, mirror.ToObject());
 
     /// <inheritdoc cref="RefusalOfAsync(RegistryMirrorJson)"/>
-    public Task<string?> RefusalOfSetAsync(KubernetesObject set) => RefusalOfAsync(s_sets, set);
+    public Task<string?> RefusalOfSetAsync(ApiObject set) => RefusalOfAsync(s_sets, set);
 
-    private async Task<string?> RefusalOfAsync(ResourceKind<KubernetesObject> kind, KubernetesObject whole)
+    private async Task<string?> RefusalOfAsync(ResourceKind<ApiObject> kind, ApiObject whole)
     {
         try
         {
@@ -70,7 +70,7 @@ internal sealed class ServerClient(KubernetesClientConfiguration configuration) 
             await Client.DeleteAsync(kind, created.Key, CancellationToken.None);
             return null;
         }
-        catch (KubernetesException exception) when ((int?)exception.StatusCode == 422)
+        catch (ApiException exception) when ((int?)exception.StatusCode == 422)
         {
             return exception.Message;
         }
@@ -86,14 +86,14 @@ internal sealed class ServerClient(KubernetesClientConfiguration configuration) 
     public void Dispose() => Client.Dispose();
 
     private async Task<bool> IsServedAsync<T>(ResourceKind<T> kind)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         try
         {
             await Client.ListAsync(kind, new ListOptions(), CancellationToken.None);
             return true;
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             return false;
         }

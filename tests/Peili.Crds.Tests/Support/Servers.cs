@@ -50,7 +50,7 @@ public sealed class Servers : IAsyncLifetime
         {
             var kubectl = new Kubectl(server.KubeConfig);
             await kubectl.RunAsync("apply", "-k", Checkout.PathOf("crds", "manifests", "legacy"));
-            using var client = new ServerClient(KubernetesClientConfiguration.Build(KubeConfig.Load(server.KubeConfig)));
+            using var client = new ServerClient(ClusterConfiguration.Build(KubeConfig.Load(server.KubeConfig)));
             await client.WaitUntilServedAsync();
         });
     }

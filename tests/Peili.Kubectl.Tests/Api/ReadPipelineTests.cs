@@ -15,7 +15,7 @@ public sealed class ReadPipelineTests
     {
         var seen = 0;
         var read = ReadPipeline.Instance.ExecuteAsync(
-            _ => ++seen < 3 ? throw new KubernetesException(new V1Status(), refusal, TimeSpan.FromMilliseconds(1)) : ValueTask.FromResult("read"), TestContext.Current.CancellationToken).AsTask();
+            _ => ++seen < 3 ? throw new ApiException(new V1Status(), refusal, TimeSpan.FromMilliseconds(1)) : ValueTask.FromResult("read"), TestContext.Current.CancellationToken).AsTask();
 
         if (attempts > 1)
         {
@@ -23,7 +23,7 @@ public sealed class ReadPipelineTests
         }
         else
         {
-            await Should.ThrowAsync<KubernetesException>(read);
+            await Should.ThrowAsync<ApiException>(read);
         }
 
         seen.ShouldBe(attempts);

@@ -21,7 +21,7 @@ public sealed class Scene : IAsyncLifetime
 
     private readonly SharedControlPlane _shared;
     private readonly List<string> _written = [];
-    private KubernetesClient? _client;
+    private ApiClient? _client;
 
     public Scene(SharedControlPlane shared) => _shared = shared;
 
@@ -29,7 +29,7 @@ public sealed class Scene : IAsyncLifetime
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private static ResourceKind<KubernetesObject> Nodes => Any(CrdKinds.Group, CrdKinds.Version, "nodemirrorstatuses", "NodeMirrorStatus", isNamespaced: false);
+    private static ResourceKind<ApiObject> Nodes => Any(CrdKinds.Group, CrdKinds.Version, "nodemirrorstatuses", "NodeMirrorStatus", isNamespaced: false);
 
     /// <summary>Does nothing where there is no API server: a fixture cannot skip a test.</summary>
     public async ValueTask InitializeAsync()
@@ -40,7 +40,7 @@ public sealed class Scene : IAsyncLifetime
         }
 
         await _shared.GetAsync();
-        _client = new KubernetesClient(KubernetesClientConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(KubeConfig)));
+        _client = new ApiClient(ClusterConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(KubeConfig)));
         await ApplyAsync(Any("", "v1", "namespaces", "Namespace", isNamespaced: false), """{"metadata": {"name": "peili-system"}}""");
         await ApplyMirrorAsync();
         await ApplyNodeAsync("node-a", "True", "Mirroring", "The node mirrors.", """
@@ -97,9 +97,9 @@ public sealed class Scene : IAsyncLifetime
     }
 
     /// <summary>Creates an object, or makes it so.</summary>
-    internal async Task ApplyAsync(ResourceKind<KubernetesObject> kind, string json, string? status = null)
+    internal async Task ApplyAsync(ResourceKind<ApiObject> kind, string json, string? status = null)
     {
-        var applied = JsonSerializer.Deserialize(json, PluginJson.Default.KubernetesObject)!;
+        var applied = JsonSerializer.Deserialize(json, PluginJson.Default.ApiObject)!;
         await _client!.ApplyAsync(kind, applied, "test", Cancellation);
         if (status is not null)
         {
@@ -107,7 +107,7 @@ public sealed class Scene : IAsyncLifetime
         }
     }
 
-    internal static ResourceKind<KubernetesObject> Any(string group, string version, string plural, string kind, bool isNamespaced) =>
+    internal static ResourceKind<ApiObject> Any(string group, string version, string plural, string kind, bool isNamespaced) =>
         ResourceKinds.Any(group, version, plural, kind, isNamespaced);
 
     private Task ApplyMirrorAsync() => ApplyAsync(

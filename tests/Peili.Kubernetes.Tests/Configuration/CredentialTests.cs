@@ -163,7 +163,7 @@ public sealed class CredentialTests : IDisposable
     {
         var exec = new ExternalExecution { ApiVersion = V1, Command = "/bin/sh", Arguments = ["-c", $"cd {_directory}; {script}"], EnvironmentVariables = [] };
         change?.Invoke(exec);
-        return new ExecCredentials(exec, new KubernetesClientConfiguration { Host = "https://c", CertificateAuthorityData = "PEM" }, _time, "config:7: users[0].user.exec");
+        return new ExecCredentials(exec, new ClusterConfiguration { Host = "https://c", CertificateAuthorityData = "PEM" }, _time, "config:7: users[0].user.exec");
     }
 
     private string Write(string name, string text)

@@ -31,7 +31,7 @@ public sealed class InClusterTests : IDisposable
         Write("ca.crt", "");
         Write("namespace", "peili-system\n");
 
-        var configuration = KubernetesClientConfiguration.InClusterConfig(_directory, TimeProvider.System);
+        var configuration = ClusterConfiguration.InClusterConfig(_directory, TimeProvider.System);
 
         new Uri(configuration.Host).ShouldBe(new Uri("https://[fd00::1]:443"));
         configuration.CertificateAuthority.ShouldBe(Path.Combine(_directory, "ca.crt"));
@@ -43,7 +43,7 @@ public sealed class InClusterTests : IDisposable
     public void Outside_of_one_it_is_said_what_is_missing()
     {
         Tell(null, null);
-        Should.Throw<KubeConfigException>(() => KubernetesClientConfiguration.InClusterConfig(_directory, TimeProvider.System))
+        Should.Throw<KubeConfigException>(() => ClusterConfiguration.InClusterConfig(_directory, TimeProvider.System))
             .Message.ShouldStartWith("not in a cluster: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set (or KUBECONFIG, outside)");
     }
 

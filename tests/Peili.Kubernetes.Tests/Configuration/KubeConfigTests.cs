@@ -71,8 +71,8 @@ public sealed class KubeConfigTests : IDisposable
         var config = KubeConfig.LoadList($"{first}:{_directory}/missing:{second}");
 
         config.CurrentContext.ShouldBe("two");
-        KubernetesClientConfiguration.Build(config).Host.ShouldBe("https://d");
-        var one = KubernetesClientConfiguration.Build(config, "one");
+        ClusterConfiguration.Build(config).Host.ShouldBe("https://d");
+        var one = ClusterConfiguration.Build(config, "one");
         (one.Host, one.Namespace).ShouldBe(("https://first", "default"));
     }
 
@@ -125,7 +125,7 @@ public sealed class KubeConfigTests : IDisposable
             Write("config", "users: [{name: u, user: 3}]\nclusters: [{name: c, cluster: {server: 'https://c'}}]\ncontexts: [{name: x, context: {cluster: c}}]"),
             "x").Host.ShouldBe("https://c");
 
-    private static KubernetesClientConfiguration Build(string path, string? context = null) => KubernetesClientConfiguration.Build(KubeConfig.Load(path), context);
+    private static ClusterConfiguration Build(string path, string? context = null) => ClusterConfiguration.Build(KubeConfig.Load(path), context);
 
     private string Write(string name, string text)
     {

@@ -175,7 +175,7 @@ public sealed class SavedKubeConfigTests : IAsyncLifetime
 
     private static async Task<ObjectMeta> AskAsync(KubeConfig config)
     {
-        using var client = new KubernetesClient(KubernetesClientConfiguration.Build(config));
+        using var client = new ApiClient(ClusterConfiguration.Build(config));
         return (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))!.Metadata;
     }
 

@@ -24,11 +24,11 @@ public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(s
         recorder.Record(ConfigMap.ResourceKind, about, isWarning: true, "NodeUnreachable", "Release", "node-1 does not answer");
         recorder.Record(ConfigMap.ResourceKind, about, isWarning: false, "Released", "Release", new string('x', 5000));
 
-        IReadOnlyList<EventsV1Event> events = [];
+        IReadOnlyList<ClusterEvent> events = [];
         await Eventually.IsTrueAsync(
             async () =>
             {
-                events = (await Client.ListAsync(EventsV1Event.ResourceKind, new ListOptions { Namespace = Namespace }, Cancellation)).Items;
+                events = (await Client.ListAsync(ClusterEvent.ResourceKind, new ListOptions { Namespace = Namespace }, Cancellation)).Items;
                 return events.Count == 2 && events.Any(written => written.Series?.Count == 3);
             },
             "the events are written");

@@ -13,11 +13,11 @@ internal sealed class CopyController : IEntityController<ConfigMap>, IDisposable
 {
     private const int Workers = 4;
 
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly string _namespace;
     private readonly WorkQueue<string> _queue = new();
 
-    public CopyController(KubernetesClient client, string inNamespace, InformerOptions options)
+    public CopyController(ApiClient client, string inNamespace, InformerOptions options)
     {
         (_client, _namespace) = (client, inNamespace);
         options = options with { Failed = (exception, _) => Failures.Enqueue(exception) };

@@ -29,14 +29,14 @@ public sealed class FaultTests(SharedControlPlane shared) : ServerTest(shared)
         var plan = new FaultPlan(s_seed);
         await using var api = await FaultyApi.StartAsync(ControlPlane, plan);
         await using var link = new FaultyLink(api.Port);
-        using var client = new KubernetesClient(
-            new KubernetesClientConfiguration
+        using var client = new ApiClient(
+            new ClusterConfiguration
             {
                 Host = $"https://127.0.0.1:{link.Port}",
                 CertificateAuthority = ControlPlane.CertificateAuthority,
                 AccessToken = ControlPlane.Token,
             },
-            new KubernetesClientOptions { PageSize = 5, Timeout = TimeSpan.FromSeconds(2), MaxSilence = TimeSpan.FromSeconds(3) });
+            new ApiClientOptions { PageSize = 5, Timeout = TimeSpan.FromSeconds(2), MaxSilence = TimeSpan.FromSeconds(3) });
         using var controller = new CopyController(client, Namespace, s_options);
         using var stopWriting = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -72,7 +72,7 @@ public sealed class FaultTests(SharedControlPlane shared) : ServerTest(shared)
         }
 
         // After the restart the server itself says that the version of before is too old.
-        controller.Failures.OfType<KubernetesException>().ShouldContain(failure => failure.IsExpired && failure.Message != FaultyApi.Message);
+        controller.Failures.OfType<ApiException>().ShouldContain(failure => failure.IsExpired && failure.Message != FaultyApi.Message);
         var bound = 2 * ((2 * (Stopwatch.GetElapsedTime(start) / s_options.FirstDelay)) + 10);
         plan.Follows.ShouldBeLessThan((int)bound);
     }

@@ -5,7 +5,7 @@ using Peili.Kubernetes.Tests.Support;
 namespace Peili.Kubernetes.Tests.Faults;
 
 /// <summary>Creates, changes and deletes ConfigMaps at random, past the faults.</summary>
-internal sealed class Writers(KubernetesClient client, string inNamespace, int seed)
+internal sealed class Writers(ApiClient client, string inNamespace, int seed)
 {
     private const int Names = 12;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(40);
@@ -28,7 +28,7 @@ internal sealed class Writers(KubernetesClient client, string inNamespace, int s
                 await WriteOnceAsync(new NamespacedName(inNamespace, $"item-{hand}-{random.Next(Names)}"), random.Next(3) == 0);
                 Interlocked.Increment(ref _written);
             }
-            catch (KubernetesException)
+            catch (ApiException)
             {
                 // The API server is away for the moment. What it did of this the final list tells.
             }

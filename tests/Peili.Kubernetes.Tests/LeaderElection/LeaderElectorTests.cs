@@ -219,7 +219,7 @@ public sealed class LeaderElectorTests : IAsyncDisposable
         {
             (_test, Name) = (test, name);
             var api = new FakeApi(test.AnswerAsync);
-            var client = api.Client(new KubernetesClientOptions { TimeProvider = test._time });
+            var client = api.Client(new ApiClientOptions { TimeProvider = test._time });
             test._owned.Add(client);
             test._owned.Add(api);
             Elector = new LeaderElector(client, new LeaderElectionOptions { Lease = new NamespacedName("n", "l"), Identity = name });

@@ -30,7 +30,7 @@ public sealed class ClientFaultTests
         var api = new FakeApi(_ => Task.FromResult(FakeApi.Refusal(401, "Unauthorized")));
         using var client = api.Client(credentials: new ChangingCredentials("old", "new", "newer"));
 
-        (await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
             .StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
         api.Requests.Count.ShouldBe(2);
     }
@@ -41,7 +41,7 @@ public sealed class ClientFaultTests
         var api = new FakeApi(_ => throw new SocketException((int)SocketError.NotConnected));
         using var client = api.Client();
 
-        (await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).StatusCode.ShouldBeNull();
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).StatusCode.ShouldBeNull();
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class ClientFaultTests
         }));
         using var client = api.Client();
 
-        (await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).Message.ShouldBe(message);
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).Message.ShouldBe(message);
     }
 
     [Fact]
@@ -80,12 +80,12 @@ public sealed class ClientFaultTests
     {
         var time = new ManualTimeProvider();
         var api = new FakeApi(_ => new TaskCompletionSource<HttpResponseMessage>().Task);
-        using var client = api.Client(new KubernetesClientOptions { TimeProvider = time });
+        using var client = api.Client(new ApiClientOptions { TimeProvider = time });
         var call = client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation);
 
         time.Advance(TimeSpan.FromSeconds(30));
 
-        (await Should.ThrowAsync<KubernetesException>(call)).Message.ShouldContain("no answer within 30 s");
+        (await Should.ThrowAsync<ApiException>(call)).Message.ShouldContain("no answer within 30 s");
     }
 
     [Theory]
@@ -96,8 +96,8 @@ public sealed class ClientFaultTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var time = new ManualTimeProvider();
-        var configuration = new KubernetesClientConfiguration { Host = $"http://{listener.LocalEndpoint}" };
-        using var client = new KubernetesClient(configuration, new KubernetesClientOptions { TimeProvider = time });
+        var configuration = new ClusterConfiguration { Host = $"http://{listener.LocalEndpoint}" };
+        using var client = new ApiClient(configuration, new ApiClientOptions { TimeProvider = time });
         var call = client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation);
         using var connection = await listener.AcceptSocketAsync(Cancellation);
         await connection.ReceiveAsync(new byte[4096], Cancellation);
@@ -106,7 +106,7 @@ public sealed class ClientFaultTests
 
         time.Advance(TimeSpan.FromSeconds(30));
 
-        (await Should.ThrowAsync<KubernetesException>(call.WaitAsync(TimeSpan.FromMinutes(1), Cancellation))).Message.ShouldContain("no answer within 30 s");
+        (await Should.ThrowAsync<ApiException>(call.WaitAsync(TimeSpan.FromMinutes(1), Cancellation))).Message.ShouldContain("no answer within 30 s");
     }
 
     [Theory]
@@ -120,9 +120,9 @@ public sealed class ClientFaultTests
             answer.Content.Headers.ContentLength = announced ? 2000 : null;
             return Task.FromResult(answer);
         });
-        using var client = api.Client(new KubernetesClientOptions { MaxAnswerBytes = 1000 });
+        using var client = api.Client(new ApiClientOptions { MaxAnswerBytes = 1000 });
 
-        (await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
             .Message.ShouldContain("longer than 1000 bytes");
     }
 
@@ -135,7 +135,7 @@ public sealed class ClientFaultTests
     {
         using var client = new FakeApi(_ => Task.FromResult(FakeApi.Json(body))).Client();
 
-        (await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
             .Message.ShouldStartWith("GET api/v1/namespaces/n/configmaps/a: the answer cannot be read");
     }
 
@@ -144,7 +144,7 @@ public sealed class ClientFaultTests
     {
         using var client = new FakeApi(_ => Task.FromResult(FakeApi.Json("upstream is ill", HttpStatusCode.BadGateway))).Client();
 
-        var refusal = await Should.ThrowAsync<KubernetesException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation));
+        var refusal = await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation));
 
         (refusal.StatusCode, refusal.Message).ShouldBe((HttpStatusCode.BadGateway, "the API server answered 502: upstream is ill"));
     }

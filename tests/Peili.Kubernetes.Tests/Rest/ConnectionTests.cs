@@ -27,7 +27,7 @@ public sealed class ConnectionTests : IDisposable
         // As kubelet mounts what changes: ca.crt -> ..data/ca.crt, ..data -> a folder that is exchanged.
         Mount("1", old.Pem);
         File.CreateSymbolicLink(At("ca.crt"), "..data/ca.crt");
-        using var client = new KubernetesClient(new KubernetesClientConfiguration
+        using var client = new ApiClient(new ClusterConfiguration
         {
             Host = server.Address.OriginalString,
             CertificateAuthority = At("ca.crt"),
@@ -35,14 +35,14 @@ public sealed class ConnectionTests : IDisposable
         await AskAsync(client);
 
         server.Follow(next);
-        (await Should.ThrowAsync<KubernetesException>(() => AskAsync(client))).Message.ShouldContain("no answer");
+        (await Should.ThrowAsync<ApiException>(() => AskAsync(client))).Message.ShouldContain("no answer");
         Mount("2", next.Pem);
         await AskAsync(client);
 
         Mount("3", "nothing\n");
-        (await Should.ThrowAsync<KubernetesException>(() => AskAsync(client))).Message.ShouldContain("no answer");
+        (await Should.ThrowAsync<ApiException>(() => AskAsync(client))).Message.ShouldContain("no answer");
         File.Delete(At("..data"));
-        (await Should.ThrowAsync<KubernetesException>(() => AskAsync(client))).Message.ShouldContain("ca.crt: the certificate authority cannot be read");
+        (await Should.ThrowAsync<ApiException>(() => AskAsync(client))).Message.ShouldContain("ca.crt: the certificate authority cannot be read");
         Mount("4", next.Pem + old.Pem);
         await AskAsync(client);
     }
@@ -76,7 +76,7 @@ public sealed class ConnectionTests : IDisposable
                    command: cat
                    args: [{At("answer")}]
              """);
-        using var client = new KubernetesClient(KubernetesClientConfiguration.Build(KubeConfig.Load(At("config")), null, time));
+        using var client = new ApiClient(ClusterConfiguration.Build(KubeConfig.Load(At("config")), null, time));
 
         var first = Issue(authority, time.GetUtcNow().AddMinutes(10));
         (await AskAsync(client)).ShouldBe(first);
@@ -87,7 +87,7 @@ public sealed class ConnectionTests : IDisposable
         both.ShouldAllBe(shown => shown == second);
     }
 
-    private static async Task<string> AskAsync(KubernetesClient client) => (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))!.Metadata.Uid!;
+    private static async Task<string> AskAsync(ApiClient client) => (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))!.Metadata.Uid!;
 
     private string At(string name) => Path.Combine(_directory, name);
 

@@ -128,8 +128,8 @@ public sealed class ServerObjectTests(SharedControlPlane shared) : ServerTest(sh
         var definitions = ResourceKinds.Any("apiextensions.k8s.io", "v1", "customresourcedefinitions", "CustomResourceDefinition", isNamespaced: false);
         await Client.ApplyAsync(definitions, Definition(group), "test", Cancellation);
         var things = ResourceKinds.Any(group, "v1", "things", "Thing", isNamespaced: false);
-        await Eventually.NoLongerThrowsAsync<KubernetesException>(() => Client.ListAsync(things, new ListOptions(), Cancellation));
-        KubernetesObject Thing(string field, string content) => new()
+        await Eventually.NoLongerThrowsAsync<ApiException>(() => Client.ListAsync(things, new ListOptions(), Cancellation));
+        ApiObject Thing(string field, string content) => new()
         {
             Metadata = new ObjectMeta { Name = "a" },
             Unknown = new Dictionary<string, JsonElement> { [field] = JsonElement.Parse(content) },
@@ -189,9 +189,9 @@ public sealed class ServerObjectTests(SharedControlPlane shared) : ServerTest(sh
         stranger.Tunnels.ShouldBe(0);
     }
 
-    private static async Task<KubernetesException> RefusalAsync(Func<Task> call) => await Should.ThrowAsync<KubernetesException>(call);
+    private static async Task<ApiException> RefusalAsync(Func<Task> call) => await Should.ThrowAsync<ApiException>(call);
 
-    private static KubernetesObject Definition(string group) => JsonSerializer.Deserialize(
+    private static ApiObject Definition(string group) => JsonSerializer.Deserialize(
         """
         {"metadata": {"name": "things.GROUP"}, "spec": {"group": "GROUP", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
          "versions": [{"name": "v1", "served": true, "storage": true, "subresources": {"status": {}}, "schema": {"openAPIV3Schema": {
@@ -200,9 +200,9 @@ public sealed class ServerObjectTests(SharedControlPlane shared) : ServerTest(sh
         """.Replace("GROUP", group, StringComparison.Ordinal),
         ResourceKinds.Any("", "v1", "x", "X", false).TypeInfo)!;
 
-    private KubernetesClient TokenClient(Impersonation? impersonation, string token, Action<KubernetesClientConfiguration>? change = null)
+    private ApiClient TokenClient(Impersonation? impersonation, string token, Action<ClusterConfiguration>? change = null)
     {
-        var server = new KubernetesClientConfiguration
+        var server = new ClusterConfiguration
         {
             Host = ControlPlane.Server.OriginalString,
             CertificateAuthority = ControlPlane.CertificateAuthority,
@@ -210,6 +210,6 @@ public sealed class ServerObjectTests(SharedControlPlane shared) : ServerTest(sh
             Impersonation = impersonation,
         };
         change?.Invoke(server);
-        return new KubernetesClient(server);
+        return new ApiClient(server);
     }
 }

@@ -6,7 +6,7 @@ namespace Peili.Kubernetes.Tests.Support;
 
 /// <summary>A kind that every API server has, as a program would describe it.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "ConfigMap", PluralName = "configmaps")]
-internal sealed record ConfigMap : KubernetesObject
+internal sealed record ConfigMap : ApiObject
 {
     public static ResourceKind<ConfigMap> ResourceKind { get; } = ResourceKinds.Of(TestJson.Default.ConfigMap);
 

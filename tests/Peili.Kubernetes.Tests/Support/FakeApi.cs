@@ -33,9 +33,9 @@ internal sealed class FakeApi(Func<HttpRequestMessage, Task<HttpResponseMessage>
 
     public static HttpResponseMessage Stream(Stream body) => new(HttpStatusCode.OK) { Content = new StreamContent(body) };
 
-    public KubernetesClient Client(KubernetesClientOptions? options = null, ICredentialSource? credentials = null, Impersonation? impersonation = null) =>
+    public ApiClient Client(ApiClientOptions? options = null, ICredentialSource? credentials = null, Impersonation? impersonation = null) =>
         new(
-            new KubernetesClientConfiguration
+            new ClusterConfiguration
             {
                 Host = "http://api.test/prefix",
                 TokenProvider = credentials,

@@ -8,11 +8,11 @@ namespace Peili.Kubernetes.Tests.Support;
 /// <summary>Tests against the real API server, each in a namespace of its own.</summary>
 public abstract class ServerTest(SharedControlPlane shared) : IAsyncLifetime
 {
-    private static readonly ResourceKind<KubernetesObject> s_namespaces = ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
+    private static readonly ResourceKind<ApiObject> s_namespaces = ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
 
     private protected ControlPlane ControlPlane { get; private set; } = null!;
 
-    private protected KubernetesClient Client { get; private set; } = null!;
+    private protected ApiClient Client { get; private set; } = null!;
 
     private protected string Namespace { get; } = $"test-{Guid.NewGuid():N}";
 
@@ -21,8 +21,8 @@ public abstract class ServerTest(SharedControlPlane shared) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         ControlPlane = await shared.GetAsync();
-        Client = new KubernetesClient(KubernetesClientConfiguration.Build(KubeConfig.Load(ControlPlane.KubeConfig)), new KubernetesClientOptions { PageSize = 3 });
-        await Client.CreateAsync(s_namespaces, new KubernetesObject { Metadata = new ObjectMeta { Name = Namespace } }, Cancellation);
+        Client = new ApiClient(ClusterConfiguration.Build(KubeConfig.Load(ControlPlane.KubeConfig)), new ApiClientOptions { PageSize = 3 });
+        await Client.CreateAsync(s_namespaces, new ApiObject { Metadata = new ObjectMeta { Name = Namespace } }, Cancellation);
     }
 
     public ValueTask DisposeAsync()

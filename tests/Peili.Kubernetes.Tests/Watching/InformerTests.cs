@@ -14,7 +14,7 @@ public sealed class InformerTests : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<string> _told = [];
     private readonly ConcurrentQueue<Exception> _failures = [];
-    private readonly List<KubernetesClient> _clients = [];
+    private readonly List<ApiClient> _clients = [];
     private Task _running = Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
@@ -196,7 +196,7 @@ public sealed class InformerTests : IAsyncDisposable
     [Fact]
     public async Task An_event_beyond_the_bound_is_a_failure_that_it_survives()
     {
-        var informer = Start(null, Options(), new KubernetesClientOptions { MaxEventBytes = 1000 });
+        var informer = Start(null, Options(), new ApiClientOptions { MaxEventBytes = 1000 });
         await WatchesAsync();
         _server.Put(new string('x', 20_000));
         await Eventually.IsTrueAsync(() => !_failures.IsEmpty, "the event is refused");
@@ -283,9 +283,9 @@ public sealed class InformerTests : IAsyncDisposable
             "everybody was told of everything");
     }
 
-    private KubernetesClient Client(TimeProvider? time = null, KubernetesClientOptions? options = null)
+    private ApiClient Client(TimeProvider? time = null, ApiClientOptions? options = null)
     {
-        var client = _server.Api.Client((options ?? new KubernetesClientOptions()) with { TimeProvider = time ?? TimeProvider.System });
+        var client = _server.Api.Client((options ?? new ApiClientOptions()) with { TimeProvider = time ?? TimeProvider.System });
         _clients.Add(client);
         return client;
     }
@@ -307,7 +307,7 @@ public sealed class InformerTests : IAsyncDisposable
         return isTrue;
     }
 
-    private Informer<ConfigMap> Start(TimeProvider? time = null, InformerOptions? options = null, KubernetesClientOptions? client = null)
+    private Informer<ConfigMap> Start(TimeProvider? time = null, InformerOptions? options = null, ApiClientOptions? client = null)
     {
         var informer = new Informer<ConfigMap>(Client(time, client), ConfigMap.ResourceKind, options ?? Options());
         informer.Subscribe(key => _told.Enqueue(key.Name));

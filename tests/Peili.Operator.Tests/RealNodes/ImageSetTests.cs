@@ -6,7 +6,6 @@ using Peili.Kubernetes.Models;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Upstream;
-using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Resources;
 

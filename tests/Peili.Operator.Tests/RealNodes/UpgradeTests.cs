@@ -114,7 +114,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         cluster.ReadHosts().ShouldBe(before);
     }
 
-    private static string ThisVersion { get; } = Commands.OperatorVersion.Current.Split('+')[0];
+    private static string ThisVersion { get; } = Common.OperatorVersion.Current.Split('+')[0];
 
     private static string NewAgentImage => $"peili.dev/peili-agent:{ThisVersion}";
 

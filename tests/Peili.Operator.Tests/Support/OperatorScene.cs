@@ -47,13 +47,13 @@ internal sealed class OperatorScene : IAsyncDisposable
     private int _lastNode;
     private int _rounds;
 
-    private OperatorScene(ApiFront api, string kubeConfig, KubernetesClient client, SimulatedAgents agents) =>
+    private OperatorScene(ApiFront api, string kubeConfig, ApiClient client, SimulatedAgents agents) =>
         (Api, _kubeConfig, Client, Agents, _objects) = (api, kubeConfig, client, agents, new ApiObjects(new HttpClient { BaseAddress = api.Address }));
 
     /// <summary>What operator and tests talk to; it refuses the operator's writes where a test says so.</summary>
     public ApiFront Api { get; }
 
-    public KubernetesClient Client { get; }
+    public ApiClient Client { get; }
 
     public SimulatedAgents Agents { get; }
 
@@ -82,7 +82,7 @@ internal sealed class OperatorScene : IAsyncDisposable
     public static async Task<OperatorScene> StartAsync(SharedControlPlane shared)
     {
         var api = await shared.GetAsync();
-        var client = new KubernetesClient(Configuration(shared.KubeConfig));
+        var client = new ApiClient(Configuration(shared.KubeConfig));
         var scene = new OperatorScene(api, shared.KubeConfig, client, await SimulatedAgents.StartAsync(client, Namespace));
         scene.Agents.Time = scene.Time;
         scene._background.Add(scene.RollOutAsync(scene._stopping.Token));
@@ -343,9 +343,9 @@ internal sealed class OperatorScene : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static KubernetesClientConfiguration Configuration(string kubeConfig, Impersonation? impersonation = null)
+    private static ClusterConfiguration Configuration(string kubeConfig, Impersonation? impersonation = null)
     {
-        var configuration = KubernetesClientConfiguration.Build(KubeConfig.Load(kubeConfig));
+        var configuration = ClusterConfiguration.Build(KubeConfig.Load(kubeConfig));
         configuration.Impersonation = impersonation;
         return configuration;
     }
@@ -372,7 +372,7 @@ internal sealed class OperatorScene : IAsyncDisposable
             {
                 await RollOutOnceAsync(cancellationToken);
             }
-            catch (KubernetesException)
+            catch (ApiException)
             {
                 // Something went in between; the next round finds it so.
             }

@@ -24,14 +24,14 @@ namespace Peili.Operator.Tests.Support;
 internal sealed class SimulatedAgents : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<IPAddress, SimulatedAgent> _agents = new();
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly WebApplication _host;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _mounted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PeerCredentials? _credentials;
     private volatile Loaded _loaded = new();
 
-    private SimulatedAgents(KubernetesClient client, string inNamespace, int port)
+    private SimulatedAgents(ApiClient client, string inNamespace, int port)
     {
         (_client, Namespace, Port) = (client, inNamespace, port);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -65,7 +65,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
     /// <summary>Whether the agents take what the Secret says; else they keep what they have.</summary>
     public bool FollowsSecret { get; set; } = true;
 
-    public static async Task<SimulatedAgents> StartAsync(KubernetesClient client, string inNamespace)
+    public static async Task<SimulatedAgents> StartAsync(ApiClient client, string inNamespace)
     {
         using var probe = new TcpListener(IPAddress.Loopback, 0);
         probe.Start();
@@ -119,7 +119,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                     }
                 }
             }
-            catch (KubernetesException)
+            catch (ApiException)
             {
                 // The API server is away for the moment, as a test wants it.
             }

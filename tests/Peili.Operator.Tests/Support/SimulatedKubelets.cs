@@ -11,13 +11,13 @@ namespace Peili.Operator.Tests.Support;
 /// <summary>Does with the pods of ImageSets what kubelets would, and tells the simulated agents what came of it. It stands in for nodes, to inject what goes wrong on them.</summary>
 internal sealed class SimulatedKubelets : IAsyncDisposable
 {
-    private readonly KubernetesClient _client;
+    private readonly ApiClient _client;
     private readonly SimulatedAgents _agents;
     private readonly ConcurrentDictionary<string, bool> _pods = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
 
-    public SimulatedKubelets(KubernetesClient client, SimulatedAgents agents)
+    public SimulatedKubelets(ApiClient client, SimulatedAgents agents)
     {
         (_client, _agents) = (client, agents);
         _running = RunAsync(_stopping.Token);
@@ -67,7 +67,7 @@ internal sealed class SimulatedKubelets : IAsyncDisposable
                     await RunAsync(pod, cancellationToken);
                 }
             }
-            catch (KubernetesException)
+            catch (ApiException)
             {
                 // The pod went meanwhile.
             }
@@ -80,7 +80,7 @@ internal sealed class SimulatedKubelets : IAsyncDisposable
         }
     }
 
-    private async Task RunAsync(KubernetesObject pod, CancellationToken cancellationToken)
+    private async Task RunAsync(ApiObject pod, CancellationToken cancellationToken)
     {
         var (spec, before) = (pod.Unknown!["spec"], pod.Unknown["status"]);
         if (before.TryGetProperty("containerStatuses", out _) || before.GetProperty("phase").GetString() == "Failed")

@@ -51,7 +51,7 @@ internal sealed class ClusterScene : IAsyncDisposable
                 PageAddress = anyPort,
                 LogLevel = LogLevel.Information,
             },
-            KubernetesClientConfiguration.Build(KubeConfig.Load(files.Write("kubeconfig", KubeConfiguration))),
+            ClusterConfiguration.Build(KubeConfig.Load(files.Write("kubeconfig", KubeConfiguration))),
             services =>
             {
                 services.AddSingleton(read);

@@ -4,11 +4,11 @@ using Peili.Kubernetes.Models;
 
 namespace Peili.Kubernetes.Rest;
 
-public sealed partial class KubernetesClient
+public sealed partial class ApiClient
 {
     /// <summary>Reads all objects of a kind, page by page; each page has the whole of the bound of a call.</summary>
     public Task<ResourceList<T>> ListAsync<T>(ResourceKind<T> kind, ListOptions options, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         ListAsync(kind, options, static item => item, cancellationToken);
 
     /// <param name="kind">Their kind.</param>
@@ -16,7 +16,7 @@ public sealed partial class KubernetesClient
     /// <param name="trim">What is kept of each, page by page: whole, thousands of them are a heap of their own.</param>
     /// <param name="cancellationToken">Gives up.</param>
     internal async Task<ResourceList<T>> ListAsync<T>(ResourceKind<T> kind, ListOptions options, Func<T, T> trim, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(options);
         var path = Checked(kind).PathOf(options.Namespace);
@@ -24,7 +24,7 @@ public sealed partial class KubernetesClient
         {
             return await ListAsync(kind, path, options, trim, _options.PageSize, cancellationToken);
         }
-        catch (KubernetesException exception) when (exception.IsExpired)
+        catch (ApiException exception) when (exception.IsExpired)
         {
             // The version that the pages were of is gone. At once, there is nothing to expire.
             return await ListAsync(kind, path, options, trim, pageSize: 0, cancellationToken);
@@ -33,7 +33,7 @@ public sealed partial class KubernetesClient
 
     private async Task<ResourceList<T>> ListAsync<T>(
         ResourceKind<T> kind, string path, ListOptions options, Func<T, T> trim, int pageSize, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var items = new List<T>();
         string? rest = null;

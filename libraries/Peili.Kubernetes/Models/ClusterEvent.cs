@@ -7,10 +7,10 @@ namespace Peili.Kubernetes.Models;
 
 /// <summary>What happened to an object, for a person.</summary>
 [KubernetesEntity(Group = "events.k8s.io", ApiVersion = "v1", Kind = "Event", PluralName = "events")]
-public sealed record EventsV1Event : KubernetesObject
+public sealed record ClusterEvent : ApiObject
 {
     /// <summary>The kind.</summary>
-    public static ResourceKind<EventsV1Event> ResourceKind { get; } = ResourceKinds.Of(ModelJson.Default.EventsV1Event);
+    public static ResourceKind<ClusterEvent> ResourceKind { get; } = ResourceKinds.Of(ModelJson.Default.ClusterEvent);
 
     /// <summary>When it was first seen.</summary>
     [JsonConverter(typeof(MicroTimeConverter))]

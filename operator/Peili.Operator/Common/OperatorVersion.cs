@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Peili.Operator.Commands;
+namespace Peili.Operator.Common;
 
 /// <summary>The version of this program.</summary>
 internal static class OperatorVersion

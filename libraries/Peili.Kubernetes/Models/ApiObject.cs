@@ -8,7 +8,7 @@ namespace Peili.Kubernetes.Models;
 /// What every object of the API has, and at the same time an object of any kind. A record derived from it names the fields that its
 /// program reads; all others are kept in <see cref="Unknown"/> and written back. Objects are never changed, only copied by <c>with</c>.
 /// </summary>
-public record KubernetesObject
+public record ApiObject
 {
     /// <summary>Group and version, as in <c>apps/v1</c>; the client fills it in where it is null.</summary>
     public string? ApiVersion { get; init; }

@@ -3,7 +3,7 @@ using Peili.Kubernetes.Models;
 
 namespace Peili.Kubernetes.Rest;
 
-public sealed partial class KubernetesClient
+public sealed partial class ApiClient
 {
     /// <summary>Reads what a container of a pod wrote; null where there is no such pod.</summary>
     public async Task<ReadOnlyMemory<byte>?> ReadLogAsync(NamespacedName pod, LogOptions options, CancellationToken cancellationToken)
@@ -18,11 +18,11 @@ public sealed partial class KubernetesClient
         {
             return await CallAsync(request, cancellationToken);
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             return null;
         }
     }
 
-    private static readonly ResourceKind<KubernetesObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
+    private static readonly ResourceKind<ApiObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
 }

@@ -7,12 +7,12 @@ using k8s.Exceptions;
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>Where the API server is and who calls it: KubernetesClient's configuration, and what kubectl knows besides.</summary>
-public sealed class KubernetesClientConfiguration : k8s.KubernetesClientConfiguration
+public sealed class ClusterConfiguration : k8s.KubernetesClientConfiguration
 {
     private const string ServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 
     /// <summary>Makes one that says nothing yet.</summary>
-    public KubernetesClientConfiguration() => Namespace = "default";
+    public ClusterConfiguration() => Namespace = "default";
 
     /// <summary>A file of the authorities that the server's certificate may be of, PEM, read for every connection; null for those of the data, else of the machine.</summary>
     public string? CertificateAuthority { get; set; }
@@ -33,7 +33,7 @@ public sealed class KubernetesClientConfiguration : k8s.KubernetesClientConfigur
     /// <param name="context">The context; null for the current one. One that is named is never the pod's service account.</param>
     /// <param name="time">The clock of tokens.</param>
     /// <exception cref="KubeConfigException">There is none, or it is wrong.</exception>
-    public static KubernetesClientConfiguration BuildDefaultConfig(string? context = null, TimeProvider? time = null) =>
+    public static ClusterConfiguration BuildDefaultConfig(string? context = null, TimeProvider? time = null) =>
         KubeConfig.LoadDefault() is { } config ? Build(config, context, time)
         : context is null ? InClusterConfig(ServiceAccount, time ?? TimeProvider.System)
         : throw new KubeConfigException($"there is no kubeconfig that could have a context \"{context}\": set KUBECONFIG");
@@ -43,7 +43,7 @@ public sealed class KubernetesClientConfiguration : k8s.KubernetesClientConfigur
     /// <param name="context">The context; null for the current one.</param>
     /// <param name="time">The clock of tokens.</param>
     /// <exception cref="KubeConfigException">The context is missing, or something in it is wrong.</exception>
-    public static KubernetesClientConfiguration Build(KubeConfig config, string? context = null, TimeProvider? time = null)
+    public static ClusterConfiguration Build(KubeConfig config, string? context = null, TimeProvider? time = null)
     {
         ArgumentNullException.ThrowIfNull(config);
         return config.Resolve(context, time ?? TimeProvider.System);
@@ -52,7 +52,7 @@ public sealed class KubernetesClientConfiguration : k8s.KubernetesClientConfigur
     /// <param name="serviceAccount">Where the pod has its service account.</param>
     /// <param name="time">The clock of the token.</param>
     /// <exception cref="KubeConfigException">This process does not run in a pod.</exception>
-    internal static KubernetesClientConfiguration InClusterConfig(string serviceAccount, TimeProvider time)
+    internal static ClusterConfiguration InClusterConfig(string serviceAccount, TimeProvider time)
     {
         if (!IsInCluster())
         {
@@ -62,7 +62,7 @@ public sealed class KubernetesClientConfiguration : k8s.KubernetesClientConfigur
 
         // Its authority and its token are replaced while the pod runs, and are followed here.
         var pod = ReadPod();
-        return new KubernetesClientConfiguration
+        return new ClusterConfiguration
         {
             Host = pod.Host,
             Namespace = pod.Namespace?.Trim() is { Length: > 0 } own ? own : "default",

@@ -5,18 +5,18 @@ using k8s.Models;
 namespace Peili.Kubernetes.Rest;
 
 /// <summary>The API server refused a call, or did not answer it in time, in full, or in a form that can be read.</summary>
-public sealed class KubernetesException : Exception
+public sealed class ApiException : Exception
 {
     /// <summary>Makes one for a refusal.</summary>
     /// <param name="status">What the server said.</param>
     /// <param name="statusCode">The HTTP status.</param>
     /// <param name="retryAfter">How long the server asks to be left alone.</param>
-    public KubernetesException(V1Status status, HttpStatusCode statusCode, TimeSpan? retryAfter = null)
+    public ApiException(V1Status status, HttpStatusCode statusCode, TimeSpan? retryAfter = null)
         : base(status?.Message ?? status?.Reason ?? $"the API server answered {(int)statusCode}") =>
         (Status, StatusCode, RetryAfter) = (status, statusCode, retryAfter);
 
     /// <summary>Makes one for a call without an answer.</summary>
-    public KubernetesException(string message, Exception? innerException = null)
+    public ApiException(string message, Exception? innerException = null)
         : base(message, innerException)
     {
     }

@@ -9,26 +9,26 @@ using Peili.Kubernetes.Serialization;
 namespace Peili.Kubernetes.Rest;
 
 /// <summary>
-/// Calls to one API server. Safe for use by many threads. Every call throws <see cref="KubernetesException"/> where the server refuses it or does not answer it,
+/// Calls to one API server. Safe for use by many threads. Every call throws <see cref="ApiException"/> where the server refuses it or does not answer it,
 /// <see cref="KubeConfigException"/> where credentials are not to be had, and <see cref="OperationCanceledException"/> where the
 /// caller's token fires; what is not there is no exception but null or false.
 /// </summary>
-public sealed partial class KubernetesClient : IDisposable
+public sealed partial class ApiClient : IDisposable
 {
     private readonly ApiConnection _connection;
-    private readonly KubernetesClientOptions _options;
+    private readonly ApiClientOptions _options;
 
     /// <summary>Makes a client. Nothing is connected yet.</summary>
     /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
-    public KubernetesClient(KubernetesClientConfiguration configuration, KubernetesClientOptions? options = null)
+    public ApiClient(ClusterConfiguration configuration, ApiClientOptions? options = null)
         : this(configuration, options, null)
     {
     }
 
-    internal KubernetesClient(KubernetesClientConfiguration configuration, KubernetesClientOptions? options, HttpMessageHandler? handler)
+    internal ApiClient(ClusterConfiguration configuration, ApiClientOptions? options, HttpMessageHandler? handler)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        _options = options ?? new KubernetesClientOptions();
+        _options = options ?? new ApiClientOptions();
         _connection = new ApiConnection(configuration, _options, handler);
     }
 
@@ -36,20 +36,20 @@ public sealed partial class KubernetesClient : IDisposable
 
     /// <summary>Reads an object; null where there is none.</summary>
     public Task<T?> GetAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         OrNullAsync(CallAsync(new ApiRequest(HttpMethod.Get, Checked(kind).PathOf(key)), kind, cancellationToken));
 
     /// <summary>Creates an object.</summary>
-    /// <exception cref="KubernetesException">It is there already (<see cref="KubernetesException.IsAlreadyExists"/>), among other reasons.</exception>
+    /// <exception cref="ApiException">It is there already (<see cref="ApiException.IsAlreadyExists"/>), among other reasons.</exception>
     public Task<T> CreateAsync<T>(ResourceKind<T> kind, T created, CancellationToken cancellationToken)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         CallAsync(
             new ApiRequest(HttpMethod.Post, Checked(kind).PathOf(created.Metadata.Namespace)) { Body = ToJson(kind, created) }, kind, cancellationToken);
 
     /// <summary>Replaces an object, or a subresource such as <c>status</c>.</summary>
-    /// <exception cref="KubernetesException">It is no longer of the given resourceVersion (<see cref="KubernetesException.IsConflict"/>), among other reasons.</exception>
+    /// <exception cref="ApiException">It is no longer of the given resourceVersion (<see cref="ApiException.IsConflict"/>), among other reasons.</exception>
     public Task<T> ReplaceAsync<T>(ResourceKind<T> kind, T changed, CancellationToken cancellationToken, string? subresource = null)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         CallAsync(new ApiRequest(HttpMethod.Put, Checked(kind).PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
 
     /// <summary>
@@ -63,7 +63,7 @@ public sealed partial class KubernetesClient : IDisposable
     /// <param name="subresource">As in <c>status</c>.</param>
     public Task<T> ApplyAsync<T>(
         ResourceKind<T> kind, T applied, string fieldManager, CancellationToken cancellationToken, bool force = true, string? subresource = null)
-        where T : KubernetesObject =>
+        where T : ApiObject =>
         CallAsync(
             new ApiRequest(HttpMethod.Patch, Checked(kind).PathOf(applied.Key, subresource))
             {
@@ -75,7 +75,7 @@ public sealed partial class KubernetesClient : IDisposable
 
     /// <summary>Changes an object; null where there is none.</summary>
     public Task<T?> PatchAsync<T>(ResourceKind<T> kind, NamespacedName key, Patch patch, CancellationToken cancellationToken, string? subresource = null)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(patch);
         return OrNullAsync(CallAsync(
@@ -90,7 +90,7 @@ public sealed partial class KubernetesClient : IDisposable
 
     /// <summary>Deletes an object; false where there is none. One with finalizers is still there afterwards.</summary>
     public async Task<bool> DeleteAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         // The answer is a Status or the object: nothing that the record has to fit.
         var request = new ApiRequest(HttpMethod.Delete, Checked(kind).PathOf(key));
@@ -118,7 +118,7 @@ public sealed partial class KubernetesClient : IDisposable
     }
 
     private async Task<T> CallAsync<T>(ApiRequest request, ResourceKind<T> kind, CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         var body = await CallAsync(request, cancellationToken);
         try
@@ -142,7 +142,7 @@ public sealed partial class KubernetesClient : IDisposable
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new KubernetesException($"{request.Method} {request.Path}: no answer within {_options.Timeout.TotalSeconds:F0} s", exception);
+            throw new ApiException($"{request.Method} {request.Path}: no answer within {_options.Timeout.TotalSeconds:F0} s", exception);
         }
     }
 
@@ -152,7 +152,7 @@ public sealed partial class KubernetesClient : IDisposable
         return await _connection.ReadAsync(answer, deadline.Token);
     }
 
-    private static KubernetesException Unreadable(ApiRequest request, JsonException exception) =>
+    private static ApiException Unreadable(ApiRequest request, JsonException exception) =>
         new($"{request.Method} {request.Path}: the answer cannot be read: {exception.Message}", exception);
 
     private static async Task<T?> OrNullAsync<T>(Task<T> call)
@@ -162,21 +162,21 @@ public sealed partial class KubernetesClient : IDisposable
         {
             return await call;
         }
-        catch (KubernetesException exception) when (exception.IsNotFound)
+        catch (ApiException exception) when (exception.IsNotFound)
         {
             return null;
         }
     }
 
     private static ResourceKind<T> Checked<T>(ResourceKind<T> kind)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(kind);
         return kind;
     }
 
     private static byte[] ToJson<T>(ResourceKind<T> kind, T value)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         if (value.Unreadable.Count > 0)
         {

@@ -6,18 +6,18 @@ using Peili.Kubernetes.Watching;
 
 namespace Peili.Kubernetes.Rest;
 
-public sealed partial class KubernetesClient
+public sealed partial class ApiClient
 {
     /// <summary>
     /// Tells what happens to objects, until the server ends the watch or the connection is closed; the caller goes on from the last event's
     /// version. Of the server's errors, those that it sends as an event come as one.
     /// </summary>
-    /// <exception cref="KubernetesException">
-    /// The server refused (<see cref="KubernetesException.IsExpired"/>: the version is too old), the connection broke or is dead, or an event cannot be read.
+    /// <exception cref="ApiException">
+    /// The server refused (<see cref="ApiException.IsExpired"/>: the version is too old), the connection broke or is dead, or an event cannot be read.
     /// </exception>
     public async IAsyncEnumerable<WatchEvent<T>> WatchAsync<T>(
         ResourceKind<T> kind, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(options);
         var request = new ApiRequest(HttpMethod.Get, Checked(kind).PathOf(options.Objects.Namespace))
@@ -47,16 +47,16 @@ public sealed partial class KubernetesClient
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new KubernetesException($"the watch of {request.Path} is dead: the server should have ended it", exception);
+            throw new ApiException($"the watch of {request.Path} is dead: the server should have ended it", exception);
         }
         catch (Exception exception) when (exception is IOException or HttpRequestException or InvalidDataException)
         {
-            throw new KubernetesException($"the watch of {request.Path} broke: {exception.Message}", exception);
+            throw new ApiException($"the watch of {request.Path} broke: {exception.Message}", exception);
         }
     }
 
     private static WatchEvent<T> Parse<T>(ReadOnlySpan<byte> line, ResourceKind<T> kind, ApiRequest request)
-        where T : KubernetesObject
+        where T : ApiObject
     {
         try
         {

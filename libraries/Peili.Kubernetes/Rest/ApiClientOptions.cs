@@ -4,7 +4,7 @@ using Polly;
 namespace Peili.Kubernetes.Rest;
 
 /// <summary>Bounds of a client's calls.</summary>
-public sealed record KubernetesClientOptions
+public sealed record ApiClientOptions
 {
     /// <summary>How long a call may take until its answer is there, whole. Watches have bounds of their own.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
