@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 using Peili.Page.Tests.Support;

@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Commands;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 
 namespace Peili.Kubectl.Agents;
 

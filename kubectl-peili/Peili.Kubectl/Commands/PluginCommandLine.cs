@@ -2,7 +2,7 @@ using System.CommandLine;
 using k8s.Exceptions;
 using Peili.Kubectl.Api;
 using Peili.Kubernetes.Rest;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;

@@ -3,7 +3,7 @@ using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.Flavors;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Checks;
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Checks;
 

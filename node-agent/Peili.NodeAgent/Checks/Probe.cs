@@ -3,9 +3,7 @@ using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
-using Peili.NodeAgent.Commands;
-using Peili.NodeAgent.Operations;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Checks;
 
@@ -89,7 +87,7 @@ internal static class Probe
     }
 
     private static async Task<ProbeReport> AskAsync(IPEndPoint agent, string id, CancellationToken cancellationToken) =>
-        OperationsClient.Read(await OperationsClient.GetAsync(agent, $"/probe?id={id}", cancellationToken), AgentStatusJson.Default.ProbeReport);
+        OperationsClient.Read(await OperationsClient.GetAsync(agent, $"/probe?id={id}", cancellationToken), ProbeReportJson.Default.ProbeReport);
 
     /// <summary>A registry whose pulls should come by: any, where the agent stands in the default.</summary>
     private static string? Registry(NodeUnderCheck node, CheckReport report)

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;
 

@@ -1,6 +1,6 @@
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.ColdStart;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.Common;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.ColdStart;

@@ -3,7 +3,7 @@ using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;
 

@@ -2,7 +2,7 @@ using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay;
 using Peili.Overlay.ColdStart;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.Common;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

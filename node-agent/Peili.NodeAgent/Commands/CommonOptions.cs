@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -80,7 +81,7 @@ internal static class CommonOptions
 
     private static string ParseRegistry(ArgumentResult result, string text)
     {
-        if (!RegistryHost.IsValid(text))
+        if (!RegistryName.IsValid(text))
         {
             result.AddError($"{NameOf(result)} must be a registry's host or host:port, not \"{text}\"");
         }

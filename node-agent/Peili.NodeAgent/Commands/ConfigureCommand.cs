@@ -4,8 +4,8 @@ using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

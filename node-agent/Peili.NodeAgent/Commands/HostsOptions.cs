@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Peili.Containerd;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Commands;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Commands;
 

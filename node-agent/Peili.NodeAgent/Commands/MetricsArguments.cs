@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Commands;

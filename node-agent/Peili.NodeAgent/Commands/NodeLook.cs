@@ -2,7 +2,7 @@ using System.CommandLine;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -2,7 +2,8 @@ using System.CommandLine;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Commands;
 

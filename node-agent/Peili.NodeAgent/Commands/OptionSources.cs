@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Commands;

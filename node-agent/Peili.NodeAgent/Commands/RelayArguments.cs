@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Configuration;
 using Peili.Terminal;
 

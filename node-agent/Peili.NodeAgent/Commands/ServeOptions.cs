@@ -6,8 +6,9 @@ using System.Text.RegularExpressions;
 using Peili.Containerd;
 using Peili.Flavors;
 using Peili.Hosting;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.Overlay;
 using Peili.Terminal;
 

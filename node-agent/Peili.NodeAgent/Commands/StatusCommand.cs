@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Operations;
 using Peili.Terminal;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Peili.Hosting;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 

@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using YamlDotNet.RepresentationModel;
 
 namespace Peili.NodeAgent.Configuration;

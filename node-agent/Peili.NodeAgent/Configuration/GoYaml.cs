@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.Shared;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Peili.NodeAgent.Commands;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 using YamlDotNet.RepresentationModel;
 
 namespace Peili.NodeAgent.Configuration;
@@ -60,7 +60,7 @@ internal static class MirrorYaml
     }
 
     private static string Registry(YamlFile yaml, YamlNode node) =>
-        RegistryHost.IsValid(yaml.Scalar(node)) ? yaml.Scalar(node) : throw yaml.Wrong(node, $"must be a registry's host or host:port, not \"{yaml.Scalar(node)}\"");
+        RegistryName.IsValid(yaml.Scalar(node)) ? yaml.Scalar(node) : throw yaml.Wrong(node, $"must be a registry's host or host:port, not \"{yaml.Scalar(node)}\"");
 
     private static Dictionary<string, string> Headers(YamlFile yaml, YamlNode node)
     {

@@ -1,6 +1,6 @@
 using Peili.Containerd.Hosts;
-using Peili.NodeAgent.Commands;
-using RegistryHost = Peili.NodeAgent.Registry.RegistryHost;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 
@@ -112,7 +112,7 @@ internal sealed record RegistriesFile(IReadOnlyList<HostEntry> Hosts, IReadOnlyD
         foreach (var (key, mirror) in yaml.Mapping(node))
         {
             var registry = yaml.Text(key) ?? string.Empty;
-            mirrors[registry] = registry == EveryRegistry || RegistryHost.IsValid(registry)
+            mirrors[registry] = registry == EveryRegistry || RegistryName.IsValid(registry)
                 ? RegistryMirrorYaml.Read(yaml, mirror, warnings)
                 : throw yaml.Wrong(key, $"\"{registry}\" is not a registry: write its host or host:port, as in the names of images, or \"*\" for all registries");
         }

@@ -1,5 +1,5 @@
-using Peili.NodeAgent.Commands;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 
@@ -20,7 +20,7 @@ internal sealed class RegistryConfigs(GoYaml yaml, List<string> warnings)
         foreach (var (key, config) in yaml.Mapping(node))
         {
             var host = yaml.Text(key) ?? string.Empty;
-            if (host != "*" && !RegistryHost.IsValid(host))
+            if (host != "*" && !RegistryName.IsValid(host))
             {
                 throw yaml.Wrong(key, $"\"{host}\" is not a registry: write its host or host:port, as in the names of images");
             }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 
@@ -22,7 +23,7 @@ internal sealed partial record RegistryEndpointUrl(string Registry, string Url, 
         var parts = Parts().Match(endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"//{endpoint}");
         var host = parts.Groups["host"].Value;
         var scheme = parts.Groups["scheme"] is { Success: true, Value: var given } ? given.ToLowerInvariant() : DefaultScheme(host);
-        if (!RegistryHost.IsValid(host) || scheme is not ("http" or "https"))
+        if (!RegistryName.IsValid(host) || scheme is not ("http" or "https"))
         {
             return null;
         }

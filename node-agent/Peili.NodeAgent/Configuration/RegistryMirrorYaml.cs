@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Configuration;
 

@@ -3,8 +3,9 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
-using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Control;
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 
 namespace Peili.NodeAgent.Control;

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Hosting;
 
@@ -65,9 +65,6 @@ internal static class Listeners
         http.Features.Get<IConnectionItemsFeature>()?.Items[typeof(Listener)] is Listener listener
             ? listener
             : throw new InvalidOperationException("A request came in by no listener of the agent.");
-
-    /// <summary>The port that a listener was given in the end, from the server's addresses.</summary>
-    public static int PortOf(Listener listener, IEnumerable<string> addresses) => new Uri(addresses.ElementAt((int)listener)).Port;
 
     private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, Listener listener, Action<ListenOptions>? useTls = null) =>
         kestrel.Listen(address, endpoint =>

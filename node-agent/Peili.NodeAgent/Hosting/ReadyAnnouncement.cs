@@ -1,5 +1,6 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Hosting;
 

@@ -1,7 +1,8 @@
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;

@@ -1,6 +1,6 @@
 using System.Net;
 using Peili.AgentApi.Security;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 using Peili.Overlay;
 
 namespace Peili.NodeAgent.Membership;

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
 using Peili.Overlay;
 
@@ -149,7 +149,7 @@ internal sealed partial class ClusterOverlay(
     /// <summary>The port that the peer listener has in the end: it may have been given as 0.</summary>
     private int PeerPort() => options.PeerAddress.Port > 0
         ? options.PeerAddress.Port
-        : Listeners.PortOf(Listener.Peer, server.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses);
+        : new Uri(server.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.ElementAt((int)Listener.Peer)).Port;
 
     private void Save(OverlayNode node) => state.Save(
         node.Epoch,

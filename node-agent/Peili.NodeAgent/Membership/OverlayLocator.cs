@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay;
 

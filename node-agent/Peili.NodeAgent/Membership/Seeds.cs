@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Security;
 using Peili.Overlay;

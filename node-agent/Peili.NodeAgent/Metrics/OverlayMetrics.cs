@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Membership;
 using Peili.Overlay;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Common;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Metrics;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Transfers;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations.Page;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.Pages;
 
 namespace Peili.NodeAgent.Operations;
@@ -37,7 +37,7 @@ internal sealed class OperationsEndpoint(Readiness readiness, StatusReport statu
                 http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(status.Read(), AgentStatusJson.Default.AgentStatus)),
             MetricsEndpoint.Path => metrics.ScrapeAsync(http),
             "/locate" => LocateAsync(http),
-            "/probe" => WriteAsync(http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(Probe(http), AgentStatusJson.Default.ProbeReport)),
+            "/probe" => WriteAsync(http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(Probe(http), ProbeReportJson.Default.ProbeReport)),
             "/images" => ImagesAsync(http),
             "/check" when page.Check is null => WriteAsync(http, HttpStatusCode.ServiceUnavailable, "text/plain", "the first check is still running\n"u8.ToArray()),
             "/check" => WriteAsync(http, HttpStatusCode.OK, "application/json", page.Check),

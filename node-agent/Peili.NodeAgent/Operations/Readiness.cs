@@ -1,5 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Operations;
 

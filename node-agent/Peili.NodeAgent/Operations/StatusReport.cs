@@ -1,10 +1,10 @@
 using System.Net;
 using Peili.Containerd;
 using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;

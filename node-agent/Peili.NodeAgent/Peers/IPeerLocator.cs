@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Peers;
 

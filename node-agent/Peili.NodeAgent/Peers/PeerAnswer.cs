@@ -1,6 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Peers;
 
@@ -35,7 +34,7 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>What the peer says the content's digest is.</summary>
     public Digest? Digest { get; private init; }
 
-    /// <summary>The value of <see cref="Registry.TagVersion.ResponseHeader"/>; null if the peer sent none.</summary>
+    /// <summary>The value of <see cref="Protocol.TagVersion.ResponseHeader"/>; null if the peer sent none.</summary>
     public string? TagVersion { get; private init; }
 
     /// <summary>The nodes that the bytes come through, from their origin down to the peer; none when the peer holds the whole content.</summary>
@@ -99,7 +98,7 @@ internal sealed class PeerAnswer : IDisposable
             TotalLength = totalLength,
             Offset = offset,
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
-            TagVersion = response.Headers.TryGetValues(Registry.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
+            TagVersion = response.Headers.TryGetValues(Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
             Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Containerd.Digest.TryParse(values.First(), out var digest)
                 ? digest

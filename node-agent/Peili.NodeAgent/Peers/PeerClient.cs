@@ -2,10 +2,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Peili.AgentApi.Security;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Peers;
 

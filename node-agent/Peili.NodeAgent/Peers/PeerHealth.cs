@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Peers;
 

@@ -3,6 +3,7 @@ using System.Text;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry;
 

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Peili.Containerd;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry;
 

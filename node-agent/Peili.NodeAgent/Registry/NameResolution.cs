@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 

@@ -1,4 +1,5 @@
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 

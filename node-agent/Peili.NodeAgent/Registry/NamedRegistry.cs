@@ -1,4 +1,5 @@
 using System.Globalization;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry;
 
@@ -26,7 +27,7 @@ internal static class NamedRegistry
             host = $"{host[..port]}:{host[(port + 1)..]}";
         }
 
-        if (!ImageName.IsRegistry(host) || !RegistryHost.IsValid(host))
+        if (!ImageName.IsRegistry(host) || !RegistryName.IsValid(host))
         {
             return false;
         }

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http.Features;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
@@ -72,7 +74,7 @@ internal sealed class ReferralEndpoint(
     private static ContentRequest? Read(HttpContext http, string path) =>
         (HttpMethods.IsHead(http.Request.Method) || HttpMethods.IsGet(http.Request.Method))
         && !path.StartsWith($"/v2/{ProbeLog.Prefix}", StringComparison.Ordinal) && RegistryPath.TryParse(path, out var parsed, out _)
-        && (string?)http.Request.Query["ns"] is { Length: > 0 } registry && RegistryHost.IsValid(registry)
+        && (string?)http.Request.Query["ns"] is { Length: > 0 } registry && RegistryName.IsValid(registry)
             ? new ContentRequest(parsed, registry)
             : null;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry.Lists;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
@@ -129,7 +130,7 @@ internal sealed partial class RegistryEndpoint(
             return true;
         }
 
-        if (!RegistryHost.IsValid(registry))
+        if (!RegistryName.IsValid(registry))
         {
             error = RegistryError.NamespaceInvalid(registry);
             return false;

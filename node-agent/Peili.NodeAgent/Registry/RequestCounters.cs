@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry;
 

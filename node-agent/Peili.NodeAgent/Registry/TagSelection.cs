@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Registry;

@@ -1,5 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Tmds.DBus.Protocol;
 
 namespace Peili.NodeAgent.Remediation;

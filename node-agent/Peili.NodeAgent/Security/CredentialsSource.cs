@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Peili.AgentApi.Security;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Security;
 

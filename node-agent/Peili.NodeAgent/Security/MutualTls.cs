@@ -2,7 +2,6 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Peili.AgentApi.Security;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Security;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Peili.AgentApi.Security;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Security;
 

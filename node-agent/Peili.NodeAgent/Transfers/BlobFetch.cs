@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 

@@ -1,7 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Transfers;

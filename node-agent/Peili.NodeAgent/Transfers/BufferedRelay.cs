@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Transfers;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Transfers;

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 

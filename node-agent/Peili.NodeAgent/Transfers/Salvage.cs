@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Peili.Containerd;
-using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Metrics;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 

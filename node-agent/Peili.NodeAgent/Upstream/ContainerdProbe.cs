@@ -5,7 +5,6 @@ using Peili.Containerd;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
 
 namespace Peili.NodeAgent.Upstream;
 
@@ -18,7 +17,7 @@ namespace Peili.NodeAgent.Upstream;
 /// and the agent cancels the pull. No content has the marker digest, so nothing can be stored.
 /// </remarks>
 internal sealed partial class ContainerdProbe(
-    AgentOptions options, Registry.RegistryAccess access, ContainerdClient containerd, ILogger<ContainerdProbe> logger) : IDisposable
+    AgentOptions options, Protocol.RegistryAccess access, ContainerdClient containerd, ILogger<ContainerdProbe> logger) : IDisposable
 {
     /// <summary>"peili-probe" in hexadecimal.</summary>
     private const string MarkerPrefix = "sha256:7065696c692d70726f6265";

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 
@@ -44,5 +45,5 @@ internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? 
     /// Loopback registries need the exact port, so that pods cannot probe the other ports of the node.
     /// </summary>
     private static bool HasImages(ImageStoreSnapshot images, string registry) =>
-        images.HasFrom(registry) || (!HostsDirectory.IsLoopback(registry) && images.HasFrom(Registry.RegistryHost.WithoutPort(registry)));
+        images.HasFrom(registry) || (!HostsDirectory.IsLoopback(registry) && images.HasFrom(RegistryName.WithoutPort(registry)));
 }

@@ -1,7 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 
@@ -17,7 +17,7 @@ namespace Peili.NodeAgent.Upstream;
 internal sealed class Referrals(AgentOptions options, RegistryAccess access, ImageStoreWatcher containerd, UpstreamRoutes routes)
 {
     /// <summary>What the path begins with.</summary>
-    public const string Path = "/upstream";
+    public const string Path = HostsTarget.ReferralPath;
 
     private static readonly ReleaseNumber s_first = new(1, 7, 0);
 

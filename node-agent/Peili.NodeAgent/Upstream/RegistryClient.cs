@@ -3,7 +3,7 @@ using System.Net;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Peili.Containerd;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 

@@ -1,5 +1,5 @@
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;

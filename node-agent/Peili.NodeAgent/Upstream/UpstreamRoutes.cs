@@ -2,7 +2,6 @@ using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
 
 namespace Peili.NodeAgent.Upstream;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.ColdStart;

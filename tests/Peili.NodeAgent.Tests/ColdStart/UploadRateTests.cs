@@ -1,5 +1,5 @@
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 

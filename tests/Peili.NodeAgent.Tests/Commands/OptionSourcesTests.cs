@@ -4,8 +4,9 @@ using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.Commands;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Tests.Commands;

@@ -1,5 +1,5 @@
 using Peili.LocalCluster.Security;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Tests.Configuration;

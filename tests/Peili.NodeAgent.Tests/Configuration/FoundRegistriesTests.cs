@@ -4,7 +4,6 @@ using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Configuration;

@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Tests.Configuration;
 

@@ -1,5 +1,5 @@
 using Peili.Containerd.Hosts;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 

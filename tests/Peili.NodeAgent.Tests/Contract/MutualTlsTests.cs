@@ -14,7 +14,6 @@ using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Tests.Contract;
 

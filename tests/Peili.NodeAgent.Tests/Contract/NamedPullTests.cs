@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Tests.Support;
 

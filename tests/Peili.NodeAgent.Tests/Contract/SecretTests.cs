@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Contract;

@@ -1,8 +1,7 @@
 using System.Net;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Contract;

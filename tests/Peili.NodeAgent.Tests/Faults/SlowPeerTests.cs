@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Ingests;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

@@ -5,7 +5,7 @@ using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.NodeSetup;
 using YamlDotNet.RepresentationModel;
 
 namespace Peili.NodeAgent.Tests.Flavors;

@@ -6,7 +6,8 @@ using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Hosting;

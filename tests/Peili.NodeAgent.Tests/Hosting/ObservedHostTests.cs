@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Tests.Hosting;
 

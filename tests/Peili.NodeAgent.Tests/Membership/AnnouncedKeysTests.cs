@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.Overlay;
 

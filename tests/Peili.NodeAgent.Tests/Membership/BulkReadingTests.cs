@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
-using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Membership;

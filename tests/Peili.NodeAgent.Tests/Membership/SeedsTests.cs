@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Tests.Support;
 

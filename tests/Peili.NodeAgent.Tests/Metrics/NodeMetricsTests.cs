@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
-using Peili.NodeAgent.Commands;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Tests.Support;

@@ -1,6 +1,5 @@
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.Prometheus.Tests.Support;
 

@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Tests.Registry;
 

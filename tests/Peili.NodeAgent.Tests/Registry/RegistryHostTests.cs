@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.Registry;
 
@@ -11,7 +11,7 @@ public sealed class RegistryHostTests
     [InlineData("10.0.0.1:5000")]
     [InlineData("[fd00::1]:5000")]
     [InlineData("[fd00::1]")]
-    public void A_registry_is_a_host_or_a_host_and_a_port(string registry) => RegistryHost.IsValid(registry).ShouldBeTrue();
+    public void A_registry_is_a_host_or_a_host_and_a_port(string registry) => RegistryName.IsValid(registry).ShouldBeTrue();
 
     [Theory]
     [InlineData("")]
@@ -28,8 +28,8 @@ public sealed class RegistryHostTests
     [InlineData("[10.0.0.1]:5000")]
     [InlineData("../etc")]
     [InlineData("a?b")]
-    public void Anything_else_is_none(string registry) => RegistryHost.IsValid(registry).ShouldBeFalse();
+    public void Anything_else_is_none(string registry) => RegistryName.IsValid(registry).ShouldBeFalse();
 
     [Fact]
-    public void A_registry_has_at_most_260_characters() => RegistryHost.IsValid($"{string.Join('.', Enumerable.Repeat("abc", 70))}").ShouldBeFalse();
+    public void A_registry_has_at_most_260_characters() => RegistryName.IsValid($"{string.Join('.', Enumerable.Repeat("abc", 70))}").ShouldBeFalse();
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Tests.Support;
 

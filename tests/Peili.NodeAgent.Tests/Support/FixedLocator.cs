@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.Support;
 

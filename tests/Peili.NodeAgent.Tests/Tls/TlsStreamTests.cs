@@ -11,10 +11,9 @@ using Peili.AgentApi.Security;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Tls;
 
 namespace Peili.NodeAgent.Tests.Tls;
 

@@ -4,10 +4,8 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
-using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Metrics;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

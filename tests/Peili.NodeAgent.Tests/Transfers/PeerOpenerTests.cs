@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.Metrics;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

@@ -1,4 +1,4 @@
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

@@ -1,5 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

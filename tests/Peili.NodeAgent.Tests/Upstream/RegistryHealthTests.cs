@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 

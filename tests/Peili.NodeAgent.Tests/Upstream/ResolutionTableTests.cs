@@ -1,5 +1,5 @@
 using Peili.LocalCluster;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Upstream;

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Upstream;

@@ -8,7 +8,7 @@ using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Peili.Containerd;
 using Peili.Hosting;
-using Peili.NodeAgent.Control;
-using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.NodeSetup;
 using Peili.Pages;
 
 namespace Peili.NodeAgent.Operations.Page;

@@ -3,9 +3,9 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Peili.Containerd;
-using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry.Lists;
 

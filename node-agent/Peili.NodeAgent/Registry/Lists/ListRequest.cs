@@ -1,3 +1,5 @@
+using Peili.NodeAgent.Protocol;
+
 namespace Peili.NodeAgent.Registry.Lists;
 
 /// <summary>A request for a list: <c>/v2/&lt;name&gt;/tags/list</c> or <c>/v2/&lt;name&gt;/referrers/&lt;digest&gt;</c>.</summary>

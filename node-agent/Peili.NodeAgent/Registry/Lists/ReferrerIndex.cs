@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Peili.Containerd;
+using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry.Lists;
 

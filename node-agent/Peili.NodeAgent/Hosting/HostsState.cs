@@ -1,6 +1,0 @@
-namespace Peili.NodeAgent.Hosting;
-
-/// <summary>How containerd's hosts stand.</summary>
-/// <param name="Step">What was done.</param>
-/// <param name="Reason">The reason why it failed, or why single files were left out; null if all is done.</param>
-internal sealed record HostsState(HostsStep Step, string? Reason);
