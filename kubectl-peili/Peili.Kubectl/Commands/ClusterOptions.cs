@@ -63,7 +63,7 @@ internal static class ClusterOptions
         var configuration = file is null
             ? ClusterConfiguration.BuildDefaultConfig(context)
             : ClusterConfiguration.Build(KubeConfig.Load(file), context);
-        var options = new ApiClientOptions { UserAgent = $"kubectl-peili/{PluginVersion.Current}", Reads = ReadPipeline.Instance };
+        var options = new ApiClientOptions { UserAgent = $"kubectl-peili/{PluginVersion.Current}" };
         timeout = timeout > TimeSpan.Zero ? timeout : options.Timeout;
         return new Installation(
             new ApiClient(configuration, options with { Timeout = longest < timeout ? longest.Value : timeout }),

@@ -1,32 +1,38 @@
-using System.Net;
-using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using k8s;
 using k8s.Exceptions;
 
 namespace Peili.Kubernetes.Configuration;
 
-/// <summary>Where the API server is and who calls it: KubernetesClient's configuration, and what kubectl knows besides.</summary>
-public sealed class ClusterConfiguration : k8s.KubernetesClientConfiguration
+/// <summary>KubernetesClient's configuration, with the settings of kubectl that it lacks.</summary>
+public sealed class ClusterConfiguration : KubernetesClientConfiguration
 {
     private const string ServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-    /// <summary>Makes one that says nothing yet.</summary>
-    public ClusterConfiguration() => Namespace = "default";
+    /// <summary>Creates an empty configuration.</summary>
+    public ClusterConfiguration()
+    {
+    }
 
-    /// <summary>A file of the authorities that the server's certificate may be of, PEM, read for every connection; null for those of the data, else of the machine.</summary>
+    /// <summary>Copies the package's settings, except its certificate authority: <see cref="ServerTrust"/> loads that.</summary>
+    internal ClusterConfiguration(KubernetesClientConfiguration source)
+    {
+        (Host, TlsServerName, SkipTlsVerify) = (source.Host, source.TlsServerName, source.SkipTlsVerify);
+        (AccessToken, TokenProvider, Username, Password) = (source.AccessToken, source.TokenProvider, source.Username, source.Password);
+        (ClientCertificateData, ClientCertificateKeyData) = (source.ClientCertificateData, source.ClientCertificateKeyData);
+        Namespace = source.Namespace?.Trim() is { Length: > 0 } name ? name : "default";
+    }
+
+    /// <summary>A PEM file with the server's certificate authorities, read for every connection. Defaults to those of the machine.</summary>
     public string? CertificateAuthority { get; set; }
 
-    /// <summary>The authorities, PEM; it counts before the file.</summary>
+    /// <summary>The certificate authorities as PEM. Takes precedence over the file.</summary>
     public string? CertificateAuthorityData { get; set; }
 
-    /// <summary>The caller's certificate, with its key; null for none.</summary>
-    public X509Certificate2? ClientCertificate { get; set; }
-
-    /// <summary>The proxy (http, https, socks5); null for what the environment says.</summary>
+    /// <summary>The proxy (http, https, socks5). Defaults to that of the environment.</summary>
     public Uri? ProxyUrl { get; set; }
 
-    /// <summary>As whom the caller acts; null for the caller itself.</summary>
+    /// <summary>The user to impersonate; null for none.</summary>
     public Impersonation? Impersonation { get; set; }
 
     /// <summary>What kubectl would use: KUBECONFIG, else ~/.kube/config, else the pod's service account.</summary>
@@ -60,54 +66,17 @@ public sealed class ClusterConfiguration : k8s.KubernetesClientConfiguration
                 "not in a cluster: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set (or KUBECONFIG, outside), and the pod must have the token of its service account");
         }
 
-        // Its authority and its token are replaced while the pod runs, and are followed here.
-        var pod = ReadPod();
-        return new ClusterConfiguration
-        {
-            Host = pod.Host,
-            Namespace = pod.Namespace?.Trim() is { Length: > 0 } own ? own : "default",
-            CertificateAuthority = Path.Combine(serviceAccount, "ca.crt"),
-            TokenProvider = new TokenFileCredentials(Path.Combine(serviceAccount, "token"), time),
-        };
-    }
-
-    /// <summary>Connections to this server, none of which is open yet.</summary>
-    /// <param name="certificate">The caller's certificate, where it is not <see cref="ClientCertificate"/>.</param>
-    /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
-    internal SocketsHttpHandler CreateHandler(X509Certificate2? certificate)
-    {
-        var trust = new ServerTrust(this);
-        trust.Authorities();
-        var handler = new SocketsHttpHandler
-        {
-            SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, served, chain, errors) => trust.Accept(served, chain, errors) },
-        };
-        if ((certificate ?? ClientCertificate) is { } shown)
-        {
-            handler.SslOptions.ClientCertificates = [shown];
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => shown;
-        }
-
-        if (ProxyUrl is { } proxy)
-        {
-            handler.Proxy = new WebProxy(proxy)
-            {
-                Credentials = proxy.UserInfo.Split(':', 2) is [{ Length: > 0 } user, .. var password]
-                    ? new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(string.Concat(password)))
-                    : null,
-            };
-        }
-
-        return handler;
-    }
-
-    private static k8s.KubernetesClientConfiguration ReadPod()
-    {
         try
         {
-            return InClusterConfig();
+            // The kubelet replaces authority and token while the pod runs. The package would notice neither a new authority nor a 401.
+            return new ClusterConfiguration(InClusterConfig())
+            {
+                CertificateAuthority = Path.Combine(serviceAccount, "ca.crt"),
+                TokenProvider = new TokenFileCredentials(Path.Combine(serviceAccount, "token"), time),
+            };
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or FormatException or OverflowException)
+        catch (Exception exception) when (
+            exception is IOException or UnauthorizedAccessException or CryptographicException or FormatException or OverflowException)
         {
             throw new KubeConfigException($"the pod's service account or KUBERNETES_SERVICE_PORT cannot be read: {exception.Message}", exception);
         }

@@ -89,16 +89,17 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
     // Standard error is the caller's: what a plugin has to say to a person gets there.
     private Process Start()
     {
-        var start = new ProcessStartInfo(Find(exec.Command), exec.Arguments)
+        var start = new ProcessStartInfo(Find(exec.Command), exec.Arguments?.Select(argument => argument ?? "") ?? [])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             StandardOutputEncoding = Encoding.UTF8,
         };
-        foreach (var variable in exec.EnvironmentVariables)
+        foreach (var variable in exec.EnvironmentVariables ?? [])
         {
-            start.Environment[variable["name"]] = variable["value"];
+            var name = variable?.GetValueOrDefault("name") ?? throw Wrong("has an entry in env without a name");
+            start.Environment[name] = variable.GetValueOrDefault("value") ?? "";
         }
 
         var spec = new JsonObject { ["interactive"] = false };

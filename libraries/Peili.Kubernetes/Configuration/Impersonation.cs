@@ -1,3 +1,5 @@
+using System.Net.Http.Headers;
+
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>As whom a caller acts.</summary>
@@ -14,4 +16,23 @@ public sealed record Impersonation
 
     /// <summary>More about the user.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Extra { get; init; } = new Dictionary<string, IReadOnlyList<string>>();
+
+    internal void AddTo(HttpRequestHeaders headers)
+    {
+        Add("User", [User]);
+        Add("Uid", Uid is null ? [] : [Uid]);
+        Add("Group", Groups);
+        foreach (var (name, values) in Extra)
+        {
+            Add($"Extra-{Uri.EscapeDataString(name)}", values);
+        }
+
+        void Add(string name, IReadOnlyList<string> values)
+        {
+            if (values.Count > 0)
+            {
+                headers.TryAddWithoutValidation($"Impersonate-{name}", values);
+            }
+        }
+    }
 }

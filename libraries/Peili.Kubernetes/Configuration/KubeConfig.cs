@@ -71,14 +71,8 @@ public sealed record KubeConfig
         var found = Contexts.TryGetValue(name, out var entry)
             ? entry()
             : throw new KubeConfigException($"{Source} has no context \"{name}\"; it has: {NamesOf(Contexts)}");
-        var configuration = KubeConfigFile.ReadCluster(Follow(found, "cluster", Clusters) ?? throw found.Wrong("cluster", "must be set"));
-        configuration.Namespace = found.Optional("namespace") ?? configuration.Namespace;
-        if (Follow(found, "user", Users) is { } user)
-        {
-            KubeConfigFile.ReadUser(user, configuration, time);
-        }
-
-        return configuration;
+        var cluster = Follow(found, "cluster", Clusters) ?? throw found.Wrong("cluster", "must be set");
+        return KubeConfigContext.Resolve(found.Optional("namespace"), cluster, Follow(found, "user", Users), time);
     }
 
     private static string NamesOf(IReadOnlyDictionary<string, Func<YamlFields>> entries) =>

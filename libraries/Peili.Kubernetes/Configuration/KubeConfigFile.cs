@@ -1,7 +1,4 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using k8s.Exceptions;
-using k8s.KubeConfigModels;
 using Peili.Shared;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
@@ -9,8 +6,8 @@ using YamlDotNet.RepresentationModel;
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>
-/// Reads one kubeconfig file. KubernetesClient's own reader refuses files that kubectl reads (as-user-extra, for one), has no place for proxy-url and tokenFile, and
-/// does not say where a mistake is.
+/// Splits a kubeconfig file into its entries. KubernetesClient reads only those in use: it rejects a whole file for an empty entry or
+/// a second document, and has no limit on size or depth.
 /// </summary>
 internal static class KubeConfigFile
 {
@@ -59,49 +56,6 @@ internal static class KubeConfigFile
         return yaml.Documents is [{ RootNode: var root }, ..] ? Read(path, new YamlFields(path, "", root)) : new KubeConfig { Source = path };
     }
 
-    /// <summary>The server of a cluster.</summary>
-    /// <exception cref="KubeConfigException">Something in it is wrong.</exception>
-    public static ClusterConfiguration ReadCluster(YamlFields fields) => new()
-    {
-        Host = (fields.Address("server", "https", "http") ?? throw fields.Wrong("server", "must be set")).OriginalString,
-        TlsServerName = fields.Optional("tls-server-name"),
-        SkipTlsVerify = fields.Flag("insecure-skip-tls-verify"),
-        CertificateAuthority = fields.PathTo("certificate-authority"),
-        CertificateAuthorityData = fields.Data("certificate-authority-data"),
-        ProxyUrl = fields.Address("proxy-url", "http", "https", "socks5"),
-    };
-
-    /// <summary>Who calls. Of several credentials that one counts that kubectl takes.</summary>
-    /// <exception cref="KubeConfigException">Something in it is wrong.</exception>
-    public static void ReadUser(YamlFields fields, ClusterConfiguration into, TimeProvider time)
-    {
-        if (fields.Child("auth-provider") is { } provider)
-        {
-            throw fields.Wrong("auth-provider", $"{provider.Optional("name")} is of the past: use an exec plugin");
-        }
-
-        into.Impersonation = ReadImpersonation(fields);
-        if (fields.PathTo("tokenFile") is { } file)
-        {
-            into.TokenProvider = new TokenFileCredentials(file, time);
-        }
-        else if (fields.Optional("token")?.Trim() is { Length: > 0 } token)
-        {
-            into.AccessToken = Credential.IsToken(token) ? token : throw fields.Wrong("token", "must be one word");
-        }
-        else if (fields.Optional("username") is { } name)
-        {
-            (into.Username, into.Password) = (name, fields.Optional("password"));
-        }
-        else if (fields.Child("exec") is { } exec)
-        {
-            into.TokenProvider = new ExecCredentials(ReadExec(exec), into, time, exec.Place);
-            return;
-        }
-
-        ReadCertificate(fields, into);
-    }
-
     private static KubeConfig Read(string path, YamlFields fields) => new()
     {
         Source = path,
@@ -132,73 +86,5 @@ internal static class KubeConfigFile
         var line = exception.Start.Line;
         var tab = new[] { line, line + 1, line - 1 }.FirstOrDefault(near => near > 0 && near <= lines.Length && lines[near - 1].TakeWhile(char.IsWhiteSpace).Contains('\t'));
         return tab > 0 ? (tab, "the line begins with a tab, must be spaces") : (line, exception.Message);
-    }
-
-    private static void ReadCertificate(YamlFields fields, ClusterConfiguration into)
-    {
-        if (ReadPem(fields, "client-certificate") is not { } certificate)
-        {
-            return;
-        }
-
-        var key = ReadPem(fields, "client-key") ?? throw fields.Wrong("client-certificate", "is set: client-key must be, too");
-        try
-        {
-            into.ClientCertificate = X509Certificate2.CreateFromPem(certificate, key);
-        }
-        catch (CryptographicException exception)
-        {
-            throw fields.Wrong("client-certificate", $"and client-key are no certificate and its key: {exception.Message}", exception);
-        }
-    }
-
-    /// <summary>What stands there as data, else in the file that is named, as kubectl takes them.</summary>
-    private static string? ReadPem(YamlFields fields, string name)
-    {
-        try
-        {
-            return fields.Data($"{name}-data") ?? (fields.PathTo(name) is { } path ? File.ReadAllText(path) : null);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            throw fields.Wrong(name, $"cannot be read: {exception.Message}", exception);
-        }
-    }
-
-    private static Impersonation? ReadImpersonation(YamlFields fields)
-    {
-        var (uid, groups, extra) = (fields.Optional("as-uid"), fields.Texts("as-groups"), fields.Child("as-user-extra"));
-        if (fields.Optional("as") is not { } user)
-        {
-            return uid is null && groups.Count == 0 && extra is null ? null : throw fields.Wrong("as", "must be set, with as-uid, as-groups or as-user-extra");
-        }
-
-        return new Impersonation
-        {
-            User = user,
-            Uid = uid,
-            Groups = groups,
-            Extra = extra?.Names.ToDictionary(name => name, extra.Texts) ?? [],
-        };
-    }
-
-    private static ExternalExecution ReadExec(YamlFields fields)
-    {
-        if (fields.Optional("interactiveMode") == "Always")
-        {
-            throw fields.Wrong("interactiveMode", "is Always, and there is no terminal to ask a person: use a plugin that can do without");
-        }
-
-        var (command, version) = (fields.Required("command"), fields.Required("apiVersion"));
-        return new ExternalExecution
-        {
-            ApiVersion = ExecCredentials.Versions.Contains(version) ? version : throw fields.Wrong("apiVersion", $"is {version}, must be {string.Join(" or ", ExecCredentials.Versions)}"),
-            Command = command.Contains('/', StringComparison.Ordinal) ? fields.PathTo("command") : command,
-            Arguments = [.. fields.Texts("args")],
-            EnvironmentVariables =
-                [.. fields.Children("env").Select(variable => new Dictionary<string, string> { ["name"] = variable.Required("name"), ["value"] = variable.Optional("value") ?? "" })],
-            InstallHint = fields.Optional("installHint"),
-            ProvideClusterInfo = fields.Flag("provideClusterInfo"),
-        };
     }
 }

@@ -5,13 +5,15 @@ using k8s.Exceptions;
 
 namespace Peili.Kubernetes.Configuration;
 
-/// <summary>Decides whether a server's certificate is the cluster's. A file of authorities that changes is read again.</summary>
-internal sealed class ServerTrust(ClusterConfiguration cluster)
+/// <summary>
+/// Corrects KubernetesClient's check of the server's certificate. Alone it accepts a wrong host name, trusts the machine's authorities
+/// besides the cluster's, and loads only the first certificate of a bundle, once.
+/// </summary>
+internal static class ServerTrust
 {
-    private readonly Lock _lock = new();
-    private (string Pem, X509Certificate2Collection Authorities)? _read;
+    private const SslPolicyErrors ChainErrors = SslPolicyErrors.RemoteCertificateChainErrors;
 
-    /// <summary>The authorities, PEM; null for the machine's own.</summary>
+    /// <summary>The authorities as PEM; null for the machine's own.</summary>
     /// <exception cref="KubeConfigException">Their file cannot be read.</exception>
     public static string? PemOf(ClusterConfiguration cluster)
     {
@@ -25,63 +27,29 @@ internal sealed class ServerTrust(ClusterConfiguration cluster)
         }
     }
 
-    public bool Accept(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    /// <summary>Returns the check for each handshake; null if the machine's authorities apply.</summary>
+    /// <exception cref="KubeConfigException">The authorities cannot be read.</exception>
+    public static RemoteCertificateValidationCallback? CallbackOf(ClusterConfiguration cluster) => Load(cluster) is null
+        ? null
+        : (sender, certificate, chain, errors) => (errors & ~ChainErrors) == SslPolicyErrors.None
+            && k8s.Kubernetes.CertificateValidationCallBack(sender, Load(cluster), certificate, chain, ChainErrors);
+
+    private static X509Certificate2Collection? Load(ClusterConfiguration cluster)
     {
-        if (cluster.SkipTlsVerify)
-        {
-            return true;
-        }
-
-        if (certificate is not X509Certificate2 served || (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) != SslPolicyErrors.None)
-        {
-            return false;
-        }
-
-        if (Authorities() is not { } authorities)
-        {
-            return errors == SslPolicyErrors.None;
-        }
-
-        using var ours = new X509Chain();
-        ours.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        ours.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        ours.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        ours.ChainPolicy.ApplicationPolicy.Add(new Oid("1.3.6.1.5.5.7.3.1")); // server authentication
-        if (chain is not null)
-        {
-            ours.ChainPolicy.ExtraStore.AddRange(chain.ChainPolicy.ExtraStore);
-        }
-
-        return ours.Build(served);
-    }
-
-    /// <exception cref="KubeConfigException">They cannot be read.</exception>
-    public X509Certificate2Collection? Authorities()
-    {
-        // Read for every handshake: the time of a file in a pod tells nothing, for it is a link whose target is exchanged two folders further.
         if (PemOf(cluster) is not { } pem)
         {
             return null;
         }
 
-        lock (_lock)
+        try
         {
-            if (_read?.Pem != pem)
-            {
-                var authorities = new X509Certificate2Collection();
-                try
-                {
-                    authorities.ImportFromPem(pem);
-                }
-                catch (CryptographicException exception)
-                {
-                    throw new KubeConfigException($"the certificate authority is no PEM: {exception.Message}", exception);
-                }
-
-                _read = (pem, authorities);
-            }
-
-            return _read.Value.Authorities;
+            var authorities = new X509Certificate2Collection();
+            authorities.ImportFromPem(pem);
+            return authorities;
+        }
+        catch (CryptographicException exception)
+        {
+            throw new KubeConfigException($"the certificate authority is no PEM: {exception.Message}", exception);
         }
     }
 }

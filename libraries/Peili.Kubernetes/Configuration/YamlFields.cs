@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Text;
+using k8s;
 using k8s.Exceptions;
+using k8s.KubeConfigModels;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -35,13 +37,26 @@ internal sealed class YamlFields
 
     public string Required(string name) => Optional(name) ?? throw Wrong(name, "must be set");
 
-    /// <summary>A truth, as YAML 1.1 and kubectl know it.</summary>
-    public bool Flag(string name) => Optional(name)?.ToLowerInvariant() switch
+    /// <summary>Has KubernetesClient read these fields, as the only entry of a kubeconfig.</summary>
+    /// <param name="kind">The kind of entry: cluster or user.</param>
+    /// <param name="names">The fields. Empty ones are left out.</param>
+    public K8SConfiguration Load(string kind, params string[] names)
     {
-        null or "false" or "no" or "off" or "n" => false,
-        "true" or "yes" or "on" or "y" => true,
-        _ => throw Wrong(name, "must be true or false"),
-    };
+        var fields = names.Where(name => Find(name) is { } node && (node is not YamlScalarNode || Optional(name) is not null))
+            .Select(name => KeyValuePair.Create((YamlNode)name, Find(name)!));
+        var entry = new YamlMappingNode { { "name", kind }, { kind, new YamlMappingNode(fields) } };
+        using var text = new StringWriter();
+        new YamlStream(new YamlDocument(new YamlMappingNode { { $"{kind}s", new YamlSequenceNode(entry) } })).Save(text, assignAnchors: false);
+        try
+        {
+            using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text.ToString()));
+            return KubernetesClientConfiguration.LoadKubeConfig(stream);
+        }
+        catch (YamlException exception)
+        {
+            throw new KubeConfigException($"{Place} has a field of the wrong type: {exception.GetBaseException().Message}", exception);
+        }
+    }
 
     /// <summary>A URL with one of these schemes; the first is that of one without.</summary>
     public Uri? Address(string name, params ReadOnlySpan<string> schemes)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Unicode;
 using System.Threading.Channels;
 using k8s.Exceptions;
 using k8s.Models;
@@ -19,15 +20,15 @@ public sealed class EventRecorder
     private const string NamespaceOfClusterObjects = "kube-system";
     private const int MaxWaiting = 1000;
     private const int MaxSeries = 4096;
-    private const int MaxNote = 1024;
+    private const int MaxNoteBytes = 1024;
     private const int MaxNamePrefix = 200;
 
     private readonly ApiClient _client;
     private readonly EventRecorderOptions _options;
-    private readonly Channel<(EventKey Key, ClusterEvent Event)> _waiting =
-        Channel.CreateBounded<(EventKey, ClusterEvent)>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<ClusterEvent> _waiting =
+        Channel.CreateBounded<ClusterEvent>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private readonly Dictionary<EventKey, RecordedSeries> _series = [];
+    private readonly Dictionary<(string? Uid, string? Name, string? Type, string? Reason, string? Action, string? Note), RecordedSeries> _series = [];
 
     /// <summary>Makes a recorder; <see cref="RunAsync"/> does the writing.</summary>
     public EventRecorder(ApiClient client, EventRecorderOptions options)
@@ -43,7 +44,7 @@ public sealed class EventRecorder
     /// <param name="isWarning">Whether a person should look.</param>
     /// <param name="reason">Why, for a program: one word in CamelCase.</param>
     /// <param name="action">What was done or tried, one word in CamelCase.</param>
-    /// <param name="note">What happened, for a person; at most 1024 characters of it are kept.</param>
+    /// <param name="note">What happened, for a person; at most 1024 bytes of it are kept.</param>
     public void Record<T>(ResourceKind<T> kind, T regarding, bool isWarning, string reason, string action, string note)
         where T : ApiObject
     {
@@ -51,7 +52,7 @@ public sealed class EventRecorder
         ArgumentNullException.ThrowIfNull(regarding);
         ArgumentNullException.ThrowIfNull(note);
         var (meta, type) = (regarding.Metadata, isWarning ? "Warning" : "Normal");
-        var kept = note.Length <= MaxNote ? note : note[..MaxNote];
+        Utf8.FromUtf16(note, stackalloc byte[MaxNoteBytes], out var fitting, out _);
         var now = _client.Time.GetUtcNow();
         var recorded = new ClusterEvent
         {
@@ -62,7 +63,7 @@ public sealed class EventRecorder
             Type = type,
             Reason = reason,
             Action = action,
-            Note = kept,
+            Note = note[..fitting],
             Regarding = new V1ObjectReference
             {
                 ApiVersion = kind.ApiVersion,
@@ -73,7 +74,7 @@ public sealed class EventRecorder
                 ResourceVersion = meta.ResourceVersion,
             },
         };
-        _waiting.Writer.TryWrite((new EventKey(meta.Uid, meta.Name, type, reason, action, kept), recorded));
+        _waiting.Writer.TryWrite(recorded);
     }
 
     /// <summary>Writes what is recorded, until the token fires.</summary>
@@ -96,7 +97,7 @@ public sealed class EventRecorder
 
                 while (_waiting.Reader.TryRead(out var next))
                 {
-                    await TakeAsync(next.Key, next.Event, cancellationToken);
+                    await TakeAsync(next, cancellationToken);
                 }
             }
         }
@@ -106,8 +107,9 @@ public sealed class EventRecorder
         }
     }
 
-    private async Task TakeAsync(EventKey key, ClusterEvent recorded, CancellationToken cancellationToken)
+    private async Task TakeAsync(ClusterEvent recorded, CancellationToken cancellationToken)
     {
+        var key = (recorded.Regarding!.Uid, recorded.Regarding.Name, recorded.Type, recorded.Reason, recorded.Action, recorded.Note);
         var seenAt = recorded.EventTime!.Value;
         if (_series.TryGetValue(key, out var series) && seenAt - series.LastSeen < _options.SeriesTimeout)
         {
@@ -121,45 +123,48 @@ public sealed class EventRecorder
             _series.Remove(_series.MinBy(entry => entry.Value.LastSeen).Key);
         }
 
-        _series[key] = new RecordedSeries(recorded.Key, seenAt);
-        await TryAsync(() => _client.CreateAsync(ClusterEvent.ResourceKind, recorded, cancellationToken));
+        await TryWriteAsync(_series[key] = new RecordedSeries(recorded), cancellationToken);
     }
 
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
-        var now = _client.Time.GetUtcNow();
+        var isAvailable = true;
         foreach (var (key, series) in _series.ToList())
         {
-            if (series.Count > series.Written)
-            {
-                series.Written = series.Count;
-                await TryAsync(() => _client.PatchAsync(ClusterEvent.ResourceKind, series.Key, SeriesOf(series), cancellationToken));
-            }
-            else if (now - series.LastSeen >= _options.SeriesTimeout)
+            isAvailable = isAvailable && (series.Count == series.Written || await TryWriteAsync(series, cancellationToken));
+            if (_client.Time.GetUtcNow() - series.LastSeen >= _options.SeriesTimeout)
             {
                 _series.Remove(key);
             }
         }
     }
 
-    // An event that is gone meanwhile was old; one that was never written stays unwritten. Both are no loss worth an effort.
-    private async Task TryAsync(Func<Task> write)
+    /// <summary>Updates the count, or creates the event if it is missing. False if the server is unavailable: the next flush retries.</summary>
+    private async Task<bool> TryWriteAsync(RecordedSeries series, CancellationToken cancellationToken)
     {
+        var counted = series.Count > 1 ? new EventSeries(series.Count, series.LastSeen) : null;
         try
         {
-            await write();
+            if (counted is null || await _client.PatchAsync(ClusterEvent.ResourceKind, series.First.Key, PatchOf(counted), cancellationToken) is null)
+            {
+                await _client.CreateAsync(ClusterEvent.ResourceKind, series.First with { Series = counted }, cancellationToken);
+            }
         }
         catch (Exception exception) when (exception is ApiException or KubeConfigException)
         {
             _options.Failed?.Invoke(exception);
+            if (exception is not ApiException { IsTransient: false })
+            {
+                return false;
+            }
         }
+
+        series.Written = series.Count;
+        return true;
     }
 
-    private static Patch SeriesOf(RecordedSeries series) => Patch.Merge(new JsonObject
-    {
-        ["series"] = JsonSerializer.SerializeToNode(
-            new EventSeries(series.Count, series.LastSeen), Serialization.ModelJson.Default.EventSeries),
-    });
+    private static Patch PatchOf(EventSeries series) =>
+        Patch.Merge(new JsonObject { ["series"] = JsonSerializer.SerializeToNode(series, Serialization.ModelJson.Default.EventSeries) });
 
     private static string NameFor(string name) =>
         string.Create(CultureInfo.InvariantCulture, $"{(name.Length <= MaxNamePrefix ? name : name[..MaxNamePrefix]).TrimEnd('.', '-')}.{Guid.NewGuid():N}");

@@ -15,6 +15,6 @@ public sealed record EventRecorderOptions
     /// <summary>How long after it was last seen an event counts as another when it is seen again.</summary>
     public TimeSpan SeriesTimeout { get; init; } = TimeSpan.FromMinutes(6);
 
-    /// <summary>Told of each event that could not be written; it is not tried again.</summary>
+    /// <summary>Called for each failed write of an event.</summary>
     public Action<Exception>? Failed { get; init; }
 }

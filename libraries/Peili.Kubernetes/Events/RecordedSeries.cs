@@ -2,14 +2,15 @@ using Peili.Kubernetes.Models;
 
 namespace Peili.Kubernetes.Events;
 
-/// <summary>An event that was written, and how often it was seen since.</summary>
-internal sealed class RecordedSeries(NamespacedName key, DateTimeOffset now)
+/// <summary>An event and its repetitions.</summary>
+internal sealed class RecordedSeries(ClusterEvent first)
 {
-    public NamespacedName Key => key;
+    public ClusterEvent First => first;
 
     public int Count { get; set; } = 1;
 
-    public int Written { get; set; } = 1;
+    /// <summary>The count that needs no further write; 0 until the event is created.</summary>
+    public int Written { get; set; }
 
-    public DateTimeOffset LastSeen { get; set; } = now;
+    public DateTimeOffset LastSeen { get; set; } = first.EventTime!.Value;
 }

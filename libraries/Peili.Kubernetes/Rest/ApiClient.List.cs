@@ -6,6 +6,8 @@ namespace Peili.Kubernetes.Rest;
 
 public sealed partial class ApiClient
 {
+    private const int MaxListAttempts = 3;
+
     /// <summary>Reads all objects of a kind, page by page; each page has the whole of the bound of a call.</summary>
     public Task<ResourceList<T>> ListAsync<T>(ResourceKind<T> kind, ListOptions options, CancellationToken cancellationToken)
         where T : ApiObject =>
@@ -19,20 +21,22 @@ public sealed partial class ApiClient
         where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(options);
-        var path = Checked(kind).PathOf(options.Namespace);
-        try
+        var path = kind.PathOf(options.Namespace);
+        for (var attempt = 1; ; attempt++)
         {
-            return await ListAsync(kind, path, options, trim, _options.PageSize, cancellationToken);
-        }
-        catch (ApiException exception) when (exception.IsExpired)
-        {
-            // The version that the pages were of is gone. At once, there is nothing to expire.
-            return await ListAsync(kind, path, options, trim, pageSize: 0, cancellationToken);
+            try
+            {
+                return await ReadPagesAsync(kind, path, options, trim, cancellationToken);
+            }
+            catch (ApiException exception) when (exception.IsExpired && attempt < MaxListAttempts)
+            {
+                // The continue token has expired. Start over in pages: a whole list of 5,000 nodes exceeds the limit of an answer.
+            }
         }
     }
 
-    private async Task<ResourceList<T>> ListAsync<T>(
-        ResourceKind<T> kind, string path, ListOptions options, Func<T, T> trim, int pageSize, CancellationToken cancellationToken)
+    private async Task<ResourceList<T>> ReadPagesAsync<T>(
+        ResourceKind<T> kind, string path, ListOptions options, Func<T, T> trim, CancellationToken cancellationToken)
         where T : ApiObject
     {
         var items = new List<T>();
@@ -42,7 +46,7 @@ public sealed partial class ApiClient
             var request = new ApiRequest(HttpMethod.Get, path)
                 .With("labelSelector", options.LabelSelector)
                 .With("fieldSelector", options.FieldSelector)
-                .With("limit", pageSize == 0 ? null : pageSize.ToString(CultureInfo.InvariantCulture))
+                .With("limit", _options.PageSize.ToString(CultureInfo.InvariantCulture))
                 .With("continue", rest);
             var page = await CallAsync(request, cancellationToken);
             try

@@ -20,7 +20,7 @@ public sealed partial class ApiClient
         where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(options);
-        var request = new ApiRequest(HttpMethod.Get, Checked(kind).PathOf(options.Objects.Namespace))
+        var request = new ApiRequest(HttpMethod.Get, kind.PathOf(options.Objects.Namespace))
             .With("labelSelector", options.Objects.LabelSelector)
             .With("fieldSelector", options.Objects.FieldSelector)
             .With("watch", "true")
@@ -29,7 +29,8 @@ public sealed partial class ApiClient
             .With("timeoutSeconds", ((int)options.Timeout.TotalSeconds).ToString(CultureInfo.InvariantCulture));
 
         using var deadline = new CallDeadline(_options.Timeout, _options.TimeProvider, cancellationToken);
-        using var answer = await GuardAsync(_connection.SendAsync(request, deadline), request, cancellationToken);
+        var opening = _retries.ExecuteAsync(() => _connection.SendAsync(request, deadline), isRead: false, deadline);
+        using var answer = await GuardAsync(opening, request, cancellationToken);
         deadline.Restart(options.Timeout + options.Grace);
         await using var stream = await answer.Content.ReadAsStreamAsync(deadline.Token);
         await using var lines = new LineReader(stream, _options.MaxEventBytes);

@@ -17,19 +17,18 @@ public sealed partial class ApiClient : IDisposable
 {
     private readonly ApiConnection _connection;
     private readonly ApiClientOptions _options;
+    private readonly RetryPipeline _retries;
 
-    /// <summary>Makes a client. Nothing is connected yet.</summary>
+    /// <summary>Creates a client. It connects with the first request.</summary>
+    /// <param name="configuration">The server and the credentials.</param>
+    /// <param name="options">Limits of the calls.</param>
+    /// <param name="handlers">Additional handlers in KubernetesClient's chain.</param>
     /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
-    public ApiClient(ClusterConfiguration configuration, ApiClientOptions? options = null)
-        : this(configuration, options, null)
+    public ApiClient(ClusterConfiguration configuration, ApiClientOptions? options = null, params DelegatingHandler[] handlers)
     {
-    }
-
-    internal ApiClient(ClusterConfiguration configuration, ApiClientOptions? options, HttpMessageHandler? handler)
-    {
-        ArgumentNullException.ThrowIfNull(configuration);
         _options = options ?? new ApiClientOptions();
-        _connection = new ApiConnection(configuration, _options, handler);
+        _connection = new ApiConnection(configuration, _options, handlers);
+        _retries = new RetryPipeline(_options.TimeProvider);
     }
 
     internal TimeProvider Time => _options.TimeProvider;
@@ -37,20 +36,20 @@ public sealed partial class ApiClient : IDisposable
     /// <summary>Reads an object; null where there is none.</summary>
     public Task<T?> GetAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
         where T : ApiObject =>
-        OrNullAsync(CallAsync(new ApiRequest(HttpMethod.Get, Checked(kind).PathOf(key)), kind, cancellationToken));
+        OrNullAsync(CallAsync(new ApiRequest(HttpMethod.Get, kind.PathOf(key)), kind, cancellationToken));
 
     /// <summary>Creates an object.</summary>
     /// <exception cref="ApiException">It is there already (<see cref="ApiException.IsAlreadyExists"/>), among other reasons.</exception>
     public Task<T> CreateAsync<T>(ResourceKind<T> kind, T created, CancellationToken cancellationToken)
         where T : ApiObject =>
         CallAsync(
-            new ApiRequest(HttpMethod.Post, Checked(kind).PathOf(created.Metadata.Namespace)) { Body = ToJson(kind, created) }, kind, cancellationToken);
+            new ApiRequest(HttpMethod.Post, kind.PathOf(created.Metadata.Namespace)) { Body = ToJson(kind, created) }, kind, cancellationToken);
 
     /// <summary>Replaces an object, or a subresource such as <c>status</c>.</summary>
     /// <exception cref="ApiException">It is no longer of the given resourceVersion (<see cref="ApiException.IsConflict"/>), among other reasons.</exception>
     public Task<T> ReplaceAsync<T>(ResourceKind<T> kind, T changed, CancellationToken cancellationToken, string? subresource = null)
         where T : ApiObject =>
-        CallAsync(new ApiRequest(HttpMethod.Put, Checked(kind).PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
+        CallAsync(new ApiRequest(HttpMethod.Put, kind.PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
 
     /// <summary>
     /// Server-side apply: the object is to have these fields, and no others that this manager applied before. It is created where it is not there.
@@ -65,7 +64,7 @@ public sealed partial class ApiClient : IDisposable
         ResourceKind<T> kind, T applied, string fieldManager, CancellationToken cancellationToken, bool force = true, string? subresource = null)
         where T : ApiObject =>
         CallAsync(
-            new ApiRequest(HttpMethod.Patch, Checked(kind).PathOf(applied.Key, subresource))
+            new ApiRequest(HttpMethod.Patch, kind.PathOf(applied.Key, subresource))
             {
                 Body = ToJson(kind, applied),
                 ContentType = "application/apply-patch+yaml",
@@ -79,7 +78,7 @@ public sealed partial class ApiClient : IDisposable
     {
         ArgumentNullException.ThrowIfNull(patch);
         return OrNullAsync(CallAsync(
-            new ApiRequest(HttpMethod.Patch, Checked(kind).PathOf(key, subresource))
+            new ApiRequest(HttpMethod.Patch, kind.PathOf(key, subresource))
             {
                 Body = JsonSerializer.SerializeToUtf8Bytes(patch.Body, ModelJson.Default.JsonNode),
                 ContentType = patch.ContentType,
@@ -93,7 +92,7 @@ public sealed partial class ApiClient : IDisposable
         where T : ApiObject
     {
         // The answer is a Status or the object: nothing that the record has to fit.
-        var request = new ApiRequest(HttpMethod.Delete, Checked(kind).PathOf(key));
+        var request = new ApiRequest(HttpMethod.Delete, kind.PathOf(key));
         return await OrNullAsync(CallAsync(request, ModelJson.Default.JsonObject, cancellationToken)) is not null;
     }
 
@@ -136,9 +135,7 @@ public sealed partial class ApiClient : IDisposable
         using var deadline = new CallDeadline(_options.Timeout, _options.TimeProvider, cancellationToken);
         try
         {
-            return request.Method == HttpMethod.Get
-                ? await _options.Reads.ExecuteAsync(async _ => await AttemptAsync(request, deadline), deadline.Token)
-                : await AttemptAsync(request, deadline);
+            return await _retries.ExecuteAsync(() => AttemptAsync(request, deadline), request.Method == HttpMethod.Get, deadline);
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -149,7 +146,17 @@ public sealed partial class ApiClient : IDisposable
     private async Task<ReadOnlyMemory<byte>> AttemptAsync(ApiRequest request, CallDeadline deadline)
     {
         using var answer = await _connection.SendAsync(request, deadline);
-        return await _connection.ReadAsync(answer, deadline.Token);
+        try
+        {
+            await answer.Content.LoadIntoBufferAsync(_options.MaxAnswerBytes, deadline.Token);
+            return await answer.Content.ReadAsByteArrayAsync(deadline.Token);
+        }
+        catch (HttpRequestException exception)
+        {
+            throw exception.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded
+                ? new ApiException($"the API server's answer is longer than {_options.MaxAnswerBytes} bytes")
+                : new ApiException($"the API server's answer ended early: {exception.GetBaseException().Message}", exception);
+        }
     }
 
     private static ApiException Unreadable(ApiRequest request, JsonException exception) =>
@@ -166,13 +173,6 @@ public sealed partial class ApiClient : IDisposable
         {
             return null;
         }
-    }
-
-    private static ResourceKind<T> Checked<T>(ResourceKind<T> kind)
-        where T : ApiObject
-    {
-        ArgumentNullException.ThrowIfNull(kind);
-        return kind;
     }
 
     private static byte[] ToJson<T>(ResourceKind<T> kind, T value)

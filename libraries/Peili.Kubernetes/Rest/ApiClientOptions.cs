@@ -1,5 +1,4 @@
 using System.Net;
-using Polly;
 
 namespace Peili.Kubernetes.Rest;
 
@@ -23,9 +22,6 @@ public sealed record ApiClientOptions
 
     /// <summary>How many objects of a list are asked for at a time.</summary>
     public int PageSize { get; init; } = 500;
-
-    /// <summary>What is done about reads that fail, within <see cref="Timeout"/>; nothing, where it is not said. Informers go on by themselves.</summary>
-    public ResiliencePipeline Reads { get; init; } = ResiliencePipeline.Empty;
 
     /// <summary>How the client names itself.</summary>
     public string UserAgent { get; init; } = "peili";

@@ -2,104 +2,53 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
-using k8s.Authentication;
+using k8s.Autorest;
 using k8s.Exceptions;
-using k8s.Models;
+using Peili.Containerd.Daemon;
 using Peili.Kubernetes.Configuration;
-using Peili.Kubernetes.Serialization;
 
 namespace Peili.Kubernetes.Rest;
 
-/// <summary>
-/// Sends requests as the configuration says. A refused credential is renewed once, and an answer is read here, within the bounds of time and length. KubernetesClient's own
-/// connection is not used: docs/design/operator.md says why.
-/// </summary>
+/// <summary>Sends requests through KubernetesClient. Adds proxies, impersonation, and one renewal of a rejected credential.</summary>
 internal sealed class ApiConnection : IDisposable
 {
     private readonly ClusterConfiguration _configuration;
     private readonly ApiClientOptions _options;
-    private readonly Uri _server;
-    private readonly ServiceClientCredentials? _credentials;
-    private readonly HttpMessageHandler? _given;
+    private readonly DelegatingHandler[] _handlers;
     private readonly Lock _lock = new();
-    private (HttpMessageInvoker Connections, X509Certificate2? Certificate) _current;
+    private (PackageClient Client, X509Certificate2? Certificate) _current;
 
-    /// <param name="configuration">Where to and as whom.</param>
-    /// <param name="options">Bounds.</param>
-    /// <param name="handler">What answers in the network's stead; null for the network.</param>
     /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
-    public ApiConnection(ClusterConfiguration configuration, ApiClientOptions options, HttpMessageHandler? handler)
+    public ApiConnection(ClusterConfiguration configuration, ApiClientOptions options, DelegatingHandler[] handlers)
     {
-        (_configuration, _options, _given) = (configuration, options, handler);
-        _server = new Uri(configuration.Host.TrimEnd('/') + "/");
-        _credentials = k8s.Kubernetes.CreateCredentials(configuration);
+        (_configuration, _options, _handlers) = (configuration, options, handlers);
         _current = (Connect(null), null);
     }
 
-    /// <summary>Sends a request and returns its answer as soon as its headers are there. The caller disposes it.</summary>
-    /// <exception cref="ApiException">The server refused, or there was no answer.</exception>
+    /// <summary>Sends a request and returns when the headers have arrived. The caller disposes the response.</summary>
+    /// <exception cref="ApiException">The server rejected it or did not respond.</exception>
     public async Task<HttpResponseMessage> SendAsync(ApiRequest request, CallDeadline deadline)
     {
         var credential = await AuthenticateAsync(null, deadline);
-        var answer = await SendAsync(request, credential, deadline.Token);
-        if (answer.StatusCode == HttpStatusCode.Unauthorized && credential is not null)
-        {
-            var another = await AuthenticateAsync(credential, deadline);
-            if (!ReferenceEquals(another, credential))
-            {
-                answer.Dispose();
-                answer = await SendAsync(request, another, deadline.Token);
-            }
-        }
-
-        if (answer.IsSuccessStatusCode)
-        {
-            return answer;
-        }
-
-        using (answer)
-        {
-            throw await RefusalAsync(answer, deadline.Token);
-        }
-    }
-
-    /// <summary>Reads an answer, whole, within the bound.</summary>
-    /// <exception cref="ApiException">It is too long, or ended early.</exception>
-    public async Task<ReadOnlyMemory<byte>> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
-    {
-        var bound = _options.MaxAnswerBytes;
-        if (answer.Content.Headers.ContentLength > bound)
-        {
-            throw TooLong();
-        }
-
         try
         {
-            using var body = new MemoryStream((int)(answer.Content.Headers.ContentLength ?? 0));
-            await using var stream = await answer.Content.ReadAsStreamAsync(cancellationToken);
-            var buffer = new byte[16 * 1024];
-            for (int length; (length = await stream.ReadAsync(buffer, cancellationToken)) > 0;)
+            return await SendAsync(request, credential, deadline.Token);
+        }
+        catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.Unauthorized && credential is not null)
+        {
+            var renewed = await AuthenticateAsync(credential, deadline);
+            if (ReferenceEquals(renewed, credential))
             {
-                body.Write(buffer, 0, length);
-                if (body.Length > bound)
-                {
-                    throw TooLong();
-                }
+                throw;
             }
 
-            return body.GetBuffer().AsMemory(0, (int)body.Length);
+            return await SendAsync(request, renewed, deadline.Token);
         }
-        catch (Exception exception) when (exception is IOException or HttpRequestException)
-        {
-            throw new ApiException($"the API server's answer ended early: {exception.Message}", exception);
-        }
-
-        ApiException TooLong() => new($"the API server's answer is longer than {bound} bytes");
     }
 
-    public void Dispose() => _current.Connections.Dispose();
+    public void Dispose() => _current.Client.Dispose();
 
+    /// <summary>Refreshes the token provider outside the deadline. The package then gets the cached credential.</summary>
     private async ValueTask<Credential?> AuthenticateAsync(Credential? rejected, CallDeadline deadline)
     {
         if (_configuration.TokenProvider is not ICredentialSource source)
@@ -115,67 +64,29 @@ internal sealed class ApiConnection : IDisposable
 
     private async Task<HttpResponseMessage> SendAsync(ApiRequest request, Credential? credential, CancellationToken cancellationToken)
     {
-        using var message = request.ToMessage(_server);
-        message.Headers.TryAddWithoutValidation("User-Agent", _options.UserAgent);
-
-        // The handler asks for, and checks, the certificate of this name; SslOptions.TargetHost it ignores.
-        message.Headers.Host = _configuration.TlsServerName;
-        if (credential is not null)
-        {
-            message.Headers.Authorization = credential.Authorization;
-        }
-        else if (_credentials is not null)
-        {
-            await _credentials.ProcessHttpRequestAsync(message, cancellationToken);
-        }
-
-        Impersonate(message);
-        HttpStatusCode? code = null;
+        var client = ClientFor(credential?.Certificate);
+        using var message = request.ToMessage(client.BaseUri);
+        _configuration.Impersonation?.AddTo(message.Headers);
         try
         {
-            var answer = await ConnectionsFor(credential?.Certificate).SendAsync(message, cancellationToken);
-            code = answer.StatusCode;
-            return answer;
+            return await client.SendAsync(message, cancellationToken);
+        }
+        catch (HttpOperationException exception)
+        {
+            throw ApiException.From(exception);
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
-            // The handler lets the socket's own exception through where a connection breaks the moment it is made.
-            var reason = exception.InnerException is AuthenticationException or IOException or KubeConfigException ? exception.InnerException.Message : exception.Message;
-            throw new ApiException($"no answer from {_server}: {reason}", exception);
-        }
-        finally
-        {
-            _options.Answered?.Invoke(message.Method, code);
+            // The handler passes on the socket's exception if a connection breaks right after it is made.
+            var cause = exception.InnerException is AuthenticationException or IOException or KubeConfigException
+                ? exception.InnerException
+                : exception;
+            throw new ApiException($"no answer from {client.BaseUri}: {cause.Message}", exception);
         }
     }
 
-    private void Impersonate(HttpRequestMessage message)
-    {
-        if (_configuration.Impersonation is not { } impersonation)
-        {
-            return;
-        }
-
-        message.Headers.TryAddWithoutValidation("Impersonate-User", impersonation.User);
-        if (impersonation.Uid is { } uid)
-        {
-            message.Headers.TryAddWithoutValidation("Impersonate-Uid", uid);
-        }
-
-        foreach (var group in impersonation.Groups)
-        {
-            message.Headers.TryAddWithoutValidation("Impersonate-Group", group);
-        }
-
-        foreach (var (name, values) in impersonation.Extra)
-        {
-            message.Headers.TryAddWithoutValidation($"Impersonate-Extra-{Uri.EscapeDataString(name)}", values);
-        }
-    }
-
-    // A connection is its certificate's: another certificate takes other connections. The former ones are left alone: somebody may be about to send on one, and
-    // they are closed when nobody needs them.
-    private HttpMessageInvoker ConnectionsFor(X509Certificate2? certificate)
+    // A renewed certificate needs new connections. The old ones may still be in use, and close when they are idle.
+    private PackageClient ClientFor(X509Certificate2? certificate)
     {
         lock (_lock)
         {
@@ -184,51 +95,42 @@ internal sealed class ApiConnection : IDisposable
                 _current = (Connect(certificate), certificate);
             }
 
-            return _current.Connections;
+            return _current.Client;
         }
     }
 
-    private HttpMessageInvoker Connect(X509Certificate2? certificate)
-    {
-        if (_given is not null)
+    private PackageClient Connect(X509Certificate2? certificate) => new(
+        new ClusterConfiguration(_configuration)
         {
-            return new HttpMessageInvoker(_given, disposeHandler: false);
+            UserAgent = $"{_options.UserAgent} {_configuration.UserAgent}",
+            FirstMessageHandlerSetup = handler => Configure(handler, certificate),
+        },
+        [new ResponseGuard(_options), .. _handlers]);
+
+    private void Configure(SocketsHttpHandler handler, X509Certificate2? certificate)
+    {
+        handler.SslOptions.RemoteCertificateValidationCallback = ServerTrust.CallbackOf(_configuration);
+        if (certificate is not null)
+        {
+            handler.SslOptions.ClientCertificates = [certificate];
+            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
         }
 
-        var handler = _configuration.CreateHandler(certificate);
+        // .NET's own reading of NO_PROXY supports neither networks nor ports.
+        string[] variables = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
+        handler.Proxy = _configuration.ProxyUrl is { } proxy
+            ? new WebProxy(proxy) { Credentials = CredentialsOf(proxy) }
+            : ProxySettings.FromEnvironment(variables.ToDictionary(name => name, name => Environment.GetEnvironmentVariable(name) ?? ""));
         handler.UseCookies = false;
         handler.AllowAutoRedirect = false;
         handler.AutomaticDecompression = DecompressionMethods.GZip;
         handler.ActivityHeadersPropagator = null;
         handler.ConnectTimeout = _options.ConnectTimeout;
-        handler.EnableMultipleHttp2Connections = true;
-
-        // A connection that the network forgot about must not look like one on which nothing happens.
         handler.KeepAlivePingDelay = _options.MaxSilence * 2 / 3;
         handler.KeepAlivePingTimeout = _options.MaxSilence / 3;
-        handler.KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests;
-        return new HttpMessageInvoker(handler);
     }
 
-    private async Task<ApiException> RefusalAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
-    {
-        var body = await ReadAsync(answer, cancellationToken);
-        var retryAfter = answer.Headers.RetryAfter?.Delta;
-        try
-        {
-            // Servers give no reason with their own failures, and many webhooks none with a refusal.
-            if (JsonSerializer.Deserialize(body.Span, ModelJson.Default.V1Status) is { } status && (status.Reason ?? status.Message) is not null)
-            {
-                return new ApiException(status, answer.StatusCode, retryAfter);
-            }
-        }
-        catch (JsonException)
-        {
-            // A proxy, or a path that the server does not know, answers in plain text.
-        }
-
-        var text = System.Text.Encoding.UTF8.GetString(body.Span[..Math.Min(body.Length, 200)]).Trim();
-        var said = new V1Status { Code = (int)answer.StatusCode, Message = $"the API server answered {(int)answer.StatusCode}: {text}" };
-        return new ApiException(said, answer.StatusCode, retryAfter);
-    }
+    private static NetworkCredential? CredentialsOf(Uri proxy) => proxy.UserInfo.Split(':', 2) is [{ Length: > 0 } user, .. var password]
+        ? new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(string.Concat(password)))
+        : null;
 }

@@ -38,8 +38,8 @@ internal sealed class CallDeadline : IDisposable
         _limit.CancelAfter(Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Goes on with the time that was left.</summary>
-    public void Resume() => Restart(_left > TimeSpan.Zero ? _left : TimeSpan.Zero);
+    /// <summary>Continues with the time that was left, plus an extension.</summary>
+    public void Resume(TimeSpan extension = default) => Restart(extension + (_left > TimeSpan.Zero ? _left : TimeSpan.Zero));
 
     /// <inheritdoc/>
     public void Dispose()

@@ -79,7 +79,7 @@ public sealed class Informer<T>
             catch (Exception exception) when (exception is ApiException or KubeConfigException)
             {
                 var delay = _backoff.Next();
-                if (exception is ApiException { RetryAfter: { } asked } && asked > delay && asked <= TimeSpan.FromMinutes(5))
+                if (exception is ApiException { RetryAfter: { } asked } && asked > delay)
                 {
                     delay = asked;
                 }
@@ -138,9 +138,10 @@ public sealed class Informer<T>
             {
                 if (change.Type == WatchEventType.Error)
                 {
-                    _version = null;
-                    var status = change.Status ?? new V1Status();
-                    throw new ApiException(status, (HttpStatusCode)(status.Code ?? 500));
+                    // A throttled watch resumes: a new list would add to the server's load.
+                    var error = new ApiException(change.Status ?? new V1Status(), (HttpStatusCode)(change.Status?.Code ?? 500));
+                    _version = error.IsThrottled ? _version : null;
+                    throw error;
                 }
 
                 Take(change);

@@ -102,6 +102,7 @@ public sealed class KubeConfigTests : IDisposable
     [InlineData("a: [", "is not YAML")]
     [InlineData("clusters:\n- name: c\n\tcluster: {}", "config:3: is not YAML: the line begins with a tab, must be spaces")]
     [InlineData("users: []\nclusters: []\nusers: []", "config:3: is not YAML: Duplicate")]
+    [InlineData(User + "{exec: {command: x, args: one}}}]", "config:3: users[0].user has a field of the wrong type: ")]
     [InlineData(User + "{token: 'two words'}}]", "config:3: users[0].user.token must be one word")]
     [InlineData(User + "{client-certificate: u.crt, client-key: u.key}}]", "config:3: users[0].user.client-certificate cannot be read: Could not find file")]
     [InlineData(User + "{client-certificate-data: UEVN}}]", "config:3: users[0].user.client-certificate is set: client-key must be, too")]

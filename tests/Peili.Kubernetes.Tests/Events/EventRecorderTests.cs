@@ -3,6 +3,7 @@ using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
+using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Events;
 
@@ -22,7 +23,7 @@ public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(s
         recorder.Record(ConfigMap.ResourceKind, about, isWarning: true, "NodeUnreachable", "Release", "node-1 does not answer");
         recorder.Record(ConfigMap.ResourceKind, about, isWarning: true, "NodeUnreachable", "Release", "node-1 does not answer");
         recorder.Record(ConfigMap.ResourceKind, about, isWarning: true, "NodeUnreachable", "Release", "node-1 does not answer");
-        recorder.Record(ConfigMap.ResourceKind, about, isWarning: false, "Released", "Release", new string('x', 5000));
+        recorder.Record(ConfigMap.ResourceKind, about, isWarning: false, "Released", "Release", new string('€', 5000));
 
         IReadOnlyList<ClusterEvent> events = [];
         await Eventually.IsTrueAsync(
@@ -39,7 +40,32 @@ public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(s
         var counted = events.Single(written => written.Series is not null);
         (counted.Type, counted.Reason, counted.Action, counted.Note).ShouldBe(("Warning", "NodeUnreachable", "Release", "node-1 does not answer"));
         (counted.Regarding!.Kind, counted.Regarding.Name, counted.Regarding.Uid).ShouldBe(("ConfigMap", "a", about.Metadata.Uid));
-        events.Single(written => written.Series is null).Note!.Length.ShouldBe(1024);
+        events.Single(written => written.Series is null).Note!.Length.ShouldBe(1024 / 3, "the limit is in bytes");
+    }
+
+    [Theory]
+    [InlineData(503, 1)]
+    [InlineData(403, 2)]
+    public async Task An_event_whose_creation_failed_is_created_later(int code, int times)
+    {
+        var creations = 0;
+        using var api = new FakeApi(request => Task.FromResult(
+            request.Method != HttpMethod.Post ? FakeApi.Refusal(404, "NotFound")
+            : Interlocked.Increment(ref creations) == 1 ? FakeApi.Refusal(code, "Failed")
+            : FakeApi.Json("{}")));
+        using var client = api.Client();
+        var recorder = new EventRecorder(
+            client, new EventRecorderOptions { Controller = "peili.dev/test", FlushInterval = TimeSpan.FromMilliseconds(10) });
+        for (var time = 0; time < times; time++)
+        {
+            recorder.Record(ConfigMap.ResourceKind, ConfigMap.Of("n", "a", "1"), isWarning: false, "Reason", "Action", "note");
+        }
+
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        var running = recorder.RunAsync(stop.Token);
+        await Eventually.IsTrueAsync(() => Volatile.Read(ref creations) == 2, "the event is created");
+        await stop.CancelAsync();
+        await running;
     }
 
     [Fact]
@@ -61,7 +87,7 @@ public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(s
     public async Task When_the_server_is_not_there_recording_does_not_wait_and_what_is_too_much_is_dropped()
     {
         using var api = new FakeApi(_ => Task.FromResult(FakeApi.Refusal(503, "ServiceUnavailable")));
-        using var client = api.Client();
+        using var client = api.Client(new ApiClientOptions { TimeProvider = new ManualTimeProvider() });
         var failures = 0;
         var recorder = new EventRecorder(client, new EventRecorderOptions { Controller = "peili.dev/test", Failed = _ => Interlocked.Increment(ref failures) });
         for (var index = 0; index < 1500; index++)

@@ -59,20 +59,21 @@ public sealed class ClientFaultTests
     }
 
     [Fact]
-    public async Task A_list_whose_pages_expire_is_read_at_once()
+    public async Task A_list_whose_pages_expire_starts_over_in_pages()
     {
+        var version = 0;
         var api = new FakeApi(request => Task.FromResult(request.RequestUri!.Query switch
         {
-            "?limit=500" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"5","continue":"next"},"items":[{{{Item}}}]}"""),
-            "?limit=500&continue=next" => FakeApi.Refusal(410, "Expired"),
-            "" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"9"},"items":[{{{Item}}},{{{Item}}}]}"""),
+            "?limit=500" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"{{{++version}}}","continue":"next"},"items":[{{{Item}}}]}"""),
+            "?limit=500&continue=next" when version == 1 => FakeApi.Refusal(410, "Expired"),
+            "?limit=500&continue=next" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"2"},"items":[{{{Item}}}]}"""),
             var other => throw new InvalidOperationException(other),
         }));
         using var client = api.Client();
 
         var list = await client.ListAsync(ConfigMap.ResourceKind, new ListOptions(), Cancellation);
 
-        (list.Items.Count, list.ResourceVersion).ShouldBe((2, "9"));
+        (list.Items.Count, list.ResourceVersion).ShouldBe((2, "2"));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Peili.Kubernetes.Rest;
 namespace Peili.Kubernetes.Tests.Support;
 
 /// <summary>An API server's answers, each written by a test, with no network in between.</summary>
-internal sealed class FakeApi(Func<HttpRequestMessage, Task<HttpResponseMessage>> answer) : HttpMessageHandler
+internal sealed class FakeApi(Func<HttpRequestMessage, Task<HttpResponseMessage>> answer) : DelegatingHandler
 {
     private readonly Lock _lock = new();
     private readonly List<HttpRequestMessage> _requests = [];
@@ -30,6 +30,13 @@ internal sealed class FakeApi(Func<HttpRequestMessage, Task<HttpResponseMessage>
         new JsonObject { ["kind"] = "Status", ["status"] = "Failure", ["code"] = code, ["reason"] = reason, ["message"] = $"{reason}, said the server" }
             .ToJsonString(),
         (HttpStatusCode)code);
+
+    public static HttpResponseMessage Throttle(int seconds, int code = 429)
+    {
+        var response = Refusal(code, "TooManyRequests");
+        response.Headers.RetryAfter = new(TimeSpan.FromSeconds(seconds));
+        return response;
+    }
 
     public static HttpResponseMessage Stream(Stream body) => new(HttpStatusCode.OK) { Content = new StreamContent(body) };
 

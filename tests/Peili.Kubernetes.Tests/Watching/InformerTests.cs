@@ -47,7 +47,7 @@ public sealed class InformerTests : IAsyncDisposable
     [Fact]
     public async Task Before_the_first_list_it_is_not_synced()
     {
-        _server.RefuseNext(500, "InternalError");
+        _server.RefuseNext(403, "Forbidden");
         var informer = new Informer<ConfigMap>(Client(), ConfigMap.ResourceKind, Options());
         informer.HasSynced.ShouldBeFalse();
         _running = informer.RunAsync(_stop.Token);
@@ -166,7 +166,21 @@ public sealed class InformerTests : IAsyncDisposable
         await AgreesAsync(informer);
 
         _server.Lists.ShouldBe(1);
-        _failures.Count.ShouldBe(3);
+        _failures.Count.ShouldBe(2, "the client repeats the throttled request");
+    }
+
+    [Theory]
+    [InlineData(429, 1)]
+    [InlineData(500, 2)]
+    public async Task Only_a_throttled_watch_resumes_after_an_error_event_without_a_list(int error, int lists)
+    {
+        var informer = Start();
+        await WatchesAsync();
+        _server.EndWatches(error);
+        _server.Put("a");
+        await AgreesAsync(informer);
+
+        _server.Lists.ShouldBe(lists);
     }
 
     [Fact]
