@@ -7,6 +7,7 @@ namespace Peili.Chart.Generator;
 internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
 {
     private const string OwnLabels = "^(app\\.kubernetes\\.io/(name|component|part-of)|grafana_dashboard)$";
+    private const string Duration = "^([0-9]+(ms|s|m))*$";
     private const string HelmsAnnotations = "^(helm\\.sh|meta\\.helm\\.sh)/";
 
     /// <summary>All of them.</summary>
@@ -29,6 +30,10 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("logLevel", "Log level of the operator. Defaults to Information.", Schemas.OneOf("", "Debug", "Information", "Warning", "Error"), ""),
         Own("logFormat", "Log format of the operator. Defaults to logfmt.", Schemas.OneOf("", "logfmt", "json"), ""),
         Own("startupTaint", "Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.", Schemas.Text("^(([-a-z0-9.]+/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"), ""),
+        Own("writesPerSecond", "Maximum rate of the operator's writes to the API server. 0 selects the default of 20.", Schemas.Whole(0), 0),
+        Own("leaderElection.leaseDuration", "Time until a standby replaces a silent leader. Defaults to 15s.", Schemas.Text(Duration), ""),
+        Own("leaderElection.renewDeadline", "Time for which the leader retries a renewal. Defaults to 10s.", Schemas.Text(Duration), ""),
+        Own("leaderElection.retryPeriod", "Time between attempts to acquire or renew the Lease. Defaults to 2s.", Schemas.Text(Duration), ""),
         Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
         Of("resources", "Resource requests and limits of the operator.", Schemas.Resources),
         Of("nodeSelector", "Node selector of the operator's pods.", Schemas.Map),
@@ -36,11 +41,11 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Of("affinity", "Affinity of the operator's pods.", Schemas.Map),
         Of("topologySpreadConstraints", "Topology spread constraints of the operator's pods.", Schemas.List),
         Of("priorityClassName", "PriorityClass of the operator's pods.", Schemas.Text()),
-        Own("podLabels", "Additional labels of the operator's pods.", Schemas.Marks(OwnLabels), new JsonObject()),
-        Own("podAnnotations", "Additional annotations of the operator's pods.", Schemas.Marks("^kubectl\\.kubernetes\\.io/default-container$"), new JsonObject()),
+        Of("podLabels", "Additional labels of the operator's pods and the Jobs. The defaults opt out of service meshes.", Schemas.Marks(OwnLabels)),
+        Of("podAnnotations", "Additional annotations of the same pods.", Schemas.Marks("^kubectl\\.kubernetes\\.io/default-container$")),
         Own("commonLabels", "Additional labels of all objects.", Schemas.Marks(OwnLabels), new JsonObject()),
         Own("commonAnnotations", "Additional annotations of all objects.", Schemas.Marks(HelmsAnnotations), new JsonObject()),
-        Own("networkPolicy.enabled", "Whether to create a NetworkPolicy for the operator's pods. It allows probes and metrics as ingress, and all egress.", Schemas.Switch, true),
+        Own("networkPolicy.enabled", "Whether to create a NetworkPolicy for the operator's pods and the Jobs. It allows probes and metrics as ingress, and all egress.", Schemas.Switch, true),
         Own("podDisruptionBudget.enabled", "Whether to create a PodDisruptionBudget for the operator.", Schemas.Switch, true),
         Of("podDisruptionBudget.maxUnavailable", "Maximum number or percentage of the operator's pods that can be evicted at the same time.", new JsonObject { ["type"] = new JsonArray("integer", "string"), ["minimum"] = 0, ["pattern"] = "^[0-9]+%$" }),
         Own("metrics.serviceMonitor.enabled", "Whether to create ServiceMonitors for the operator and for the agents of RegistryMirrors with metrics.mode Node. Requires the Prometheus Operator.", Schemas.Switch, false),

@@ -19,9 +19,15 @@ internal static class DeletingHook
         return [.. objects, .. Rights(objects[0], "Role", "", ["secrets", "configmaps"], ["get", "list"])];
     }
 
-    /// <summary>Completes an upgrade where Helm cannot: _helpers.tpl says why.</summary>
-    public static IReadOnlyList<JsonObject> Sync(JsonObject deployment, TemplateText text) =>
-        Create(deployment, "sync", "post-upgrade", ["list", "patch", "delete"], ReleaseOption(text), text.Inline("include \"peili.syncMirrors\" . | quote"));
+    /// <summary>Completes an upgrade, or a rollback to the revision whose hook created the RegistryMirrors: _helpers.tpl says why.</summary>
+    public static IReadOnlyList<JsonObject> Sync(JsonObject deployment, TemplateText text) => Create(
+        deployment,
+        "sync",
+        text.Inline("ternary \"post-upgrade\" \"post-rollback\" (empty (include \"peili.mirrorsAreHooks\" .))"),
+        ["list", "create", "patch", "delete"],
+        ReleaseOption(text),
+        text.Inline("include \"peili.syncMirrors\" . | quote"),
+        text.Item("include \"peili.mirrorsAreHooks\" .", "--rollback"));
 
     private static string ReleaseOption(TemplateText text) => $"--helm-release={text.Inline(".Release.Namespace")}/{text.Inline(".Release.Name")}";
 

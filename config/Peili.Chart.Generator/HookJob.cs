@@ -14,8 +14,11 @@ internal static class HookJob
     public static JsonObject Create(JsonObject deployment, string name, string hook, string serviceAccount, params string[] arguments)
     {
         var template = deployment["spec"]!["template"]!.DeepClone();
-        var labels = template["metadata"]!["labels"]!.AsObject();
-        labels["app.kubernetes.io/component"] = name; // Or the operator's Service and PodDisruptionBudget would take it for an operator.
+        var labels = deployment["metadata"]!["labels"]!.DeepClone().AsObject();
+
+        // Or the operator's Service and PodDisruptionBudget would take it for an operator.
+        labels["app.kubernetes.io/component"] = name;
+        template["metadata"]!["labels"]!["app.kubernetes.io/component"] = name;
         template["metadata"]!["annotations"]!["kubectl.kubernetes.io/default-container"] = name;
 
         var pod = template["spec"]!.AsObject();

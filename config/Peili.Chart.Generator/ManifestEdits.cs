@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Peili.Chart.Generator;
@@ -42,8 +43,8 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
     /// <summary>The pods of a Deployment or Job with the operator's program.</summary>
     private void EditPods(JsonNode template)
     {
-        text.Merge(template["metadata"]!["labels"]!.AsObject(), ".Values.podLabels");
-        text.Merge(template["metadata"]!["annotations"]!.AsObject(), ".Values.podAnnotations");
+        BindForeign(template["metadata"]!["labels"]!.AsObject(), "podLabels");
+        BindForeign(template["metadata"]!["annotations"]!.AsObject(), "podAnnotations");
         var pod = template["spec"]!.AsObject();
         var container = pod["containers"]![0]!.AsObject();
         pod["imagePullSecrets"] = text.Block(".Values.imagePullSecrets");
@@ -68,6 +69,15 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         container["args"]!.AsArray().Add(text.Item(".Values.logLevel", "--log-level={{ . }}"));
         container["args"]!.AsArray().Add(text.Item(".Values.logFormat", "--log-format={{ . }}"));
         container["args"]!.AsArray().Add(text.Item(".Values.startupTaint", "--startup-taint={{ . }}"));
+        container["args"]!.AsArray().Add(text.Item(".Values.writesPerSecond", "--writes-per-second={{ . }}"));
+
+        // With --reuse-values, an upgrade from a chart without leaderElection has no such map.
+        foreach (var option in new[] { "leaseDuration", "renewDeadline", "retryPeriod" })
+        {
+            container["args"]!.AsArray().Add(text.Item(
+                $"(.Values.leaderElection).{option}", $"--leader-elect-{JsonNamingPolicy.KebabCaseLower.ConvertName(option)}={{{{ . }}}}"));
+        }
+
         var agent = container["env"]!.AsArray().Single(variable => (string)variable!["name"]! == "PEILI_AGENT_IMAGE")!;
         agent["value"] = Image("agentImage", (string)agent["value"]!);
         EditPods(spec["template"]!);
@@ -114,6 +124,15 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
                 child.ReplaceWith(text.Inline(".Release.Namespace"));
             }
         }
+    }
+
+    /// <summary>Merges a value into labels or annotations. Those of other projects become its default, so that users can override them.</summary>
+    private void BindForeign(JsonObject marks, string path)
+    {
+        var foreign = marks.Where(mark => !mark.Key.Contains("kubernetes.io/", StringComparison.Ordinal)).ToList();
+        foreign.ForEach(mark => marks.Remove(mark.Key));
+        found[path] = new JsonObject(foreign);
+        text.Merge(marks, $".Values.{path}");
     }
 
     private void Bind(JsonObject owner, string field)

@@ -36,6 +36,17 @@ logFormat: ""
 # Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.
 startupTaint: ""
 
+# Maximum rate of the operator's writes to the API server. 0 selects the default of 20.
+writesPerSecond: 0
+
+leaderElection:
+  # Time until a standby replaces a silent leader. Defaults to 15s.
+  leaseDuration: ""
+  # Time for which the leader retries a renewal. Defaults to 10s.
+  renewDeadline: ""
+  # Time between attempts to acquire or renew the Lease. Defaults to 2s.
+  retryPeriod: ""
+
 crds:
   # Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if
   # you set this to false later.
@@ -90,11 +101,16 @@ topologySpreadConstraints:
 # PriorityClass of the operator's pods.
 priorityClassName: system-cluster-critical
 
-# Additional labels of the operator's pods.
-podLabels: {}
+# Additional labels of the operator's pods and the Jobs. The defaults opt out of service meshes.
+podLabels:
+  sidecar.istio.io/inject: "false"
+  istio.io/dataplane-mode: none
+  kuma.io/sidecar-injection: disabled
 
-# Additional annotations of the operator's pods.
-podAnnotations: {}
+# Additional annotations of the same pods.
+podAnnotations:
+  linkerd.io/inject: disabled
+  consul.hashicorp.com/connect-inject: "false"
 
 # Additional labels of all objects.
 commonLabels: {}
@@ -103,7 +119,7 @@ commonLabels: {}
 commonAnnotations: {}
 
 networkPolicy:
-  # Whether to create a NetworkPolicy for the operator's pods. It allows probes and metrics as ingress, and all egress.
+  # Whether to create a NetworkPolicy for the operator's pods and the Jobs. It allows probes and metrics as ingress, and all egress.
   enabled: true
 
 podDisruptionBudget:

@@ -3,7 +3,7 @@ kind: Deployment
 metadata:
   name: peili-operator
   namespace: peili-system
-  labels: &labels
+  labels:
     app.kubernetes.io/name: peili
     app.kubernetes.io/component: operator
     app.kubernetes.io/part-of: peili
@@ -15,11 +15,18 @@ spec:
       app.kubernetes.io/component: operator
   template:
     metadata:
-      labels: *labels
+      # No service mesh: the operator has its own TLS to agents on the host's network, and a sidecar keeps Helm's Jobs from completing.
+      labels:
+        app.kubernetes.io/name: peili
+        app.kubernetes.io/component: operator
+        app.kubernetes.io/part-of: peili
+        sidecar.istio.io/inject: "false"
+        istio.io/dataplane-mode: none
+        kuma.io/sidecar-injection: disabled
       annotations:
         kubectl.kubernetes.io/default-container: operator
-        # Nothing in /tmp is missed: Cluster Autoscaler may remove the node.
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
+        consul.hashicorp.com/connect-inject: "false"
     spec:
       serviceAccountName: peili-operator
       priorityClassName: system-cluster-critical
@@ -35,6 +42,7 @@ spec:
       - name: operator
         image: peili.dev/peili-operator:0.3.0
         imagePullPolicy: IfNotPresent
+        terminationMessagePolicy: FallbackToLogsOnError
         args: [run]
         env:
         - name: PEILI_AGENT_IMAGE
@@ -82,13 +90,6 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
-        volumeMounts:
-        - name: tmp
-          mountPath: /tmp
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: 64Mi
       # It must run where every node carries the startup taint: nobody else takes that off.
       tolerations:
       - key: peili.dev/agent-not-ready

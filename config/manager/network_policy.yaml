@@ -1,4 +1,4 @@
-# For the operator's pods alone: agents are on the host's network, which no NetworkPolicy is about.
+# For the operator's pods and Helm's Jobs. All other pods of Peili are on the host's network, which no NetworkPolicy is about.
 # In: probes and metrics. Out: DNS, the API server and the agents, whose addresses and ports are not known beforehand.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -9,7 +9,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: peili
-      app.kubernetes.io/component: operator
+      app.kubernetes.io/part-of: peili
   policyTypes: [Ingress, Egress]
   ingress:
   - ports:

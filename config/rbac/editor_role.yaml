@@ -1,4 +1,4 @@
-# Who may change what is mirrored, and what nodes pull: not aggregated, for it changes containerd's configuration on every node; bind it to whom you trust with that.
+# Edits RegistryMirrors and ImageSets. This is root on every node, because a RegistryMirror sets the agents' image. Not aggregated.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -9,3 +9,4 @@ resources:
 - role_binding.yaml
 - viewer_role.yaml
 - editor_role.yaml
+- imageset_editor_role.yaml

@@ -9,8 +9,11 @@ rules:
   resources: [daemonsets]
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
-  resources: [configmaps, secrets, services, serviceaccounts]
+  resources: [configmaps, secrets]
   verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [""]
+  resources: [services, serviceaccounts]
+  verbs: [list, watch, create, patch]
 # Agents are looked at; remediation pods are made.
 - apiGroups: [""]
   resources: [pods]
@@ -18,11 +21,11 @@ rules:
 # The namespace itself, which counts as within it: its Pod Security labels, when spec.podSecurity is Apply.
 - apiGroups: [""]
   resources: [namespaces]
-  verbs: [get, patch]
+  verbs: [patch]
 # Why Kubernetes makes no pod of an agent.
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
-  verbs: [get, list, watch, create, update, patch]
+  verbs: [get, create, update]

@@ -7,6 +7,6 @@ spec:
   images:
   - registry.example.com/team/model:2026-12
   copies: 3
-  nodeExpressions:
+  nodeSelectorExpressions:
   - key: node-role.kubernetes.io/control-plane
     operator: DoesNotExist

@@ -19,6 +19,13 @@ internal static class SchemaBuilder
     public static JsonObject Root(Type type, JsonObject defaults)
     {
         var schema = Record(type, defaults);
+
+        // kstatus calls an object Current if it has no status. With this default it is InProgress until the operator has reconciled it.
+        if (schema["properties"]!["status"] is { } status && status["properties"]!["observedGeneration"] is not null)
+        {
+            status["default"] = new JsonObject { ["observedGeneration"] = -1 };
+        }
+
         schema["properties"] = new JsonObject([
             new("apiVersion", Described("Group and version: peili.dev/v1alpha1.", "string", ("maxLength", 64))),
             new("kind", Described("The kind.", "string", ("maxLength", 64))),

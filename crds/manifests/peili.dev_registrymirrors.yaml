@@ -436,7 +436,8 @@ spec:
                         must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...
                   resources:
                     description: >-
-                      Resource requests and limits of the agent container. Defaults to a memory limit of 256Mi and no CPU limit.
+                      Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and
+                      no CPU limit. A default is adjusted so that no request exceeds its limit.
                     type: object
                     properties:
                       limits:
@@ -959,10 +960,11 @@ spec:
             type: object
             properties:
               observedGeneration:
-                description: "Generation of the spec that this status was computed for."
+                description: >-
+                  Generation of the spec that this status was computed for; -1 before the first reconcile.
                 type: integer
                 format: int64
-                minimum: 0
+                minimum: -1
                 maximum: 9007199254740991
               conditions:
                 description: >-
@@ -1160,6 +1162,8 @@ spec:
                   satisfied:
                     description: "Whether the level admits agents."
                     type: boolean
+            default:
+              observedGeneration: -1
         x-kubernetes-validations:
         - rule: >-
             self.metadata.name.size() <= 40 && self.metadata.name.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')

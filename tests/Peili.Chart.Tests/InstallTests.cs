@@ -67,7 +67,16 @@ public sealed class InstallTests(ITestOutputHelper output)
         (await UidAsync(cluster)).ShouldBe(uid);
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set", "registryMirrors.default.resolveTags=Always");
         (await UidAsync(cluster)).ShouldBe(uid);
-        (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.resolveTags}")).ShouldBe("Always");
+        (await ResolveTagsAsync()).ShouldBe("Always");
+
+        // The first revision's values apply again, and the next upgrade is complete too.
+        await cluster.HelmAsync("rollback", "peili", "1");
+        (await ResolveTagsAsync()).ShouldBe("WhenUpstreamDown");
+        await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set", "registryMirrors.default.resolveTags=Never");
+        (await ResolveTagsAsync()).ShouldBe("Never");
+        (await UidAsync(cluster)).ShouldBe(uid);
+
+        Task<string> ResolveTagsAsync() => cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.resolveTags}");
     }
 
     [Theory]
@@ -75,7 +84,7 @@ public sealed class InstallTests(ITestOutputHelper output)
     public async Task RegistryMirrors_go_with_their_values(string helm)
     {
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);
-        const string Two = """registryMirrors={"first":{},"second":{}}""";
+        const string Two = """registryMirrors={"first":{},"second":{"priority":5}}""";
         await cluster.HelmAsync("install", "peili", ChartCluster.Folder, "--create-namespace", "--set-json", Two);
 
         // A copy has the marks of its original, too.
@@ -86,6 +95,7 @@ public sealed class InstallTests(ITestOutputHelper output)
         // In the first upgrade as in a later one.
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set-json", """registryMirrors={"second":{},"third":{}}""");
         (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\nregistrymirror.peili.dev/second\nregistrymirror.peili.dev/third\n");
+        (await cluster.KubectlAsync("get", "registrymirror", "second", "-o", "jsonpath={.spec.priority}")).ShouldBe("0");
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set-json", """registryMirrors={"third":{}}""");
         cluster.Jobs.Count.ShouldBe(3);
 
@@ -93,6 +103,9 @@ public sealed class InstallTests(ITestOutputHelper output)
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--reset-values");
         (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\n");
         cluster.Jobs.Count.ShouldBe(3);
+
+        await cluster.HelmAsync("rollback", "peili", "1");
+        (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\nregistrymirror.peili.dev/first\nregistrymirror.peili.dev/second\n");
     }
 
     [Theory]

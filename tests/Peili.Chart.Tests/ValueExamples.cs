@@ -13,7 +13,9 @@ internal static class ValueExamples
     /// <summary>Value, example, and what is another object then; none stands for every object.</summary>
     public static IReadOnlyList<(string Path, string Example, string[] Changes)> All { get; } =
     [
-        ("registryMirrors", """{"edge":{"resolveTags":"Always"}}""", ["RegistryMirror edge", "Job peili-wait"]),
+        ("registryMirrors", """{"edge":{"resolveTags":"Always"}}""", [
+            "RegistryMirror edge", "Job peili-wait", "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
+        ]),
         ("replicas", "3", [Operator]),
         ("image.repository", "\"registry.example:5000/team/operator\"", [Operator, Release]),
         ("image.tag", "\"9.9.9\"", [Operator, Release]),
@@ -26,6 +28,10 @@ internal static class ValueExamples
         ("logLevel", "\"Debug\"", [Operator]),
         ("logFormat", "\"json\"", [Operator]),
         ("startupTaint", "\"example.com/starting\"", [Operator, Release]),
+        ("writesPerSecond", "50", [Operator]),
+        ("leaderElection.leaseDuration", "\"137s\"", [Operator]),
+        ("leaderElection.renewDeadline", "\"12s\"", [Operator]),
+        ("leaderElection.retryPeriod", "\"500ms\"", [Operator]),
         ("crds.install", "false", ["CustomResourceDefinition registrymirrors.peili.dev", "CustomResourceDefinition nodemirrorstatuses.peili.dev", "CustomResourceDefinition imagesets.peili.dev"]),
         ("resources", """{"limits":{"memory":"1Gi"}}""", [Operator, Release]),
         ("nodeSelector", """{"pool":"system"}""", [Operator, Release]),

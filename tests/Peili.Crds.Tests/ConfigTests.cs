@@ -33,7 +33,7 @@ public sealed class ConfigTests(Servers servers)
                 "ServiceAccount peili-operator", "Service peili-operator-metrics", "Deployment peili-operator", "PodDisruptionBudget peili-operator", "NetworkPolicy peili-operator",
                 "ResourceQuota peili-critical-pods",
                 "ClusterRole peili-operator", "ClusterRole peili-viewer", "ClusterRole peili-editor", "ClusterRoleBinding peili-operator",
-                "Role peili-operator", "RoleBinding peili-operator",
+                "ClusterRole peili-imageset-editor", "Role peili-operator", "RoleBinding peili-operator",
             ],
             ignoreOrder: true);
         Of(objects, "PodDisruptionBudget")["apiVersion"]!.GetValue<string>().ShouldBe(policy);
@@ -86,12 +86,8 @@ public sealed class ConfigTests(Servers servers)
     }
 
     [Fact]
-    public async Task Cluster_Autoscaler_may_remove_the_operators_node()
-    {
-        var template = Of(await BuildAsync("default"), "Deployment")["spec"]!["template"]!;
-        template["metadata"]!["annotations"]!["cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"]!.ToString()
-            .Split(',').ShouldBe(template["spec"]!["volumes"]!.AsArray().Select(volume => volume!["name"]!.ToString()));
-    }
+    public async Task No_local_volume_of_the_operator_stops_a_drain_or_Cluster_Autoscaler() =>
+        Of(await BuildAsync("default"), "Deployment")["spec"]!["template"]!["spec"]!["volumes"].ShouldBeNull();
 
     [Fact]
     public async Task The_operators_pods_keep_to_restricted_pod_security()
@@ -105,7 +101,6 @@ public sealed class ConfigTests(Servers servers)
         container["securityContext"]!.ToJsonString().ShouldBe(
             """{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}""");
         new[] { "hostNetwork", "hostPID", "hostIPC" }.ShouldAllBe(field => pod[field] == null);
-        pod["volumes"]!.AsArray().ShouldAllBe(volume => volume!["emptyDir"] != null);
         container["resources"]!["limits"]!["memory"]!.GetValue<string>().ShouldBe("256Mi");
         container["livenessProbe"]!["httpGet"]!["path"]!.GetValue<string>().ShouldBe("/healthz");
         container["readinessProbe"]!["httpGet"]!["path"]!.GetValue<string>().ShouldBe("/readyz");
@@ -201,7 +196,9 @@ public sealed class ConfigTests(Servers servers)
         (true, "create nodemirrorstatuses.peili.dev"),
         (true, "patch nodemirrorstatuses.peili.dev --subresource=status"),
         (true, "patch registrymirrors.peili.dev --subresource=status"),
-        (true, "update registrymirrors.peili.dev --subresource=finalizers"),
+        (false, "update registrymirrors.peili.dev --subresource=finalizers"),
+        (false, "create events --namespace=default"),
+        (false, "list leases.coordination.k8s.io --namespace=peili-system"),
         (true, "list imagesets.peili.dev"),
         (true, "patch imagesets.peili.dev --subresource=status"),
         (false, "patch imagesets.peili.dev"),

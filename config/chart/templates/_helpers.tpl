@@ -12,7 +12,7 @@
 {{/*
 Whether RegistryMirrors have to wait for their definition, which comes with this very release: Helm maps every object to an API before it creates the first. They are created by a hook then,
 marked as Helm's own, and are ordinary objects of the release from the next upgrade on. The first revision does not have them then, so a rollback to it would delete them and give their
-nodes back: Helm is told to keep them, and the Job peili-sync deletes those that leave the values.
+nodes back: Helm is told to keep them, and the Job peili-sync does for them what Helm does not, after an upgrade and after that rollback.
 */}}
 {{- define "peili.mirrorsAreHooks" -}}
 {{- if and .Values.registryMirrors (not (.Capabilities.APIVersions.Has "peili.dev/v1alpha1/RegistryMirror")) -}}
@@ -32,22 +32,19 @@ true
 {{- end -}}
 {{- end }}
 
-{{/* Whether an upgrade leaves something to the Job peili-sync: a kept RegistryMirror that left the values, or that Helm 3 does not update. */}}
+{{/*
+Whether this revision has the Job peili-sync. The one that creates RegistryMirrors by a hook has it for a rollback. An upgrade has it for a kept RegistryMirror that left the values,
+or that the last revision does not contain, which the hook's annotation marks: Helm 3 adopts that one without updating it.
+*/}}
 {{- define "peili.needsSync" -}}
 {{- $mirrors := default (dict) .Values.registryMirrors -}}
+{{- include "peili.mirrorsAreHooks" . -}}
 {{- if and .Release.IsUpgrade (.Capabilities.APIVersions.Has "peili.dev/v1alpha1/RegistryMirror") -}}
 {{- range (lookup "peili.dev/v1alpha1" "RegistryMirror" "" "").items -}}
 {{- $annotations := default (dict) .metadata.annotations -}}
 {{- if and (include "peili.isKept" (list $ .)) (not (hasKey $annotations "kubectl.kubernetes.io/last-applied-configuration")) -}}
-{{- if not (and (hasKey $mirrors .metadata.name) (hasKey $annotations "helm.sh/resource-policy")) -}}
+{{- if or (hasKey $annotations "helm.sh/hook") (not (hasKey $mirrors .metadata.name)) -}}
 true
-{{- else if hasKey $annotations "helm.sh/hook" -}}
-{{- $spec := default (dict) .spec -}}
-{{- range $field, $value := get $mirrors .metadata.name -}}
-{{- if ne (toJson $value) (toJson (get $spec $field)) -}}
-true
-{{- end -}}
-{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

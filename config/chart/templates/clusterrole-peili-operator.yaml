@@ -26,14 +26,7 @@ rules:
   resources:
   - registrymirrors/status
   verbs:
-  - get
   - patch
-- apiGroups:
-  - peili.dev
-  resources:
-  - registrymirrors/finalizers
-  verbs:
-  - update
 - apiGroups:
   - peili.dev
   resources:
@@ -50,7 +43,6 @@ rules:
   resources:
   - nodemirrorstatuses/status
   verbs:
-  - get
   - patch
 - apiGroups:
   - peili.dev
@@ -65,7 +57,6 @@ rules:
   resources:
   - imagesets/status
   verbs:
-  - get
   - patch
 - apiGroups:
   - ""
@@ -84,7 +75,6 @@ rules:
   - list
   - watch
 - apiGroups:
-  - ""
   - events.k8s.io
   resources:
   - events

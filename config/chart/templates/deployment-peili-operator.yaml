@@ -32,7 +32,6 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: operator
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -52,6 +51,7 @@ spec:
       - name: operator
         image: {{ include "peili.image" (list .Values.image .Chart) }}
         imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        terminationMessagePolicy: FallbackToLogsOnError
         args:
         - run
         {{- with .Values.logLevel }}
@@ -62,6 +62,18 @@ spec:
         {{- end }}
         {{- with .Values.startupTaint }}
         - --startup-taint={{ . }}
+        {{- end }}
+        {{- with .Values.writesPerSecond }}
+        - --writes-per-second={{ . }}
+        {{- end }}
+        {{- with (.Values.leaderElection).leaseDuration }}
+        - --leader-elect-lease-duration={{ . }}
+        {{- end }}
+        {{- with (.Values.leaderElection).renewDeadline }}
+        - --leader-elect-renew-deadline={{ . }}
+        {{- end }}
+        {{- with (.Values.leaderElection).retryPeriod }}
+        - --leader-elect-retry-period={{ . }}
         {{- end }}
         env:
         - name: PEILI_AGENT_IMAGE
@@ -106,13 +118,6 @@ spec:
           capabilities:
             drop:
             - ALL
-        volumeMounts:
-        - name: tmp
-          mountPath: "/tmp"
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: "64Mi"
       {{- with (concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint ""))) }}
       tolerations:
         {{- toYaml . | nindent 8 }}

@@ -110,7 +110,6 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: release
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -129,6 +128,7 @@ spec:
       - name: release
         image: {{ include "peili.image" (list .Values.image .Chart) }}
         imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        terminationMessagePolicy: FallbackToLogsOnError
         args:
         - release
         - "--timeout={{ .Values.uninstall.timeout }}"
@@ -143,13 +143,6 @@ spec:
           capabilities:
             drop:
             - ALL
-        volumeMounts:
-        - name: tmp
-          mountPath: "/tmp"
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: "64Mi"
       {{- with (concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint ""))) }}
       tolerations:
         {{- toYaml . | nindent 8 }}

@@ -13,7 +13,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: post-upgrade
+    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -33,7 +33,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: post-upgrade
+    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -47,6 +47,7 @@ rules:
   - registrymirrors
   verbs:
   - list
+  - create
   - patch
   - delete
 ---
@@ -62,7 +63,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: post-upgrade
+    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -91,7 +92,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: post-upgrade
+    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
     helm.sh/hook-weight: "0"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -111,7 +112,6 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: sync
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -130,10 +130,14 @@ spec:
       - name: sync
         image: {{ include "peili.image" (list .Values.image .Chart) }}
         imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        terminationMessagePolicy: FallbackToLogsOnError
         args:
         - sync
         - "--helm-release={{ .Release.Namespace }}/{{ .Release.Name }}"
         - {{ include "peili.syncMirrors" . | quote }}
+        {{- with include "peili.mirrorsAreHooks" . }}
+        - --rollback
+        {{- end }}
         {{- with .Values.resources }}
         resources:
           {{- toYaml . | nindent 10 }}
@@ -144,13 +148,6 @@ spec:
           capabilities:
             drop:
             - ALL
-        volumeMounts:
-        - name: tmp
-          mountPath: "/tmp"
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: "64Mi"
       {{- with (concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint ""))) }}
       tolerations:
         {{- toYaml . | nindent 8 }}

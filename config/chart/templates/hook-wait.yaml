@@ -33,7 +33,6 @@ spec:
         {{- end }}
       annotations:
         kubectl.kubernetes.io/default-container: wait
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -52,6 +51,7 @@ spec:
       - name: wait
         image: {{ include "peili.image" (list .Values.image .Chart) }}
         imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        terminationMessagePolicy: FallbackToLogsOnError
         args:
         - wait
         - "--timeout=2m"
@@ -65,13 +65,6 @@ spec:
           capabilities:
             drop:
             - ALL
-        volumeMounts:
-        - name: tmp
-          mountPath: "/tmp"
-      volumes:
-      - name: tmp
-        emptyDir:
-          sizeLimit: "64Mi"
       {{- with (concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint ""))) }}
       tolerations:
         {{- toYaml . | nindent 8 }}

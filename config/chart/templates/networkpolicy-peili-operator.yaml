@@ -17,7 +17,7 @@ spec:
   podSelector:
     matchLabels:
       app.kubernetes.io/name: peili
-      app.kubernetes.io/component: operator
+      app.kubernetes.io/part-of: peili
   policyTypes:
   - Ingress
   - Egress

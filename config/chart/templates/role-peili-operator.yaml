@@ -29,8 +29,6 @@ rules:
   resources:
   - configmaps
   - secrets
-  - services
-  - serviceaccounts
   verbs:
   - get
   - list
@@ -38,6 +36,16 @@ rules:
   - create
   - patch
   - delete
+- apiGroups:
+  - ""
+  resources:
+  - services
+  - serviceaccounts
+  verbs:
+  - list
+  - watch
+  - create
+  - patch
 - apiGroups:
   - ""
   resources:
@@ -54,7 +62,6 @@ rules:
   resources:
   - namespaces
   verbs:
-  - get
   - patch
 - apiGroups:
   - ""
@@ -68,8 +75,5 @@ rules:
   - leases
   verbs:
   - get
-  - list
-  - watch
   - create
   - update
-  - patch

@@ -24,6 +24,10 @@ public sealed record ImageSetSpec
 
     /// <summary>Expressions that the labels of a node must match to be selected, in addition to nodeSelector. All of them must match. At most 16.</summary>
     [Items(16)]
+    public IReadOnlyList<NodeExpression> NodeSelectorExpressions { get; init => field = value ?? []; } = [];
+
+    /// <summary>Deprecated name of nodeSelectorExpressions. If both are set, all expressions must match. At most 16.</summary>
+    [Items(16)]
     public IReadOnlyList<NodeExpression> NodeExpressions { get; init => field = value ?? []; } = [];
 
     /// <summary>Number of nodes that store each image, spread over zones, up to 1000. If a node is removed or loses the image, another node pulls it. 0 selects every node. Defaults to 0.</summary>
@@ -33,6 +37,12 @@ public sealed record ImageSetSpec
     /// <summary>Secrets in the operator's namespace for pulling the images. At most 16.</summary>
     [Items(16, Keys = ["name"])]
     public IReadOnlyList<LocalObjectReference> ImagePullSecrets { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have
+    /// none, unless the cluster requires them.
+    /// </summary>
+    public ResourceRequirements? Resources { get; init; }
 
     /// <summary>Maximum number of nodes that pull at the same time, from 1 to 1000. Defaults to 50.</summary>
     [Range(1, 1000)]

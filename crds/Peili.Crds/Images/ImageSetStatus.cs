@@ -6,13 +6,13 @@ namespace Peili.Crds;
 /// <summary>Observed state of an ImageSet.</summary>
 public sealed record ImageSetStatus
 {
-    /// <summary>Generation of the spec that this status was computed for.</summary>
-    [Range(0, RangeAttribute.SafeInteger)]
+    /// <summary>Generation of the spec that this status was computed for; -1 before the first reconcile.</summary>
+    [Range(-1, RangeAttribute.SafeInteger)]
     public long? ObservedGeneration { get; init; }
 
     /// <summary>
     /// Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image later do not change it. Degraded: a pull fails; the
-    /// message has the error of the registry or the node. At most 16.
+    /// message has the error of the registry or the node. Stalled: the spec is invalid or has no images. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];

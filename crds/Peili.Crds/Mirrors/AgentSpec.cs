@@ -10,7 +10,10 @@ public sealed record AgentSpec
     [Pattern("^$|" + Patterns.ImageReference, Patterns.ImageReferenceMessage)]
     public string Image { get; init => field = value ?? ""; } = "";
 
-    /// <summary>Resource requests and limits of the agent container. Defaults to a memory limit of 256Mi and no CPU limit.</summary>
+    /// <summary>
+    /// Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and no CPU
+    /// limit. A default is adjusted so that no request exceeds its limit.
+    /// </summary>
     public ResourceRequirements Resources { get; init => field = value ?? new ResourceRequirements(); } = new();
 
     /// <summary>Minimum level of the agents' log: Debug, Information, Warning or Error. Defaults to Information.</summary>

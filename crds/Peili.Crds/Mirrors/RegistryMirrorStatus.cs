@@ -6,8 +6,8 @@ namespace Peili.Crds;
 /// <summary>Observed state of a RegistryMirror.</summary>
 public sealed record RegistryMirrorStatus
 {
-    /// <summary>Generation of the spec that this status was computed for.</summary>
-    [Range(0, RangeAttribute.SafeInteger)]
+    /// <summary>Generation of the spec that this status was computed for; -1 before the first reconcile.</summary>
+    [Range(-1, RangeAttribute.SafeInteger)]
     public long? ObservedGeneration { get; init; }
 
     /// <summary>

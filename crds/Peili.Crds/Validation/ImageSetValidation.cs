@@ -20,6 +20,7 @@ public static class ImageSetValidation
         check.Holds("metadata.name", set.Key.Name.Length <= MaxName && FieldCheck.Matches(Patterns.ShortName, set.Key.Name), Messages.ImageSetName);
         check.AllMatch("spec.images", spec.Images, Patterns.AnyImage, Patterns.AnyImageMessage);
         NodeSelection.Check(check, "spec.nodeSelector", spec.NodeSelector);
+        NodeSelection.Check(check, "spec.nodeSelectorExpressions", spec.NodeSelectorExpressions);
         NodeSelection.Check(check, "spec.nodeExpressions", spec.NodeExpressions);
         FieldCheck.Each("spec.imagePullSecrets", spec.ImagePullSecrets, (path, secret) => check.Matches($"{path}.name", secret.Name, Patterns.ObjectName, Patterns.ObjectNameMessage));
         if (check.Matches("spec.checkInterval", spec.CheckInterval, Patterns.Duration, Patterns.DurationMessage))

@@ -103,10 +103,49 @@ spec:
                   type: string
                   maxLength: 63
                   pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"
-              nodeExpressions:
+              nodeSelectorExpressions:
                 description: >-
                   Expressions that the labels of a node must match to be selected, in addition to nodeSelector. All of them must match. At most
                   16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: atomic
+                items:
+                  description: "An expression over one label of a node."
+                  type: object
+                  required:
+                  - key
+                  - operator
+                  properties:
+                    key:
+                      description: "Name of the label. At most 317 characters."
+                      type: string
+                      minLength: 1
+                      maxLength: 317
+                      pattern: >-
+                        ^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                    operator:
+                      description: >-
+                        In: the label has one of the values. NotIn: it has none of them, or is absent. Exists and DoesNotExist: the label is present,
+                        or absent.
+                      type: string
+                      enum:
+                      - In
+                      - NotIn
+                      - Exists
+                      - DoesNotExist
+                    values:
+                      description: "Values for In and NotIn. At most 64, each of at most 63 characters."
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 63
+                        pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"
+              nodeExpressions:
+                description: >-
+                  Deprecated name of nodeSelectorExpressions. If both are set, all expressions must match. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: atomic
@@ -172,6 +211,39 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+              resources:
+                description: >-
+                  Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have
+                  none, unless the cluster requires them.
+                type: object
+                properties:
+                  limits:
+                    description: "Maximum amount of each resource, such as memory: 256Mi. At most 16."
+                    type: object
+                    maxProperties: 16
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      x-kubernetes-int-or-string: true
+                      minimum: 0
+                      maximum: 9007199254740991
+                      maxLength: 32
+                      pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
+                  requests:
+                    description: >-
+                      Amount of each resource that the scheduler reserves on the node, such as cpu: 20m. At most 16.
+                    type: object
+                    maxProperties: 16
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      x-kubernetes-int-or-string: true
+                      minimum: 0
+                      maximum: 9007199254740991
+                      maxLength: 32
+                      pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
               parallelism:
                 description: >-
                   Maximum number of nodes that pull at the same time, from 1 to 1000. Defaults to 50.
@@ -217,15 +289,17 @@ spec:
             type: object
             properties:
               observedGeneration:
-                description: "Generation of the spec that this status was computed for."
+                description: >-
+                  Generation of the spec that this status was computed for; -1 before the first reconcile.
                 type: integer
                 format: int64
-                minimum: 0
+                minimum: -1
                 maximum: 9007199254740991
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails; the message has the error of the registry or the node. At most 16.
+                  later do not change it. Degraded: a pull fails; the message has the error of the registry or the node. Stalled: the spec is
+                  invalid or has no images. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -373,3 +447,5 @@ spec:
                       description: "Error of the registry or the node, with the name of an affected node."
                       type: string
                       maxLength: 2048
+            default:
+              observedGeneration: -1

@@ -348,7 +348,8 @@ spec:
                     pattern: "^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$"
                   resources:
                     description: >-
-                      Resource requests and limits of the agent container. Defaults to a memory limit of 256Mi and no CPU limit.
+                      Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and
+                      no CPU limit. A default is adjusted so that no request exceeds its limit.
                     type: object
                     properties:
                       limits:
@@ -782,10 +783,11 @@ spec:
             type: object
             properties:
               observedGeneration:
-                description: "Generation of the spec that this status was computed for."
+                description: >-
+                  Generation of the spec that this status was computed for; -1 before the first reconcile.
                 type: integer
                 format: int64
-                minimum: 0
+                minimum: -1
                 maximum: 9007199254740991
               conditions:
                 description: >-
@@ -983,3 +985,5 @@ spec:
                   satisfied:
                     description: "Whether the level admits agents."
                     type: boolean
+            default:
+              observedGeneration: -1

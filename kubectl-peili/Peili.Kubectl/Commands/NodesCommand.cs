@@ -49,7 +49,7 @@ internal static class NodesCommand
                 async (progress, cancellation) =>
                 {
                     progress.Say("reading NodeMirrorStatuses");
-                    return Answer(parsed, await installation.ReadNodesAsync(cancellation));
+                    return await AnswerAsync(parsed, installation, await installation.ReadNodesAsync(cancellation), cancellation);
                 },
                 cancellationToken);
         }
@@ -68,13 +68,18 @@ internal static class NodesCommand
                 parsed,
                 async (_, cancellation) =>
                 {
-                    // The copy does not say whether it is of today: after a failure the server is asked.
-                    if (!informer.HasSynced || Interlocked.Exchange(ref failed, 0) != 0)
+                    try
                     {
-                        return Answer(parsed, await ReadAsync(installation, cancellation));
+                        // The copy does not say whether it is of today: after a failure the server is asked.
+                        var nodes = !informer.HasSynced || Interlocked.Exchange(ref failed, 0) != 0
+                            ? await installation.ReadNodesAsync(cancellation)
+                            : [.. informer.Items.Values.OrderBy(node => node.Metadata.Name, StringComparer.Ordinal)];
+                        return await AnswerAsync(parsed, installation, nodes, cancellation);
                     }
-
-                    return Answer(parsed, [.. informer.Items.Values.OrderBy(node => node.Metadata.Name, StringComparer.Ordinal)]);
+                    catch (ApiException exception)
+                    {
+                        throw new IOException(Advice.For(exception), exception);
+                    }
                 },
                 cancellationToken);
         }
@@ -85,20 +90,10 @@ internal static class NodesCommand
         }
     }
 
-    private static async Task<IReadOnlyList<NodeMirrorStatus>> ReadAsync(Installation installation, CancellationToken cancellationToken)
+    private static async Task<Answer> AnswerAsync(
+        ParseResult parsed, Installation installation, IReadOnlyList<NodeMirrorStatus> stored, CancellationToken cancellationToken)
     {
-        try
-        {
-            return await installation.ReadNodesAsync(cancellationToken);
-        }
-        catch (ApiException exception)
-        {
-            throw new IOException(Advice.For(exception), exception);
-        }
-    }
-
-    private static Answer Answer(ParseResult parsed, IReadOnlyList<NodeMirrorStatus> all)
-    {
+        var all = await OutdatedStatuses.MarkAsync(installation, stored, DateTimeOffset.UtcNow, cancellationToken);
         var mirror = parsed.GetValue(s_mirror);
         var isFiltered = parsed.GetValue(s_wrong);
         NodeMirrorStatus[] nodes = [.. all.Where(node => mirror is null || node.Status?.Mirror == mirror).Where(node => !isFiltered || !NodeRow.IsReady(node))];

@@ -23,7 +23,7 @@ public sealed class LeaderElector
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
-        if (options.RetryPeriod <= TimeSpan.Zero || options.RenewDeadline <= options.RetryPeriod * 1.2 || options.LeaseDuration <= options.RenewDeadline)
+        if (!options.IsValid)
         {
             throw new ArgumentException("must be: LeaseDuration > RenewDeadline > 1.2 x RetryPeriod > 0", nameof(options));
         }

@@ -18,11 +18,11 @@ internal sealed class AgentAddresses(ClusterCache cache, FlavorCatalog flavors)
         cache.Nodes.Items.Values.Select(node => (node.Name, Agent: Of(node))).Where(node => node.Agent is not null).ToDictionary(node => node.Name, node => node.Agent!, StringComparer.Ordinal);
 
     /// <summary>The peer endpoint of the agent that the node's labels ask for; null where there is none, or the node has no address.</summary>
-    public IPEndPoint? Of(Node node) =>
-        node is { Mirror: { } mirror, Flavor: { } name, Address: { } address }
-        && flavors.Flavors.FirstOrDefault(flavor => flavor.Name == name) is { Verdict: not FlavorVerdict.Unsupported }
-            ? new IPEndPoint(address, PortOf(mirror))
-            : null;
+    public IPEndPoint? Of(Node node) => HasAgent(node) && node.Address is { } address ? new IPEndPoint(address, PortOf(node.Mirror!)) : null;
+
+    /// <summary>True if a DaemonSet selects the node's labels.</summary>
+    public bool HasAgent(Node node) =>
+        node.Mirror is not null && flavors.Flavors.Any(flavor => flavor.Name == node.Flavor && flavor.Verdict != FlavorVerdict.Unsupported);
 
     // Of a RegistryMirror that is gone without its nodes the DaemonSet still knows.
     private int PortOf(string mirror) =>

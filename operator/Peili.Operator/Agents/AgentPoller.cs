@@ -101,7 +101,7 @@ internal sealed partial class AgentPoller(
         }
         catch (AgentUnreachableException exception)
         {
-            report = report with { Reply = before?.Reply, UnreachableSince = Since(), Error = exception.Message };
+            report = report with { Reply = before?.Reply, UnreachableSince = Since(), Error = AgentFailure.Describe(exception, agent) };
         }
 
         reports.Set(node, report);

@@ -3,26 +3,18 @@ using System.Text.Json.Nodes;
 using System.Threading.RateLimiting;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Cluster;
 
-/// <summary>Everything the operator writes goes through here, 20 writes a second at most, so that a large cluster's API server does not notice.</summary>
-internal sealed class ClusterWriter(ApiClient client, Refusals refusals) : IDisposable
+/// <summary>Sends every write of the controllers, within the rate of <c>--writes-per-second</c>.</summary>
+internal sealed class ClusterWriter(ApiClient client, Refusals refusals, OperatorOptions options) : IDisposable
 {
     /// <summary>Who owns what the operator writes.</summary>
     public const string FieldManager = "peili-operator";
 
-    private const int WritesPerSecond = 20;
-
-    private readonly TokenBucketRateLimiter _budget = new(new TokenBucketRateLimiterOptions
-    {
-        TokenLimit = WritesPerSecond / 10,
-        TokensPerPeriod = WritesPerSecond / 10,
-        ReplenishmentPeriod = TimeSpan.FromMilliseconds(100),
-        QueueLimit = int.MaxValue,
-        QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
-    });
+    private readonly TokenBucketRateLimiter _budget = BudgetOf(options.WritesPerSecond);
 
     private long _writes;
 
@@ -49,6 +41,32 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals) : IDisp
             mirror ?? applied.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel),
             IsOfNodes(kind),
             client.ApplyAsync(kind, applied, FieldManager, cancellationToken, subresource: subresource));
+    }
+
+    /// <summary>Applies the first variant of an object that the server admits. Only the rejection of the last one is reported.</summary>
+    /// <param name="kind">Its kind.</param>
+    /// <param name="variants">The object in order of preference.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <param name="mirror">As for <see cref="ApplyAsync{T}"/>.</param>
+    /// <exception cref="ApiException">The server rejected every variant, or did not respond.</exception>
+    public Task ApplyFirstAdmittedAsync(
+        ResourceKind<ApiObject> kind, IEnumerable<JsonObject> variants, CancellationToken cancellationToken, string? mirror = null)
+    {
+        ApiObject[] objects = [.. variants.Select(variant => variant.Deserialize(OperatorJson.Default.ApiObject)!)];
+        mirror ??= objects[0].Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel);
+        return refusals.HeedAsync($"{kind.Kind} {objects[0].Key}", mirror, IsOfNodes(kind), ApplyFromAsync(0));
+
+        async Task<ApiObject> ApplyFromAsync(int index)
+        {
+            try
+            {
+                return await ApplyAsync(kind, objects[index], cancellationToken, mirror: "");
+            }
+            catch (ApiException exception) when (exception.IsRefused && index + 1 < objects.Length)
+            {
+                return await ApplyFromAsync(index + 1);
+            }
+        }
     }
 
     /// <summary>Creates an object.</summary>
@@ -103,6 +121,20 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals) : IDisp
     }
 
     public void Dispose() => _budget.Dispose();
+
+    /// <summary>Allows bursts of a tenth of a second.</summary>
+    private static TokenBucketRateLimiter BudgetOf(int writesPerSecond)
+    {
+        var burst = (int)Math.Ceiling(writesPerSecond / 10.0);
+        return new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
+        {
+            TokenLimit = burst,
+            TokensPerPeriod = burst,
+            ReplenishmentPeriod = TimeSpan.FromSeconds(burst) / writesPerSecond,
+            QueueLimit = int.MaxValue,
+            QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
+        });
+    }
 
     // The pods that the operator makes itself are each for one node.
     private static bool IsOfNodes<T>(ResourceKind<T> kind)

@@ -1,10 +1,19 @@
+using Peili.Kubernetes.Rest;
+
 namespace Peili.Operator.Cluster;
 
 /// <summary>Logs what goes wrong with the API server where work goes on by itself.</summary>
-internal sealed partial class FailureLog(ILogger<FailureLog> logger)
+internal sealed partial class FailureLog(ReconcileFailures failures, ILogger<FailureLog> logger)
 {
     /// <summary>A list or a watch failed, and is tried again.</summary>
-    public void Followed(Exception exception, TimeSpan delay) => LogFollowed(exception.Message, delay.TotalSeconds);
+    public void Followed(Exception exception, TimeSpan delay)
+    {
+        LogFollowed(exception.Message, delay.TotalSeconds);
+        if (exception is ApiException { IsRefused: true })
+        {
+            failures.Record("objects that its role does not let it watch", null, exception);
+        }
+    }
 
     /// <summary>An object was read without some of its fields.</summary>
     public void Skipped(string what, IReadOnlyList<string> fields) => LogSkipped(what, string.Join(", ", fields));

@@ -13,7 +13,7 @@ internal static class OperatorCommandLine
     private const int Failure = 1;
 
     /// <summary>sysexits' EX_USAGE: an option is wrong; one line on standard error names it.</summary>
-    private const int Usage = 64;
+    public const int Usage = 64;
 
     /// <summary>Runs what the arguments say; returns the exit status.</summary>
     public static async Task<int> RunAsync(string[] arguments)
@@ -52,7 +52,8 @@ internal static class OperatorCommandLine
         };
     }
 
-    private static int Refuse(string message, int status)
+    /// <summary>Prints an error and returns the exit status.</summary>
+    public static int Refuse(string message, int status)
     {
         Console.Error.WriteLine($"peili-operator: {message.ReplaceLineEndings(" ")}");
         return status;

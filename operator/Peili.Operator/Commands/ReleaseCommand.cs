@@ -9,7 +9,7 @@ namespace Peili.Operator.Commands;
 internal static class ReleaseCommand
 {
     private const string DefaultTimeout = "10m";
-    private static readonly Option<TimeSpan?> s_timeout = TimeoutOption.Create(DefaultTimeout);
+    private static readonly Option<TimeSpan?> s_timeout = DurationOption.Timeout(DefaultTimeout);
 
     private static readonly Option<string?> s_helmRelease = new("--helm-release")
     {

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Peili.Hosting;
+using Peili.Kubernetes.LeaderElection;
 using Peili.Operator.Common;
 using Peili.Operator.Hosting;
 using Peili.Operator.Resources;
@@ -62,6 +64,31 @@ internal static class RunCommand
         HelpName = "KEY",
     };
 
+    private static readonly Option<int> s_writesPerSecond = new("--writes-per-second")
+    {
+        Description = "Maximum rate of the controllers' writes to the API server.",
+        HelpName = "NUMBER",
+        DefaultValueFactory = _ => OperatorOptions.DefaultWritesPerSecond,
+        CustomParser = result =>
+        {
+            if (!int.TryParse(result.Tokens[0].Value, CultureInfo.InvariantCulture, out var rate) || rate < 1)
+            {
+                result.AddError($"--writes-per-second must be a whole number of at least 1, not \"{result.Tokens[0].Value}\"");
+            }
+
+            return rate;
+        },
+    };
+
+    private static readonly Option<TimeSpan?> s_leaseDuration = DurationOption.Create(
+        "--leader-elect-lease-duration", "Time after the leader's last renewal until another replica takes over (default: 15s).");
+
+    private static readonly Option<TimeSpan?> s_renewDeadline = DurationOption.Create(
+        "--leader-elect-renew-deadline", "Time for which the leader retries a renewal before it exits (default: 10s).");
+
+    private static readonly Option<TimeSpan?> s_retryPeriod = DurationOption.Create(
+        "--leader-elect-retry-period", "Time between attempts to acquire or renew the Lease (default: 2s).");
+
     private static readonly Option<LogLevel> s_logLevel = new("--log-level")
     {
         Description = "Minimum log level: Debug, Information, Warning or Error.",
@@ -82,7 +109,7 @@ internal static class RunCommand
             "Run the operator until SIGTERM. Replicas elect a leader through a Lease; the others stand by. Exit status 75: lost leadership, restart the process.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_namespace, s_agentImage, s_probeAddress, s_metricsAddress, s_pageAddress, s_startupTaint, s_logLevel,
-            s_logFormat,
+            s_logFormat, s_writesPerSecond, s_leaseDuration, s_renewDeadline, s_retryPeriod,
         };
         command.SetAction(RunAsync);
         return command;
@@ -90,6 +117,20 @@ internal static class RunCommand
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
+        var defaults = new ElectionTimings();
+        var election = new ElectionTimings
+        {
+            LeaseDuration = parsed.GetValue(s_leaseDuration) ?? defaults.LeaseDuration,
+            RenewDeadline = parsed.GetValue(s_renewDeadline) ?? defaults.RenewDeadline,
+            RetryPeriod = parsed.GetValue(s_retryPeriod) ?? defaults.RetryPeriod,
+        };
+        if (!election.IsValid)
+        {
+            return OperatorCommandLine.Refuse(
+                $"{s_leaseDuration.Name} must be longer than {s_renewDeadline.Name}, and that longer than 1.2 times {s_retryPeriod.Name}",
+                OperatorCommandLine.Usage);
+        }
+
         var options = new OperatorOptions
         {
             Namespace = parsed.GetValue(s_namespace) ?? Variable("POD_NAMESPACE") ?? "peili-system",
@@ -100,6 +141,8 @@ internal static class RunCommand
             PageAddress = parsed.GetRequiredValue(s_pageAddress),
             MetricsAddress = parsed.GetRequiredValue(s_metricsAddress),
             StartupTaint = parsed.GetValue(s_startupTaint) ?? Variable("PEILI_STARTUP_TAINT"),
+            WritesPerSecond = parsed.GetValue(s_writesPerSecond),
+            Election = election,
             LogLevel = parsed.GetRequiredValue(s_logLevel),
             LogFormat = parsed.GetValue(s_logFormat),
         };

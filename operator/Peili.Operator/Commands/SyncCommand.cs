@@ -50,17 +50,23 @@ internal static class SyncCommand
         },
     };
 
+    private static readonly Option<bool> s_rollback = new("--rollback")
+    {
+        Description = "Complete a `helm rollback` to the revision that created the RegistryMirrors, instead of an upgrade.",
+    };
+
     public static Command Create()
     {
         var command = new Command("sync", "Complete a `helm upgrade`: update and delete RegistryMirrors that were created when the chart was installed. The Helm chart does it automatically.")
         {
-            ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_release, s_mirrors,
+            ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_release, s_mirrors, s_rollback,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var client = new ApiClient(ApiServerOptions.Read(parsed));
             var release = parsed.GetRequiredValue(s_release);
-            await new HelmMirrors(client, release[0], release[1]).SyncAsync(parsed.GetRequiredValue(s_mirrors), Console.Out, cancellationToken);
+            await new HelmMirrors(client, release[0], release[1])
+                .SyncAsync(parsed.GetRequiredValue(s_mirrors), parsed.GetValue(s_rollback), Console.Out, cancellationToken);
             return 0;
         });
         return command;

@@ -10,7 +10,7 @@ namespace Peili.Operator.Commands;
 internal static class WaitCommand
 {
     private const string DefaultTimeout = "1m";
-    private static readonly Option<TimeSpan?> s_timeout = TimeoutOption.Create(DefaultTimeout);
+    private static readonly Option<TimeSpan?> s_timeout = DurationOption.Timeout(DefaultTimeout);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
 
     public static Command Create()

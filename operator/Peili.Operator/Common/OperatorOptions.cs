@@ -1,11 +1,14 @@
 using System.Net;
 using Peili.Hosting;
+using Peili.Kubernetes.LeaderElection;
 
 namespace Peili.Operator.Common;
 
 /// <summary>What <c>peili-operator run</c> was told, checked.</summary>
 internal sealed record OperatorOptions
 {
+    public const int DefaultWritesPerSecond = 20;
+
     /// <summary>The namespace of the operator and of the agents.</summary>
     public required string Namespace { get; init; }
 
@@ -26,6 +29,12 @@ internal sealed record OperatorOptions
 
     /// <summary>The key of an additional startup taint; null for none.</summary>
     public string? StartupTaint { get; init; }
+
+    /// <summary>The rate of the controllers' writes to the API server.</summary>
+    public int WritesPerSecond { get; init; } = DefaultWritesPerSecond;
+
+    /// <summary>The timings of the leader election.</summary>
+    public ElectionTimings Election { get; init; } = new();
 
     public required LogLevel LogLevel { get; init; }
 

@@ -28,6 +28,7 @@ internal sealed partial class Controllers(
     OperatorCredentials credentials,
     OperatorMeter meter,
     Refusals refusals,
+    ReconcileFailures failures,
     TimeProvider time,
     ILogger<Controllers> logger) : IDisposable
 {
@@ -53,9 +54,19 @@ internal sealed partial class Controllers(
         _installations.Add(InstallationController.Key);
         await Together.RunAsync(
             cancellationToken,
-            ending => _installations.RunAsync(1, (_, token) => MeasureAsync("installation", installation.ReconcileAsync(token)), Failed, ending),
-            ending => _mirrors.RunAsync(1, (mirror, token) => MeasureAsync("mirror", mirrors.ReconcileAsync(cache.Mirrors, new NamespacedName(null, mirror), token)), Failed, ending),
-            ending => _nodes.RunAsync(NodeWorkers, (node, token) => MeasureAsync("node", nodes.ReconcileAsync(cache.Nodes, new NamespacedName(null, node), token)), Failed, ending),
+            Work("installation", _installations, 1, _ => ("the installation", null), (_, token) => installation.ReconcileAsync(token)),
+            Work(
+                "mirror",
+                _mirrors,
+                1,
+                key => (MirrorController.SubjectOf(key.Name), key.Name),
+                (key, token) => mirrors.ReconcileAsync(cache.Mirrors, key, token)),
+            Work(
+                "node",
+                _nodes,
+                NodeWorkers,
+                key => ($"Node {key}", cache.Nodes.Items.GetValueOrDefault(key)?.Mirror),
+                (key, token) => nodes.ReconcileAsync(cache.Nodes, key, token)),
             images.RunAsync,
             PollAsync,
             TellWhenCaughtUpAsync);
@@ -68,22 +79,26 @@ internal sealed partial class Controllers(
         _nodes.Dispose();
     }
 
-    private async Task<TimeSpan?> MeasureAsync(string controller, Task<TimeSpan?> look)
-    {
-        var start = Stopwatch.GetTimestamp();
-        try
+    /// <summary>The workers of one queue. They measure each reconcile, and track its failures under the item's subject.</summary>
+    private Func<CancellationToken, Task> Work(
+        string controller,
+        WorkQueue<string> queue,
+        int workers,
+        Func<NamespacedName, (string Subject, string? Mirror)> describe,
+        Func<NamespacedName, CancellationToken, Task<TimeSpan?>> reconcile) => cancellationToken => queue.RunAsync(
+        workers,
+        async (item, token) =>
         {
-            return await look;
-        }
-        finally
-        {
-            meter.RecordReconcile(controller, Stopwatch.GetElapsedTime(start), look.IsCompletedSuccessfully);
-        }
-    }
+            var again = await meter.MeasureAsync(controller, () => reconcile(new NamespacedName(null, item), token));
+            failures.Clear(describe(new NamespacedName(null, item)).Subject);
+            return again;
+        },
+        (item, exception) => Failed(item, describe(new NamespacedName(null, item)), exception),
+        cancellationToken);
 
     private async Task PollAsync(CancellationToken cancellationToken)
     {
-        while (!credentials.IsReady)
+        while (!credentials.IsReady && !credentials.IsUnavailable)
         {
             await Task.Delay(s_period, cancellationToken);
         }
@@ -158,6 +173,7 @@ internal sealed partial class Controllers(
         reports.Changed = _nodes.Add;
         reports.OutagesChanged = LookAtMirrorsSoon;
         refusals.Changed = LookAtMirrorsSoon;
+        failures.Changed = LookAtMirrorsSoon;
     }
 
     /// <summary>Whether a RegistryMirror came, went, or says something else to its nodes: its status is none of theirs, and there are thousands of them.</summary>
@@ -188,8 +204,13 @@ internal sealed partial class Controllers(
         }
     }
 
-    private void Failed(string item, Exception exception)
+    private void Failed(string item, (string Subject, string? Mirror) about, Exception exception)
     {
+        if (exception is not ApiException { IsRefused: true })
+        {
+            failures.Record(about.Subject, about.Mirror, exception);
+        }
+
         if (exception is ApiException or AgentUnreachableException or InvalidDataException)
         {
             LogFailed(item, exception.Message);

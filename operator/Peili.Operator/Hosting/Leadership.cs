@@ -30,6 +30,9 @@ internal sealed partial class Leadership(
         {
             Lease = new NamespacedName(options.Namespace, Lease),
             Identity = options.Identity,
+            LeaseDuration = options.Election.LeaseDuration,
+            RenewDeadline = options.Election.RenewDeadline,
+            RetryPeriod = options.Election.RetryPeriod,
             Failed = exception => LogElection(exception.Message),
         });
         if (!await elector.RunAsync(LeadAsync, cancellationToken))

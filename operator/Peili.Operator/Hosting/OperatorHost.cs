@@ -112,6 +112,7 @@ internal static class OperatorHost
         services.AddSingleton<FailureLog>();
         services.AddSingleton(provider => new ClusterCache(provider.GetRequiredService<ApiClient>(), options, provider.GetRequiredService<FailureLog>()));
         services.AddSingleton<Refusals>();
+        services.AddSingleton<ReconcileFailures>();
         services.AddSingleton<ClusterWriter>();
         services.AddSingleton<AppliedObjects>();
         services.AddSingleton(provider => new EventRecorder(
@@ -120,7 +121,7 @@ internal static class OperatorHost
 
         services.AddSingleton<OperatorCredentials>();
         services.AddSingleton(provider => new AgentClient(
-            () => provider.GetRequiredService<OperatorCredentials>().Current, provider.GetRequiredService<TimeProvider>(), s_agentTimeout));
+            provider.GetRequiredService<OperatorCredentials>().ForAgents, provider.GetRequiredService<TimeProvider>(), s_agentTimeout));
         services.AddSingleton<AgentAddresses>();
         services.AddSingleton<AgentReports>();
         services.AddSingleton<AgentPoller>();

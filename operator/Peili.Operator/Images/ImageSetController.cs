@@ -23,6 +23,7 @@ internal sealed partial class ImageSetController(
     AgentPoller poller,
     AgentAddresses addresses,
     EventRecorder events,
+    ReconcileFailures reconcileFailures,
     OperatorOptions options,
     TimeProvider time,
     ILogger<ImageSetController> logger)
@@ -74,7 +75,7 @@ internal sealed partial class ImageSetController(
         await RemoveProgramAsync(cancellationToken);
         foreach (var set in cache.ImageSets.Items.Values.Where(set => set.Metadata.DeletionTimestamp is null))
         {
-            await TryAsync(set.Key.Name, token => ReconcileAsync(set, token), cancellationToken);
+            await TryAsync($"ImageSet {set.Key}", token => ReconcileAsync(set, token), cancellationToken);
         }
     }
 
@@ -84,14 +85,19 @@ internal sealed partial class ImageSetController(
         try
         {
             await reconcile(cancellationToken);
-        }
-        catch (ApiException exception)
-        {
-            LogFailed(what, exception.Message);
+            reconcileFailures.Clear(what);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            LogUnexpected(exception, what);
+            reconcileFailures.Record(what, null, exception);
+            if (exception is ApiException)
+            {
+                LogFailed(what, exception.Message);
+            }
+            else
+            {
+                LogUnexpected(exception, what);
+            }
         }
     }
 
@@ -129,7 +135,8 @@ internal sealed partial class ImageSetController(
         if (!Array.TrueForAll(images, image => watched.IsWatched(ImageReferences.Of(image))))
         {
             // Agents are told from the status what to watch.
-            await KeepStatusAsync(set, (set.Status ?? new ImageSetStatus()) with { Images = images }, cancellationToken);
+            var first = (set.Status ?? new ImageSetStatus()) with { Images = images, ObservedGeneration = set.Status?.ObservedGeneration ?? -1 };
+            await KeepStatusAsync(set, first, cancellationToken);
             return;
         }
 
@@ -300,10 +307,12 @@ internal sealed partial class ImageSetController(
         {
             var agent = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!))?.Spec.Agent ?? new AgentSpec();
             var mounter = !_hasImageVolumes || !ImageVolumes.Has(node) ? null : agent.Image.Length > 0 ? agent.Image : options.AgentImage;
-            await applied.KeepAsync(Kinds.ConfigMap, PullPod.RenderProgram(options.Namespace), cache.ConfigMaps, cancellationToken);
+            var pod = PullPod.Render(set, node, images, options.Namespace, agent, mounter);
+            var variants = set.Spec.Resources is { } resources ? [PodResources.With(pod, resources)] : PodResources.Variants(pod, agent);
             try
             {
-                await writer.ApplyAsync(HostPod.Kind, PullPod.Render(set, node, images, options.Namespace, agent, mounter), cancellationToken, mirror: NoMirror);
+                await applied.KeepAsync(Kinds.ConfigMap, PullPod.RenderProgram(options.Namespace), cache.ConfigMaps, cancellationToken);
+                await writer.ApplyFirstAdmittedAsync(HostPod.Kind, variants, cancellationToken, NoMirror);
                 _created[PullPod.NameOf(set.Key.Name, node.Name)] = time.GetUtcNow();
             }
             catch (ApiException exception) when (exception.IsRefused && mounter is not null && exception.Message.Contains("spec.volumes", StringComparison.Ordinal))
@@ -375,9 +384,9 @@ internal sealed partial class ImageSetController(
         }
     }
 
-    [LoggerMessage(EventId = 1300, Level = LogLevel.Warning, Message = "Reconcile of ImageSet {Set} failed, retrying: {Reason}")]
+    [LoggerMessage(EventId = 1300, Level = LogLevel.Warning, Message = "Reconcile of {Set} failed, retrying: {Reason}")]
     private partial void LogFailed(string set, string reason);
 
-    [LoggerMessage(EventId = 1301, Level = LogLevel.Error, Message = "Reconcile of ImageSet {Set} failed unexpectedly, retrying")]
+    [LoggerMessage(EventId = 1301, Level = LogLevel.Error, Message = "Reconcile of {Set} failed unexpectedly, retrying")]
     private partial void LogUnexpected(Exception exception, string set);
 }

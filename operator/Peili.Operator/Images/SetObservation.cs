@@ -18,7 +18,8 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
 
     /// <summary>Whether a set is for a node. What nodes have that are about to go is to be elsewhere before.</summary>
     public static bool Selects(ImageSetSpec spec, Node node) =>
-        node is { Mirror: not null, IsLeaving: false } && NodeSelection.Selects(spec.NodeSelector, spec.NodeExpressions, node.Metadata.Labels);
+        node is { Mirror: not null, IsLeaving: false }
+        && NodeSelection.Selects(spec.NodeSelector, [.. spec.NodeSelectorExpressions, .. spec.NodeExpressions], node.Metadata.Labels);
 
     /// <summary>State of each image of the spec, as the status has it.</summary>
     public static ImageStatus[] ImagesOf(ImageSet set) =>

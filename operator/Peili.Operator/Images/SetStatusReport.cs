@@ -10,6 +10,7 @@ internal static class SetStatusReport
 {
     public const string Ready = "Ready";
     public const string Degraded = "Degraded";
+    public const string Stalled = "Stalled";
 
     private const string NoNodes = "NoNodes";
 
@@ -23,7 +24,8 @@ internal static class SetStatusReport
         {
             ObservedGeneration = set.Metadata.Generation,
             ImageCount = set.Spec.Images.Count,
-            Conditions = Conditions(set, now, (Ready, "False", "InvalidSpec", message), (Degraded, "True", "InvalidSpec", message)),
+            Conditions = Conditions(
+                set, now, (Ready, "False", "InvalidSpec", message), (Degraded, "True", "InvalidSpec", message), (Stalled, "True", "InvalidSpec", message)),
         };
     }
 
@@ -47,7 +49,8 @@ internal static class SetStatusReport
                 seen.Set,
                 now,
                 ReadyOf(seen, ready, wrong),
-                wrong is null ? (Degraded, "False", "AsExpected", "No pull fails.") : (Degraded, "True", wrong.Reason, $"{wrong.Name}: {wrong.Message}")),
+                wrong is null ? (Degraded, "False", "AsExpected", "No pull fails.") : (Degraded, "True", wrong.Reason, $"{wrong.Name}: {wrong.Message}"),
+                images.Length == 0 ? (Stalled, "True", "NoImages", "spec.images is empty.") : (Stalled, "False", "Accepted", "The spec is valid.")),
         };
     }
 

@@ -46,6 +46,20 @@ internal sealed record Authority(string Certificate, string Key)
         return (issued.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
+    /// <summary>True if the texts are a certificate and its key.</summary>
+    public static bool IsPair(string certificate, string key)
+    {
+        try
+        {
+            X509Certificate2.CreateFromPem(certificate, key).Dispose();
+            return true;
+        }
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Whether it issued this certificate, as it would now, and a third of its time is left.</summary>
     public bool IsFresh(string? leaf, string identity, DateTimeOffset now)
     {

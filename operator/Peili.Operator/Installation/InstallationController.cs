@@ -89,8 +89,10 @@ internal sealed partial class InstallationController(
     {
         if (cache.Secrets.Items.GetValueOrDefault(new NamespacedName(options.Namespace, Trust.SecretName)) is { } secret)
         {
-            return Trust.Read(secret)
-                ?? throw new InvalidDataException($"Secret {options.Namespace}/{Trust.SecretName} is not as the operator made it: restore it, or delete it to have a new authority made");
+            var trust = Trust.Read(secret);
+            credentials.IsAuthorityDamaged = trust is null;
+            return trust ?? throw new InvalidDataException(
+                $"Secret {secret.Key} lacks a valid ca.crt, ca.key or cluster.key. Restore it, or delete it to get a new CA");
         }
 
         LogNewAuthority();
@@ -111,8 +113,9 @@ internal sealed partial class InstallationController(
     /// <summary>A token that is there stays, whoever put it there.</summary>
     private async Task KeepMetricsTokenAsync(CancellationToken cancellationToken)
     {
-        if (cache.Secrets.Items.ContainsKey(new NamespacedName(options.Namespace, MetricsToken.SecretName)))
+        if (cache.Secrets.Items.GetValueOrDefault(new NamespacedName(options.Namespace, MetricsToken.SecretName)) is { } secret)
         {
+            MetricsToken.Validate(secret);
             return;
         }
 

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Peili.Hosting;
+using Peili.Operator.Resources;
 
 namespace Peili.Operator.Installation;
 
@@ -11,4 +13,17 @@ internal static class MetricsToken
 
     /// <summary>The Secret's data with a new token.</summary>
     public static JsonObject Create() => new() { [Key] = Trust.Base64(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32))) };
+
+    /// <exception cref="InvalidDataException">The Secret has no usable token.</exception>
+    public static void Validate(Secret secret)
+    {
+        try
+        {
+            BearerTokens.Parse(secret.Text(Key) ?? "");
+        }
+        catch (FormatException exception)
+        {
+            throw new InvalidDataException($"Secret {secret.Key} has no usable token: {exception.Message}. Delete it to get a new one", exception);
+        }
+    }
 }

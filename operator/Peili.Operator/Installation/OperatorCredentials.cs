@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
@@ -19,20 +19,25 @@ internal sealed class OperatorCredentials(TimeProvider time)
     /// <summary>Whether there is one.</summary>
     public bool IsReady => _current is not null;
 
+    /// <summary>Set when the Secret of the authority turns out to be damaged.</summary>
+    public bool IsAuthorityDamaged { private get; set; }
+
+    /// <summary>True if there is no certificate, and waiting brings none.</summary>
+    public bool IsUnavailable => IsAuthorityDamaged && !IsReady;
+
+    /// <summary>The credentials for a call to an agent.</summary>
+    /// <exception cref="AgentUnreachableException">There are none.</exception>
+    public PeerCredentials ForAgents() =>
+        _current ?? throw new AgentUnreachableException($"the operator has no certificate: Secret {Trust.SecretName} is missing or damaged");
+
     /// <summary>Follows the authority in the copy of the cluster, which replicas that stand by have too.</summary>
     /// <returns>Whether there is one.</returns>
     public bool Follow(ClusterCache cache, string inNamespace)
     {
-        try
+        if (cache.Secrets.Items.GetValueOrDefault(new NamespacedName(inNamespace, Trust.SecretName)) is { } secret
+            && Trust.Read(secret) is { } trust)
         {
-            if (cache.Secrets.Items.GetValueOrDefault(new NamespacedName(inNamespace, Trust.SecretName)) is { } secret && Trust.Read(secret) is { } trust)
-            {
-                Follow(trust);
-            }
-        }
-        catch (CryptographicException)
-        {
-            // Somebody wrote something else into the Secret. The leader's installation controller says so; what was there before goes on.
+            Follow(trust);
         }
 
         return IsReady;

@@ -15,6 +15,8 @@ internal sealed record Trust
     /// <summary>The annotation that, when it is set to another value, begins a rotation.</summary>
     public const string RotateAnnotation = "peili.dev/rotate";
 
+    private const int KeyBytes = 32;
+
     public required Authority Authority { get; init; }
 
     /// <summary>A key of 256 bits, base64.</summary>
@@ -54,7 +56,7 @@ internal sealed record Trust
         _ => this with { Authority = NextAuthority!, Key = NextKey!, NextAuthority = null, NextKey = null, Step = RotationStep.None, Since = now },
     };
 
-    /// <summary>Reads the Secret; null when something is missing in it.</summary>
+    /// <summary>Reads the Secret; null if a key is missing or invalid.</summary>
     public static Trust? Read(Secret secret)
     {
         if (secret.Text("ca.crt") is not { } certificate || secret.Text("ca.key") is not { } key || secret.Text("cluster.key") is not { } clusterKey)
@@ -64,7 +66,7 @@ internal sealed record Trust
 
         var isRotating = Enum.TryParse<RotationStep>(secret.Text("step"), out var step) && step != RotationStep.None
             && secret.Text("next.crt") is not null && secret.Text("next.key") is not null && secret.Text("next.cluster.key") is not null;
-        return new Trust
+        var trust = new Trust
         {
             Authority = new Authority(certificate, key),
             Key = clusterKey,
@@ -74,6 +76,8 @@ internal sealed record Trust
             Rotated = secret.Text("rotated") ?? "",
             Since = DateTimeOffset.TryParse(secret.Text("since"), CultureInfo.InvariantCulture, out var since) ? since : DateTimeOffset.UnixEpoch,
         };
+        return trust.Believed.All(authority => Authority.IsPair(authority.Certificate, authority.Key))
+            && trust.Keys.All(each => System.Buffers.Text.Base64.IsValid(each, out var length) && length == KeyBytes) ? trust : null;
     }
 
     /// <summary>The Secret's data.</summary>
@@ -100,5 +104,5 @@ internal sealed record Trust
 
     internal static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
-    private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+    private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes));
 }

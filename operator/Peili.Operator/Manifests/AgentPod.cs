@@ -10,6 +10,20 @@ internal static class AgentPod
     /// <summary>Without an agent or a remedied containerd a node is worse off than without one more pod of a user's.</summary>
     private const string PriorityClass = "system-node-critical";
 
+    // Opt out of service meshes: a sidecar keeps a pod from completing, and its traffic rules would apply to the host's network.
+    private static readonly Dictionary<string, string> s_noMeshLabels = new()
+    {
+        ["sidecar.istio.io/inject"] = "false",
+        ["istio.io/dataplane-mode"] = "none",
+        ["kuma.io/sidecar-injection"] = "disabled",
+    };
+
+    private static readonly Dictionary<string, string> s_noMeshAnnotations = new()
+    {
+        ["linkerd.io/inject"] = "disabled",
+        ["consul.hashicorp.com/connect-inject"] = "false",
+    };
+
     /// <summary>Puts priority, pull secrets, labels and annotations into a pod, or the template of one.</summary>
     public static void Fill(JsonObject pod, AgentSpec agent)
     {
@@ -29,6 +43,8 @@ internal static class AgentPod
         metadata["annotations"] ??= new JsonObject();
         Add(metadata["labels"]!.AsObject(), agent.Labels);
         Add(metadata["annotations"]!.AsObject(), agent.Annotations);
+        Add(metadata["labels"]!.AsObject(), s_noMeshLabels);
+        Add(metadata["annotations"]!.AsObject(), s_noMeshAnnotations);
     }
 
     /// <summary>What is the operator's stays so, for it would not know its pods otherwise; a pod with a flavor is an agent's.</summary>

@@ -27,6 +27,8 @@ spec:
       containers:
       - name: agent
         imagePullPolicy: IfNotPresent
+        # NodeMirrorStatus reports why an agent cannot start.
+        terminationMessagePolicy: FallbackToLogsOnError
         securityContext:
           # containerd's socket and content store are root's.
           runAsUser: 0

@@ -16,6 +16,10 @@ spec:
   - name: agent
     imagePullPolicy: IfNotPresent
     terminationMessagePolicy: FallbackToLogsOnError
+    # Used only where the cluster rejects a pod without resources.
+    resources:
+      requests: {cpu: 20m, memory: 64Mi}
+      limits: {cpu: 500m, memory: 256Mi}
     securityContext:
       privileged: true
       runAsUser: 0

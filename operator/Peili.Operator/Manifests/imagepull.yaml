@@ -14,6 +14,10 @@ spec:
   containers:
   - command: [/peili-pull/exit]
     workingDir: /
+    # Used only where the cluster rejects a pod without resources.
+    resources:
+      requests: {cpu: 1m, memory: 4Mi}
+      limits: {cpu: 100m, memory: 32Mi}
     securityContext:
       runAsUser: 65532
       runAsGroup: 65532

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Net;
@@ -33,8 +34,21 @@ internal sealed class OperatorMeter : IDisposable
     /// <summary>Whether an instrument is of this operator.</summary>
     public bool Has(Instrument instrument) => ReferenceEquals(instrument.Meter.Scope, this);
 
-    public void RecordReconcile(string controller, TimeSpan duration, bool isDone) =>
-        _reconciles.Record(duration.TotalSeconds, new("controller", controller), new("result", isDone ? "ok" : "error"));
+    /// <summary>Runs a reconcile and records its duration, including the work before its first await.</summary>
+    public async Task<T> MeasureAsync<T>(string controller, Func<Task<T>> reconcile)
+    {
+        var (start, result) = (Stopwatch.GetTimestamp(), "error");
+        try
+        {
+            var value = await reconcile();
+            result = "ok";
+            return value;
+        }
+        finally
+        {
+            _reconciles.Record(Stopwatch.GetElapsedTime(start).TotalSeconds, new("controller", controller), new("result", result));
+        }
+    }
 
     public void CountRequest(HttpMethod method, HttpStatusCode? code) =>
         _requests.Add(1, new("method", method.Method), new("code", ((int?)code)?.ToString(CultureInfo.InvariantCulture) ?? "none"));

@@ -15,9 +15,6 @@ internal static class AgentDaemonSet
     /// <summary>The liveness probe's own grace period.</summary>
     public const string ProbeGrace = "terminationGracePeriodSeconds";
 
-    /// <summary>The memory that an agent may use; 5,000 members and 20 transfers take half of it.</summary>
-    private const string MemoryLimit = "256Mi";
-
     /// <summary>A Kubernetes name has 63 characters where it becomes a label.</summary>
     private const int LongestName = 63;
 
@@ -79,7 +76,7 @@ internal static class AgentDaemonSet
             container[probe]!["httpGet"]!["port"] = spec.Ports.Ops;
         }
 
-        container["resources"] = Resources(spec.Agent);
+        container["resources"] = PodResources.ToJson(PodResources.OfAgent(spec.Agent));
         foreach (var variable in JsonSerializer.SerializeToNode(spec, CrdJson.Default.RegistryMirrorSpec)!["agent"]!["env"]!.AsArray())
         {
             container["env"]!.AsArray().Add(variable!.DeepClone());
@@ -108,23 +105,6 @@ internal static class AgentDaemonSet
         {
             volumes.Add((JsonNode)new JsonObject { ["name"] = "config", ["secret"] = new JsonObject { ["secretName"] = configuration, ["defaultMode"] = 0x100 } });
         }
-    }
-
-    // No limit of processor: a throttled agent is slower than none.
-    private static JsonObject Resources(AgentSpec agent)
-    {
-        var said = JsonSerializer.SerializeToNode(agent, CrdJson.Default.AgentSpec)!["resources"]!.DeepClone().AsObject();
-        if (said["limits"] is not JsonObject { Count: > 0 })
-        {
-            said["limits"] = new JsonObject { ["memory"] = MemoryLimit };
-        }
-
-        if (said["requests"] is not JsonObject { Count: > 0 })
-        {
-            said["requests"] = new JsonObject { ["cpu"] = "20m", ["memory"] = "64Mi" };
-        }
-
-        return said;
     }
 
     private static JsonValue IntOrString(string value) => int.TryParse(value, CultureInfo.InvariantCulture, out var number) ? JsonValue.Create(number) : JsonValue.Create(value);

@@ -37,7 +37,7 @@ internal static class MirrorConditions
     /// </summary>
     private static Condition ReadyOf(MirrorObservation seen, Condition degraded, DateTimeOffset now)
     {
-        if (seen.Errors.Count > 0 || seen.Missing.Count > 0 || seen.IsRefused)
+        if (seen.Errors.Count > 0 || seen.Missing.Count > 0 || seen.IsRefused || seen.IsStuck)
         {
             return Make(Ready, "False", degraded.Reason, degraded.Message);
         }
@@ -71,8 +71,10 @@ internal static class MirrorConditions
             ? Make(Ready, "True", "RolledOut", $"{able.Length - notReady.Length} of {able.Length} nodes mirror; not {Names.Of(notReady)}. Run kubectl describe nodemirrorstatus for the reasons.")
             : Make(Ready, "True", "Mirroring", $"All {able.Length} nodes mirror.");
 
-        // What is refused to nodes is why they do not mirror.
-        Condition NotYet(string reason, string message) => seen.Refused.Count > 0 ? Make(Ready, "False", degraded.Reason, degraded.Message) : Make(Ready, "False", reason, message);
+        // Rejected writes and failing reconciles are why nodes do not mirror.
+        Condition NotYet(string reason, string message) => seen.Refused.Count + seen.Failures.Count > 0
+            ? Make(Ready, "False", degraded.Reason, degraded.Message)
+            : Make(Ready, "False", reason, message);
     }
 
     /// <summary>What only an edit mends, as kstatus reads it.</summary>
@@ -115,7 +117,21 @@ internal static class MirrorConditions
 
         if (seen.Refused.Count > 0)
         {
-            return Make(Degraded, "True", "Refused", $"The API server rejected {seen.Refused[0].Text}{(seen.Refused.Count > 1 ? $" ({seen.Refused.Count - 1} more)" : "")}");
+            return Make(
+                Degraded,
+                "True",
+                "Refused",
+                $"The API server rejected {seen.Refused[0].Text.TrimEnd('.')}{More(seen.Refused.Count)}. Exempt namespace {seen.Namespace} from "
+                + "the policy, adapt spec.agent to it, or apply the manifests of this version if rights are missing.");
+        }
+
+        if (seen.Failures.Count > 0)
+        {
+            return Make(
+                Degraded,
+                "True",
+                "ReconcileFailed",
+                $"The operator cannot reconcile {seen.Failures[0]}{More(seen.Failures.Count)}. It keeps retrying; its log has the details.");
         }
 
         if (seen.Tainted.Count > 0)
@@ -171,6 +187,8 @@ internal static class MirrorConditions
     private static bool IsReady(NodeMirrorStatusStatus? status) => status?.Conditions.Any(condition => condition is { Type: NodeConditions.Ready, Status: "True" }) == true;
 
     private static Condition Make(string type, string status, string reason, string message) => new() { Type = type, Status = status, Reason = reason, Message = Cut(message) };
+
+    private static string More(int count) => count > 1 ? $" ({count - 1} more)" : "";
 
     private static string Cut(string message) => message.Length <= 4096 ? message : message[..4096];
 }

@@ -26,6 +26,7 @@ internal sealed partial class MirrorController(
     FlavorCatalog flavors,
     Remediation remediation,
     Refusals refusals,
+    ReconcileFailures failures,
     MissingPods missingPods,
     StartupTaint taint,
     EventRecorder events,
@@ -43,15 +44,18 @@ internal sealed partial class MirrorController(
     // Servers before 1.21 refuse a field that they do not know.
     private volatile bool _hasProbeGrace = true;
 
+    /// <summary>The name of a RegistryMirror in <see cref="ReconcileFailures"/>.</summary>
+    public static string SubjectOf(string mirror) => $"RegistryMirror {mirror}";
+
     public async Task<ReconciliationResult<RegistryMirror>> ReconcileAsync(RegistryMirror mirror, CancellationToken cancellationToken)
     {
         var name = mirror.Key.Name;
         var isDeleted = mirror.Metadata.DeletionTimestamp is not null;
-        var refused = default(ApiException);
+        var refused = default(Exception);
         if (!isDeleted && !(mirror.Metadata.Finalizers ?? []).Contains(Finalizer))
         {
             // Before the first effect; the informer brings it back with it.
-            refused = await TryAsync(() => writer.SetFinalizerAsync(CrdKinds.RegistryMirror, mirror, Finalizer, isWanted: true, cancellationToken));
+            refused = await TryAsync(name, () => writer.SetFinalizerAsync(CrdKinds.RegistryMirror, mirror, Finalizer, isWanted: true, cancellationToken));
             if (refused is null)
             {
                 return ReconciliationResult<RegistryMirror>.Success(mirror);
@@ -69,7 +73,7 @@ internal sealed partial class MirrorController(
         if (isDeleted)
         {
             var isGone = false;
-            refused = await TryAsync(async () =>
+            refused = await TryAsync(name, async () =>
             {
                 if (await RemoveAgentsAsync(name, cancellationToken))
                 {
@@ -86,8 +90,8 @@ internal sealed partial class MirrorController(
         else if (MirrorState.MayChange(mirror) && refused is null)
         {
             // A refusal is told before it is tried again, and keeps nothing else waiting.
-            refused = await TryAsync(async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, missing, kept, cancellationToken));
-            refused = await TryAsync(async () => remedy = await remediation.AdvanceAsync(mirror, has, image, cancellationToken)) ?? refused;
+            refused = await TryAsync(name, async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, missing, kept, cancellationToken));
+            refused = await TryAsync(name, async () => remedy = await remediation.AdvanceAsync(mirror, has, image, cancellationToken)) ?? refused;
         }
 
         // The informer may still have them as they were: rolled out, but not what was asked for just now.
@@ -108,6 +112,8 @@ internal sealed partial class MirrorController(
             cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "")
         {
             Refused = [.. refusals.Of(name), .. refusedPods],
+            Failures = failures.Of(name),
+            IsStuck = refused is not (null or ApiException { IsRefused: true }),
             Outages = RegistryOutages.Of(has.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Item3))),
             Tainted = [.. has.Select(node => (node.Node.Name, Why: taint.WhyItStays(node.Node) ?? "")).Where(node => node.Why.Length > 0).OrderBy(node => node.Name, StringComparer.Ordinal)],
         };
@@ -118,7 +124,7 @@ internal sealed partial class MirrorController(
                 mirror,
                 isDeleted || leaving.Length > 0 ? s_whileLeaving
                 : sets.Any(set => set.MissingPods > 0) ? s_whilePodsMiss
-                : seen.Refused.Count > 0 || remedy?.Running is not null ? s_whileRefused
+                : seen.Refused.Count > 0 || seen.Failures.Count > 0 || remedy?.Running is not null ? s_whileRefused
                 : null);
     }
 
@@ -127,15 +133,16 @@ internal sealed partial class MirrorController(
         ReconciliationResult<RegistryMirror>.Success(
             mirror, SetsOf(mirror.Key.Name).Count == 0 || await RemoveAgentsAsync(mirror.Key.Name, cancellationToken) ? null : s_whileLeaving);
 
-    /// <summary>Does it; what the server does not want is returned, to be a failure when it has been told.</summary>
-    private static async Task<ApiException?> TryAsync(Func<Task> write)
+    /// <summary>Returns a rejection or a lasting failure instead of throwing, so that the status can report it.</summary>
+    private async Task<Exception?> TryAsync(string mirror, Func<Task> write)
     {
         try
         {
             await write();
             return null;
         }
-        catch (ApiException exception) when (exception.IsRefused)
+        catch (Exception exception) when (
+            exception is ApiException { IsRefused: true } || (exception is not OperationCanceledException && failures.IsFailing(SubjectOf(mirror))))
         {
             return exception;
         }
@@ -170,11 +177,11 @@ internal sealed partial class MirrorController(
             await applied.KeepAsync(Kinds.Secret, configuration, cache.Secrets, cancellationToken);
         }
 
-        var refused = default(ApiException);
+        var refused = default(Exception);
         foreach (var flavor in needed)
         {
             var hash = configuration is null ? null : AppliedObjects.HashOf(configuration["data"]!.AsObject());
-            refused = await TryAsync(async () =>
+            refused = await TryAsync(name, async () =>
             {
                 var set = await KeepDaemonSetAsync(AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash), cancellationToken);
                 kept[set.Key] = set;

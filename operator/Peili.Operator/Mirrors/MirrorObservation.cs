@@ -34,6 +34,12 @@ internal sealed record MirrorObservation(
     /// <summary>Writes and pods that the API server refuses; what concerns all nodes comes first.</summary>
     public IReadOnlyList<Refusal> Refused { get; init; } = [];
 
+    /// <summary>Objects whose reconcile keeps failing, each with the cause.</summary>
+    public IReadOnlyList<string> Failures { get; init; } = [];
+
+    /// <summary>True if the RegistryMirror itself is one of them, so that its spec is not applied.</summary>
+    public bool IsStuck { get; init; }
+
     /// <summary>Nodes whose startup taint nobody may remove, each with the server's words.</summary>
     public IReadOnlyList<(string Node, string Why)> Tainted { get; init; } = [];
 

@@ -71,7 +71,8 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
         }
 
         var next = waiting.OrderBy(node => node.Node.Name, StringComparer.Ordinal).First();
-        await writer.ApplyAsync(HostPod.Kind, Render(mirror, next.Node, next.Flavor, image), cancellationToken);
+        var rendered = Render(mirror, next.Node, next.Flavor, image);
+        await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, mirror.Spec.Agent), cancellationToken);
         events.Record(Kinds.Node, next.Node, isWarning: false, "Remediating", "Remediate", $"Editing the configuration of containerd and restarting it: {(next.Status!.Findings is [var worst, ..] ? worst.Message : "")}");
         return new RemediationState(next.Node.Name, names, why, waiting.Length - 1, IsStopped: false);
     }

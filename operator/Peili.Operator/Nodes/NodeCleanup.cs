@@ -40,7 +40,8 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
             // An agent that still runs would write its hosts files again.
             if (pod is null && cache.AgentPodOn(node.Name) is null)
             {
-                await writer.ApplyAsync(HostPod.Kind, HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, "--state-path=/var/lib/peili"), cancellationToken);
+                var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, "--state-path=/var/lib/peili");
+                await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, owner), cancellationToken);
             }
             else if (pod?.LacksImage == true && image != options.AgentImage)
             {

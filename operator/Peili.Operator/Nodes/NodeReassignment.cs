@@ -4,6 +4,7 @@ using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
+using Peili.Operator.Installation;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;
@@ -16,6 +17,7 @@ internal sealed partial class NodeReassignment(
     AgentAddresses addresses,
     AgentClient agents,
     AgentPoller poller,
+    OperatorCredentials credentials,
     NodeCleanup cleanup,
     EventRecorder events,
     TimeProvider time,
@@ -53,39 +55,26 @@ internal sealed partial class NodeReassignment(
                 return s_retry;
             }
         }
-        else if (node.Mirror is { } left && addresses.Of(node) is { } agent && MayHaveAgent(node))
+        else if (node.Mirror is { } left && addresses.HasAgent(node) && MayHaveAgent(node)
+            && await TryReleaseAsync(node, cancellationToken) is { } failure)
         {
-            try
+            var since = _leavingSince.GetOrAdd(node.Name, time.GetUtcNow());
+            if (time.GetUtcNow() - since < s_releasePatience && MayComeBack(node, left))
             {
-                foreach (var file in await agents.ReleaseAsync(agent, cancellationToken))
-                {
-                    events.Record(Kinds.Node, node, isWarning: true, "HostsLeft", "Release", $"A hosts file of containerd could not be restored: {file}");
-                }
-
-                // What it reported before is outdated, and is not about the next owner.
-                reports.Remove(node.Name);
-                LogReleased(node.Name, left);
+                return s_retry;
             }
-            catch (AgentUnreachableException exception)
+
+            if (assignment.Mirror is null && !node.IsUnreachable)
             {
-                var since = _leavingSince.GetOrAdd(node.Name, time.GetUtcNow());
-                if (time.GetUtcNow() - since < s_releasePatience && MayComeBack(node, left))
-                {
-                    return s_retry;
-                }
+                // Its pod goes with this, and what it wrote is cleaned up after it.
+                await NodeLabels.SetAsync(writer, node, left, NodeCleanup.Flavor, cancellationToken);
+                return Written(node, s_retry);
+            }
 
-                if (assignment.Mirror is null && !node.IsUnreachable)
-                {
-                    // Its pod goes with this, and what it wrote is cleaned up after it.
-                    await NodeLabels.SetAsync(writer, node, left, NodeCleanup.Flavor, cancellationToken);
-                    return Written(node, s_retry);
-                }
-
-                // The next agent goes on with the files of this one.
-                if (assignment.Mirror is null)
-                {
-                    NodeCleanup.RecordFailure(events, node, $"The agent does not answer ({exception.Message})");
-                }
+            // The next agent goes on with the files of this one.
+            if (assignment.Mirror is null)
+            {
+                NodeCleanup.RecordFailure(events, node, $"The agent does not answer ({failure})");
             }
         }
 
@@ -128,6 +117,32 @@ internal sealed partial class NodeReassignment(
         _labelled.TryRemove(node, out _);
     }
 
+    /// <summary>Has the agent restore the hosts files. Returns why it cannot be reached, or null.</summary>
+    private async Task<string?> TryReleaseAsync(Node node, CancellationToken cancellationToken)
+    {
+        if (addresses.Of(node) is not { } agent)
+        {
+            return "the Node has no address";
+        }
+
+        try
+        {
+            foreach (var file in await agents.ReleaseAsync(agent, cancellationToken))
+            {
+                events.Record(Kinds.Node, node, isWarning: true, "HostsLeft", "Release", $"A hosts file of containerd could not be restored: {file}");
+            }
+        }
+        catch (AgentUnreachableException exception)
+        {
+            return AgentFailure.Describe(exception, agent);
+        }
+
+        // What it reported before is outdated, and is not about the next owner.
+        reports.Remove(node.Name);
+        LogReleased(node.Name, node.Mirror!);
+        return null;
+    }
+
     private TimeSpan? Written(Node node, TimeSpan? again)
     {
         _leavingSince.TryRemove(node.Name, out _);
@@ -148,9 +163,11 @@ internal sealed partial class NodeReassignment(
             (var status, null) => status is null && !(node.Metadata.CreationTimestamp?.ToUnixTimeSeconds() >= _start),
         };
 
-    /// <summary>Whether the agent has a pod that can start, or somebody who makes one.</summary>
+    /// <summary>True if the operator can call the agent at all, and the agent has a pod that can start or a DaemonSet.</summary>
     private bool MayComeBack(Node node, string mirror) =>
-        cache.AgentPodOn(node.Name) is { } pod ? !pod.LacksImage : cache.DaemonSets.Items.Values.Any(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror);
+        node.Address is not null && !credentials.IsUnavailable && (cache.AgentPodOn(node.Name) is { } pod
+            ? !pod.LacksImage
+            : cache.DaemonSets.Items.Values.Any(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror));
 
     [LoggerMessage(EventId = 400, Level = LogLevel.Information, Message = "Released node {Node} from RegistryMirror {Mirror}")]
     private partial void LogReleased(string node, string mirror);

@@ -59,9 +59,8 @@ internal sealed record Node : ApiObject
     // Virtual Kubelet and what is made of it (ACI, Fargate-like nodes) take pods and have no containerd.
     private bool IsVirtual => Metadata.Labels?.GetValueOrDefault("type") == "virtual-kubelet" || Taints.Any(taint => taint.Key == "virtual-kubelet.io/provider");
 
-    /// <summary>The address that its agent has on the host's network; null where it has none yet.</summary>
-    public IPAddress? Address => (Status?.Addresses ?? []).Where(address => address.Type == "InternalIP")
-        .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null).FirstOrDefault(address => address is not null);
+    /// <summary>The address of its agent, as the kubelet chooses status.hostIP: an InternalIP, else an ExternalIP. Null for none.</summary>
+    public IPAddress? Address => AddressOf("InternalIP") ?? AddressOf("ExternalIP");
 
     /// <summary>What tells its flavor.</summary>
     public NodeFacts Facts => new()
@@ -74,4 +73,7 @@ internal sealed record Node : ApiObject
         Labels = Metadata.Labels ?? new Dictionary<string, string>(),
         Annotations = Metadata.Annotations ?? new Dictionary<string, string>(),
     };
+
+    private IPAddress? AddressOf(string type) => (Status?.Addresses ?? []).Where(address => address.Type == type)
+        .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null).FirstOrDefault(address => address is not null);
 }

@@ -40,7 +40,7 @@ internal sealed record Pod : ApiObject
 
             var container = Status?.ContainerStatuses?.FirstOrDefault(status => !status.Ready);
             var waiting = container?.State?.Waiting;
-            var ended = (container?.State?.Terminated ?? container?.LastState?.Terminated) is { } last ? $"exit status {last.ExitCode}" : null;
+            var ended = (container?.State?.Terminated ?? container?.LastState?.Terminated) is { } last ? last.Cause : null;
             return waiting?.Reason is { } reason && reason is not "ContainerCreating" and not "PodInitializing"
                 ? string.Join(": ", new[] { reason, ended ?? waiting.Message }.OfType<string>().Where(text => text.Length > 0))
                 : ended;

@@ -54,6 +54,9 @@ internal sealed class LargeCluster : IAsyncDisposable
 
     public string KubeConfig => _controlPlane.KubeConfig;
 
+    /// <summary>Starts a proxy in front of the API server.</summary>
+    public Task<ApiFront> StartProxyAsync() => ApiFront.StartAsync(_controlPlane, hasAdmission: false);
+
     /// <summary>Starts the API server, and agents of so many nodes; the nodes are still to be added.</summary>
     public static async Task<LargeCluster> StartAsync(int agents, CancellationToken cancellationToken)
     {

@@ -40,6 +40,7 @@ internal static class OperatorMeasurement
         }
 
         await cluster.AddPodsAsync(joining, cancellationToken);
+        var (throttledSync, throttledPeak) = await SyncThrottledAsync(cluster, screen, cancellationToken);
         screen.Step("starting the operator anew");
         await using var second = OperatorProcess.Start(cluster.KubeConfig);
         await second.WhileItRunsAsync(second.CaughtUp.WaitAsync(cancellationToken));
@@ -64,6 +65,8 @@ internal static class OperatorMeasurement
             new Figure("operator.5000.rss_join.mib", "the same, highest while statuses were made and nodes joined", firstPeak, "MiB", Target.AtMost(190)),
             new Figure("operator.5000.resync.s", "start until it knows every agent", resync.TotalSeconds, "s", Target.AtMost(60)),
             new Figure("operator.5000.resync.cpu_s", "its processor time for that", processor, "s"),
+            new Figure("operator.5000.throttled.s", "the same start while every third request gets 429", throttledSync.TotalSeconds, "s"),
+            new Figure("operator.5000.throttled.rss.mib", "its highest memory meanwhile", throttledPeak, "MiB", Target.AtMost(190)),
             new Figure("operator.5000.join.writes_s", $"its writes a second while {Joining} nodes join", joinRate, "1/s", Target.AtMost(20)),
             new Figure("operator.5000.join.writes_node", "its writes for each of them", joinWrites, "", Target.AtMost(3.2)),
             new Figure("operator.5000.change.s", "a changed spec until the DaemonSet and the conditions say so", specChange.TotalSeconds, "s", Target.AtMost(5)),
@@ -74,6 +77,20 @@ internal static class OperatorMeasurement
             new Figure("operator.5000.images.writes_s", "its writes a second meanwhile", pullRate, "1/s", Target.AtMost(20)),
             new Figure("operator.5000.images.writes_node", "its writes for each of them", pullWrites, ""),
         ];
+    }
+
+    private static async Task<(TimeSpan Duration, double PeakMebibytes)> SyncThrottledAsync(
+        LargeCluster cluster, Screen screen, CancellationToken cancellationToken)
+    {
+        screen.Step("starting the operator behind a proxy that responds to every third request with 429");
+        await using var proxy = await cluster.StartProxyAsync();
+        using var throttling = proxy.Throttle(retryAfter: 1);
+        var kubeConfig = $"{cluster.KubeConfig}.throttled";
+        await File.WriteAllTextAsync(kubeConfig, proxy.KubeConfig, cancellationToken);
+        await using var process = OperatorProcess.Start(kubeConfig);
+        await process.WhileItRunsAsync(process.CaughtUp.WaitAsync(cancellationToken));
+        screen.Step($"it caught up after {proxy.Throttled.Values.Sum()} such responses ({Describe(process)})");
+        return (await process.CaughtUp, process.Usage.PeakResidentBytes / Units.Mebibyte);
     }
 
     private static async Task<(double Rate, double PerNode)> JoinAsync(LargeCluster cluster, int[] joining, CancellationToken cancellationToken)

@@ -19,6 +19,8 @@ public sealed class ApiFront : IAsyncDisposable
     private readonly Uri _server;
     private volatile Func<string, string> _image = image => image;
     private AdmissionWebhook? _webhook;
+    private int? _retryAfter;
+    private int _requests;
 
     private ApiFront(ControlPlane server)
     {
@@ -33,6 +35,9 @@ public sealed class ApiFront : IAsyncDisposable
 
     /// <summary>Where it listens.</summary>
     public Uri Address => new(_host.Urls.Single());
+
+    /// <summary>The User-Agent of each client, with the number of its requests that were throttled.</summary>
+    public ConcurrentDictionary<string, int> Throttled { get; } = new(StringComparer.Ordinal);
 
     /// <summary>A kubeconfig for it.</summary>
     public string KubeConfig =>
@@ -54,12 +59,16 @@ public sealed class ApiFront : IAsyncDisposable
         """;
 
     /// <summary>Starts one.</summary>
-    public static async Task<ApiFront> StartAsync(ControlPlane server)
+    /// <param name="server">The API server.</param>
+    /// <param name="hasAdmission">False for no webhook, which slows every write down.</param>
+    public static async Task<ApiFront> StartAsync(ControlPlane server, bool hasAdmission = true)
     {
         ArgumentNullException.ThrowIfNull(server);
         var front = new ApiFront(server);
         await front._host.StartAsync();
-        front._webhook = await AdmissionWebhook.StartAsync(front._client, server.Server, front.WhyNot, image => front._image(image));
+        front._webhook = hasAdmission
+            ? await AdmissionWebhook.StartAsync(front._client, server.Server, front.WhyNot, image => front._image(image))
+            : null;
         return front;
     }
 
@@ -70,6 +79,14 @@ public sealed class ApiFront : IAsyncDisposable
         var name = $"{Guid.NewGuid():N}";
         _refusals[name] = refusal;
         return new End(() => _refusals.TryRemove(name, out _));
+    }
+
+    /// <summary>Responds to every third request of the operator and the plugin with 429, until the result is disposed.</summary>
+    /// <param name="retryAfter">The value of Retry-After, in seconds.</param>
+    public IDisposable Throttle(int retryAfter)
+    {
+        _retryAfter = retryAfter;
+        return new End(() => _retryAfter = null);
     }
 
     /// <summary>Holds back what the server tells those who watch a kind, until the result is disposed.</summary>
@@ -104,6 +121,16 @@ public sealed class ApiFront : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext http)
     {
+        var userAgent = http.Request.Headers.UserAgent.ToString();
+        if (_retryAfter is { } seconds && userAgent.Split(' ', '/')[0] is "peili-operator" or "kubectl-peili"
+            && Interlocked.Increment(ref _requests) % 3 == 0)
+        {
+            Throttled.AddOrUpdate(userAgent, 1, (_, count) => count + 1);
+            http.Response.StatusCode = StatusCodes.Status429TooManyRequests;
+            http.Response.Headers.RetryAfter = $"{seconds}";
+            return;
+        }
+
         http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
         using var reader = new StreamReader(http.Request.Body);
         var body = await reader.ReadToEndAsync(http.RequestAborted);

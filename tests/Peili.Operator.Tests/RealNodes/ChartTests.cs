@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 
 namespace Peili.Operator.Tests.RealNodes;
@@ -10,20 +11,36 @@ public sealed class ChartTests
     private static readonly Helm s_helm = Helm.Three;
     private static readonly string s_chart = LocalCluster.Checkout.PathOf("config", "chart");
 
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
     [Fact]
-    public async Task Installed_with_a_mirror_by_one_command_that_waits_and_removed_by_another_nodes_are_as_before()
+    public async Task Under_common_policies_it_is_installed_used_and_removed_and_nodes_are_as_before()
     {
         // Helm is in no Debian release; set-up fetches it where it can.
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
         await using var cluster = await RealCluster.StartAsync();
         var before = cluster.ReadHosts();
+        await using var policies = await ClusterPolicies.EnforceAsync(cluster);
 
-        await cluster.HelmAsync(s_helm, "install", "peili", s_chart, "--create-namespace", "--wait", "--timeout", "10m", "--set-json", """registryMirrors={"default":{}}""");
+        // The quota requires a CPU limit, which agents do not have by default.
+        const string Mirror = """registryMirrors={"default":{"agent":{"resources":{"limits":{"cpu":"2"}}}}}""";
+        await cluster.HelmAsync(s_helm, "install", "peili", s_chart, "--wait", "--timeout", "10m", "--set-json", Mirror);
         await cluster.WaitUntilReadyAsync();
         cluster.ReadHosts().ShouldContain(file => file.Contains("peili-agent", StringComparison.Ordinal));
+        var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 1, 100_000), "team/app", "1", Cancellation);
+        var set = $$$"""{"apiVersion":"peili.dev/v1alpha1","kind":"ImageSet","metadata":{"name":"app"},"spec":{"images":["{{{image.ByTag}}}"]}}""";
+        (await cluster.Kubernetes.KubectlAsync(["apply", "-f", "-"], set, Cancellation)).OutputOrThrow("kubectl apply");
+        await cluster.KubectlAsync("wait", "--for=condition=Ready", "imageset/app", "--timeout=300s");
 
+        // No pod of Peili stops a drain.
+        await cluster.KubectlAsync("drain", "-l", "kubernetes.io/os=linux", "--ignore-daemonsets", "--dry-run=client");
+
+        // Without a CA the operator cannot call its agents, so cleanup pods restore the nodes.
+        await cluster.KubectlAsync("patch", "secret", "peili-ca", "-n", "peili-system", "--type=merge", "-p", """{"data":null}""");
+        await cluster.KubectlAsync("delete", "pods", "-n", "peili-system", "-l", "app.kubernetes.io/component=operator");
         await cluster.HelmAsync(s_helm, "uninstall", "peili", "--timeout", "12m");
         cluster.ReadHosts().ShouldBe(before);
+        (await cluster.KubectlAsync("get", "events", "-A", "--field-selector=reason=CleanedUp", "-o", "name")).ShouldNotBeEmpty();
         (await cluster.KubectlAsync("get", "registrymirrors", "-o", "name")).ShouldBeEmpty();
         (await cluster.KubectlAsync("get", "deployments,daemonsets,jobs", "-n", "peili-system", "-o", "name")).ShouldNotContain("peili");
 

@@ -224,6 +224,22 @@ public sealed class AgentDaemonSetTests
         Pod(one)["volumes"]!.AsArray().Single(volume => (string?)volume!["name"] == "config")!["secret"]!["secretName"]!.GetValue<string>().ShouldBe("peili-mirror-default");
     }
 
+    [Theory]
+    [InlineData("{}", "cpu=20m memory=64Mi", "memory=256Mi")]
+    [InlineData("""{"requests": {"memory": "512Mi"}}""", "cpu=20m memory=512Mi", "memory=512Mi")]
+    [InlineData("""{"limits": {"memory": "60Mi"}}""", "cpu=20m memory=60Mi", "memory=60Mi")]
+    [InlineData("""{"limits": {"cpu": "10m"}}""", "cpu=10m memory=64Mi", "cpu=10m memory=256Mi")]
+    [InlineData("""{"limits": {"cpu": 1}, "requests": {"memory": "0.1Gi"}}""", "cpu=20m memory=0.1Gi", "cpu=1 memory=256Mi")]
+    public void Default_resources_yield_to_those_of_the_spec(string resources, string requests, string limits)
+    {
+        var agent = new AgentSpec { Resources = System.Text.Json.JsonSerializer.Deserialize(resources, CrdJson.Default.ResourceRequirements)! };
+        var rendered = Container(Pod(Render("kubeadm", new RegistryMirrorSpec { Agent = agent })))["resources"]!;
+
+        (Text("requests"), Text("limits")).ShouldBe((requests, limits));
+
+        string Text(string name) => string.Join(' ', rendered[name]!.AsObject().Select(entry => $"{entry.Key}={entry.Value}").Order());
+    }
+
     private static JsonObject Render(string flavor, RegistryMirrorSpec? spec = null, string? configuration = null) => AgentDaemonSet.Render(
         new RegistryMirror { Metadata = new ObjectMeta { Name = "default", Uid = "u" }, Spec = spec ?? new RegistryMirrorSpec() },
         s_flavors.Get(flavor),

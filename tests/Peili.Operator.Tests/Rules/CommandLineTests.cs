@@ -6,6 +6,19 @@ namespace Peili.Operator.Tests.Rules;
 /// <summary>What peili-operator makes of its arguments before it talks to anybody.</summary>
 public sealed class CommandLineTests
 {
+    [Theory]
+    [InlineData("--writes-per-second=0")]
+    [InlineData("--leader-elect-retry-period=soon")]
+    [InlineData("--leader-elect-renew-deadline=20s")]
+    public async Task Invalid_rates_and_timings_are_usage_errors(string option)
+    {
+        var result = await Command.RunAsync(
+            Checkout.PathOf("artifacts", "bin", "peili-operator"), ["run", option], "", TestContext.Current.CancellationToken);
+
+        result.ExitCode.ShouldBe(64);
+        result.Error.ShouldContain(option.Split('=')[0]);
+    }
+
     [Fact]
     public async Task A_context_counts_also_where_no_file_is_named()
     {

@@ -128,7 +128,7 @@ public sealed class MirrorConditionsTests
     {
         var seen = Seen() with { Refused = [new Refusal("Pod peili-system/peili-remediate-a: no", IsOfNodes: true)] };
         Of(seen).ShouldBe("Ready=True/Mirroring Stalled=False/Accepted Progressing=False/RolledOut Degraded=True/Refused Conflicted=False/NoConflict PodSecurityReady=True/Privileged UpstreamAvailable=True/NoOutage");
-        MessageOf(seen, "Degraded").ShouldBe("The API server rejected Pod peili-system/peili-remediate-a: no");
+        MessageOf(seen, "Degraded").ShouldStartWith("The API server rejected Pod peili-system/peili-remediate-a: no. Exempt namespace");
         var waiting = seen with { DaemonSets = [SetOf("kubeadm", 2, 0)] };
         Of(waiting).ShouldStartWith("Ready=False/Refused", customMessage: "it is why nothing is rolled out");
         Of(Seen() with { Refused = [new Refusal("Secret peili-system/peili-agent: no", IsOfNodes: false)] }).ShouldStartWith("Ready=False/Refused");

@@ -13,6 +13,11 @@ public sealed class NodeConditionsTests
 {
     private static readonly DateTimeOffset s_now = new(2026, 11, 21, 12, 0, 0, TimeSpan.Zero);
     private static readonly Flavor s_flavor = FlavorCatalog.Load().Get("kubeadm");
+    private static readonly Node s_node = new()
+    {
+        Metadata = new ObjectMeta { Name = "a" },
+        Status = new NodeStatus { Addresses = [new NodeAddress { Type = "InternalIP", Address = "10.0.0.1" }] },
+    };
 
     [Fact]
     public void All_is_well() => Reasons(Seen(Report(_ => { }))).ShouldBe("Ready=True/Mirroring AgentReachable=True/Answers PeersReachable=True/Connected ContainerdCompatible=True/Compatible");
@@ -64,6 +69,22 @@ public sealed class NodeConditionsTests
         var seen = Seen(new AgentReport { UnreachableSince = s_now, Error = "refused" }) with { Pod = pod };
         Reasons(seen).ShouldContain("AgentReachable=False/NotStarted");
         Conditions(seen).Single(condition => condition.Type == "AgentReachable").Message.ShouldContain("ImagePullBackOff");
+    }
+
+    [Theory]
+    [InlineData("Error", "level=info msg=Starting\npeili-agent: /var/lib/peili is full.\n", "CrashLoopBackOff: peili-agent: /var/lib/peili is full.")]
+    [InlineData("OOMKilled", "level=info msg=Starting\n", "raise resources.limits.memory")]
+    [InlineData("StartError", "exec format error", "the container runtime cannot start it: exec format error")]
+    public void An_agent_that_cannot_start_is_reported_with_the_cause(string reason, string log, string expected)
+    {
+        var container = new ContainerStatus
+        {
+            State = new ContainerState { Waiting = new ContainerWaiting { Reason = "CrashLoopBackOff" } },
+            LastState = new ContainerState { Terminated = new ContainerTerminated { ExitCode = 1, Reason = reason, Message = log } },
+        };
+        var seen = Seen(new AgentReport { UnreachableSince = s_now }) with { Pod = new Pod { Status = new() { ContainerStatuses = [container] } } };
+
+        Conditions(seen)[0].Message.ShouldContain(expected);
     }
 
     [Theory]
@@ -120,7 +141,7 @@ public sealed class NodeConditionsTests
     }
 
     private static NodeObservation Seen(AgentReport? report) => new(
-        new Node { Metadata = new ObjectMeta { Name = "a" } }, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, 3, new Pod(), "privileged");
+        s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, 3, new Pod(), "privileged");
 
     private static AgentReport Report(Action<StatusReply> change)
     {

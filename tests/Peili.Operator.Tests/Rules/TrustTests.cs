@@ -107,5 +107,17 @@ public sealed class TrustTests
             .Refuse(PeerCredentials.Parse(theirs.Authorities, theirs.Certificate, theirs.Key).Certificate, [], s_now);
     }
 
+    [Theory]
+    [InlineData("ca.crt", "")]
+    [InlineData("ca.key", "changeme")]
+    [InlineData("cluster.key", "c2hvcnQ=")]
+    public void A_Secret_with_an_invalid_value_is_not_used(string key, string value)
+    {
+        var data = Trust.Create(DateTimeOffset.UtcNow).ToData();
+        data[key] = Trust.Base64(value);
+
+        Trust.Read(SecretOf(data)).ShouldBeNull();
+    }
+
     private static Secret SecretOf(JsonObject data) => new() { Data = data.ToDictionary(entry => entry.Key, entry => Convert.FromBase64String(entry.Value!.GetValue<string>())) };
 }

@@ -91,17 +91,18 @@ internal sealed class OperatorScene : IAsyncDisposable
     }
 
     /// <summary>Starts the operator; it leads when it is returned, unless another one does.</summary>
-    public async Task StartOperatorAsync()
+    public async Task StartOperatorAsync(Func<OperatorOptions, OperatorOptions>? change = null)
     {
-        _operator = BuildOperator();
+        _operator = BuildOperator(change);
         await _operator.StartAsync(Cancellation);
     }
 
     /// <summary>Another replica of the operator.</summary>
-    public WebApplication BuildOperator()
+    public WebApplication BuildOperator(Func<OperatorOptions, OperatorOptions>? change = null)
     {
+        change ??= options => options;
         var host = OperatorHost.Build(
-            new OperatorOptions
+            change(new OperatorOptions
             {
                 Namespace = Namespace,
                 AgentImage = "peili.dev/peili-agent:test",
@@ -110,7 +111,7 @@ internal sealed class OperatorScene : IAsyncDisposable
                 MetricsAddress = new IPEndPoint(IPAddress.Loopback, 0),
                 StartupTaint = StartupTaint,
                 LogLevel = LogLevel.Debug,
-            },
+            }),
             Configuration(_kubeConfig, s_operator),
             services => services.AddSingleton<TimeProvider>(Time));
         host.Services.GetRequiredService<ILoggerFactory>();
