@@ -135,24 +135,15 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
 
     private JsonObject TellCluster()
     {
-        var told = new JsonObject { ["server"] = cluster.Host };
-        Tell("tls-server-name", cluster.TlsServerName);
-        Tell("certificate-authority-data", ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null);
-        Tell("proxy-url", cluster.ProxyUrl?.OriginalString);
-        if (cluster.SkipTlsVerify)
+        var fields = new Dictionary<string, JsonNode?>
         {
-            told["insecure-skip-tls-verify"] = true;
-        }
-
-        return told;
-
-        void Tell(string name, string? value)
-        {
-            if (value is not null)
-            {
-                told[name] = value;
-            }
-        }
+            ["server"] = cluster.Host,
+            ["tls-server-name"] = cluster.TlsServerName,
+            ["certificate-authority-data"] = ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
+            ["proxy-url"] = cluster.ProxyUrl?.OriginalString,
+            ["insecure-skip-tls-verify"] = cluster.SkipTlsVerify ? true : null,
+        };
+        return new JsonObject(fields.Where(field => field.Value is not null));
     }
 
     private ExecCredentialResponse.ExecStatus Check(string output)

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Kubernetes.Rest;
 
@@ -51,10 +53,17 @@ public sealed partial class ApiClient
             var page = await CallAsync(request, cancellationToken);
             try
             {
-                (var version, rest) = ListReader.Read(page.Span, kind, trim, items);
-                if (rest is null)
+                using var document = JsonFields.Parse(page);
+                var (metadata, listed) = (document.RootElement.Field("metadata"), document.RootElement.Field("items"));
+                items.AddRange(listed.ValueKind switch
                 {
-                    return new ResourceList<T>(items, version ?? throw new JsonException("metadata.resourceVersion must be set"));
+                    JsonValueKind.Array => listed.EnumerateArray().Select(item => trim(ObjectReader.Read(JsonMarshal.GetRawUtf8Value(item), kind))),
+                    JsonValueKind.Null => [],
+                    _ => throw new JsonException("a list must have items"),
+                });
+                if ((rest = metadata.Text("continue")) is null)
+                {
+                    return new ResourceList<T>(items, metadata.Text("resourceVersion") ?? throw new JsonException("a list must have a version"));
                 }
             }
             catch (JsonException exception)

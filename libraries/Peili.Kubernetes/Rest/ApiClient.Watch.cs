@@ -36,7 +36,7 @@ public sealed partial class ApiClient
         await using var lines = new LineReader(stream, _options.MaxEventBytes);
         while (await GuardAsync(lines.ReadAsync(deadline.Token).AsTask(), request, cancellationToken) is { } line)
         {
-            yield return Parse(line.Span, kind, request);
+            yield return Parse(line, kind, request);
         }
     }
 
@@ -56,7 +56,7 @@ public sealed partial class ApiClient
         }
     }
 
-    private static WatchEvent<T> Parse<T>(ReadOnlySpan<byte> line, ResourceKind<T> kind, ApiRequest request)
+    private static WatchEvent<T> Parse<T>(ReadOnlyMemory<byte> line, ResourceKind<T> kind, ApiRequest request)
         where T : ApiObject
     {
         try

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -9,49 +10,25 @@ namespace Peili.Kubernetes.Watching;
 internal static class WatchEventParser
 {
     /// <exception cref="JsonException">It is no event, or its object is none.</exception>
-    public static WatchEvent<T> Parse<T>(ReadOnlySpan<byte> line, ResourceKind<T> kind)
+    public static WatchEvent<T> Parse<T>(ReadOnlyMemory<byte> line, ResourceKind<T> kind)
         where T : ApiObject
     {
-        var content = Split(line, out var type);
-        switch (type)
+        using var document = JsonFields.Parse(line);
+        var type = TypeOf(document.RootElement.Text("type"));
+        if (document.RootElement.Field("object") is not { ValueKind: JsonValueKind.Object } content)
         {
-            case WatchEventType.Error:
-                return new WatchEvent<T>(type, null, null, JsonSerializer.Deserialize(content, ModelJson.Default.V1Status));
-            case WatchEventType.Bookmark:
-                // It has nothing but a version, whatever the kind's record requires.
-                var bookmark = JsonSerializer.Deserialize(content, ModelJson.Default.ApiObject);
-                return new WatchEvent<T>(type, null, VersionOf(bookmark), null);
-            default:
-                var changed = ObjectReader.Read(content, kind);
-                return new WatchEvent<T>(type, changed, VersionOf(changed), null);
-        }
-    }
-
-    private static ReadOnlySpan<byte> Split(ReadOnlySpan<byte> line, out WatchEventType type)
-    {
-        var reader = new Utf8JsonReader(line, new JsonReaderOptions { MaxDepth = 256 });
-        WatchEventType? known = null;
-        var content = ReadOnlySpan<byte>.Empty;
-        reader.Read();
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            if (reader.ValueTextEquals("type"u8))
-            {
-                reader.Read();
-                known = TypeOf(ListReader.Text(ref reader));
-            }
-            else
-            {
-                var isContent = reader.ValueTextEquals("object"u8);
-                reader.Read();
-                var start = (int)reader.TokenStartIndex;
-                reader.Skip();
-                content = isContent ? line[start..(int)reader.BytesConsumed] : content;
-            }
+            throw new JsonException("an event must have an object");
         }
 
-        type = known ?? throw new JsonException("an event must have a type");
-        return content.Length > 0 ? content : throw new JsonException("an event must have an object");
+        if (type == WatchEventType.Error)
+        {
+            return new WatchEvent<T>(type, null, null, content.Deserialize(ModelJson.Default.V1Status));
+        }
+
+        // A bookmark has only a version, whatever the kind's record requires.
+        var changed = type == WatchEventType.Bookmark ? null : ObjectReader.Read(JsonMarshal.GetRawUtf8Value(content), kind);
+        var version = content.Field("metadata").Text("resourceVersion");
+        return new WatchEvent<T>(type, changed, version ?? throw new JsonException("an event's object must have metadata.resourceVersion"), null);
     }
 
     private static WatchEventType TypeOf(string? name) => name switch
@@ -63,7 +40,4 @@ internal static class WatchEventParser
         "ERROR" => WatchEventType.Error,
         _ => throw new JsonException($"\"{name}\" is no type of an event"),
     };
-
-    private static string VersionOf(ApiObject? changed) =>
-        changed?.Metadata.ResourceVersion ?? throw new JsonException("an event's object must have metadata.resourceVersion");
 }
