@@ -19,7 +19,9 @@ internal static class DeletingHook
         return [.. objects, .. Rights(objects[0], "Role", "", ["secrets", "configmaps"], ["get", "list"])];
     }
 
-    /// <summary>Completes an upgrade, or a rollback to the revision whose hook created the RegistryMirrors: _helpers.tpl says why.</summary>
+    /// <summary>
+    /// Completes an upgrade, or a rollback to the revision whose hook created the RegistryMirrors: _helpers.tpl says why.
+    /// </summary>
     public static IReadOnlyList<JsonObject> Sync(JsonObject deployment, TemplateText text) => Create(
         deployment,
         "sync",

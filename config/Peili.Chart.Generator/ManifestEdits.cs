@@ -126,7 +126,9 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         }
     }
 
-    /// <summary>Merges a value into labels or annotations. Those of other projects become its default, so that users can override them.</summary>
+    /// <summary>
+    /// Merges a value into labels or annotations. Those of other projects become its default, so that users can override them.
+    /// </summary>
     private void BindForeign(JsonObject marks, string path)
     {
         var foreign = marks.Where(mark => !mark.Key.Contains("kubernetes.io/", StringComparison.Ordinal)).ToList();

@@ -105,7 +105,8 @@ public sealed class InstallTests(ITestOutputHelper output)
         cluster.Jobs.Count.ShouldBe(3);
 
         await cluster.HelmAsync("rollback", "peili", "1");
-        (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\nregistrymirror.peili.dev/first\nregistrymirror.peili.dev/second\n");
+        (await MirrorsAsync(cluster))
+            .ShouldBe("registrymirror.peili.dev/copy\nregistrymirror.peili.dev/first\nregistrymirror.peili.dev/second\n");
     }
 
     [Theory]

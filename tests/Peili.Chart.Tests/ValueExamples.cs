@@ -14,7 +14,8 @@ internal static class ValueExamples
     public static IReadOnlyList<(string Path, string Example, string[] Changes)> All { get; } =
     [
         ("registryMirrors", """{"edge":{"resolveTags":"Always"}}""", [
-            "RegistryMirror edge", "Job peili-wait", "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
+            "RegistryMirror edge", "Job peili-wait",
+            "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
         ]),
         ("replicas", "3", [Operator]),
         ("image.repository", "\"registry.example:5000/team/operator\"", [Operator, Release]),

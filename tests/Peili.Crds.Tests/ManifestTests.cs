@@ -100,7 +100,8 @@ public sealed class ManifestTests
 
         defaulted["spec"]!["ports"]!["peer"]!.GetValue<int>().ShouldBe(29951);
         JsonSerializer.SerializeToNode(read, CrdJson.Default.RegistryMirror)!.ToJsonString()
-            .ShouldBe(JsonSerializer.Serialize(new RegistryMirror { Status = new() { ObservedGeneration = -1 } }, CrdJson.Default.RegistryMirror));
+            .ShouldBe(JsonSerializer.Serialize(
+                new RegistryMirror { Status = new() { ObservedGeneration = -1 } }, CrdJson.Default.RegistryMirror));
 
         // Whatever is not empty in the record is a default in the schema.
         var record = JsonSerializer.SerializeToNode(new RegistryMirror(), CrdJson.Default.RegistryMirror)!["spec"]!;

@@ -37,7 +37,8 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
         Task SetAddressAsync(string node, string type, string address) => scene.Client.PatchAsync(
             Kinds.Node,
             new NamespacedName(null, node),
-            Patch.Merge(JsonNode.Parse($$$"""{"status": {"addresses": [{"type": "{{{type}}}", "address": "{{{address}}}"}]}}""")!.AsObject()),
+            Patch.Merge(
+                JsonNode.Parse($$$"""{"status": {"addresses": [{"type": "{{{type}}}", "address": "{{{address}}}"}]}}""")!.AsObject()),
             Cancellation,
             "status");
     }
@@ -85,8 +86,10 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
             await Eventually.IsTrueAsync(
                 async () =>
                 {
-                    await scene.ApplyAsync("default", new JsonObject { ["updateStrategy"] = new JsonObject { ["maxUnavailable"] = ++attempt } });
-                    return (await scene.MirrorAsync())!.Status!.Conditions.Any(condition => condition is { Type: "Degraded", Status: "True" });
+                    await scene.ApplyAsync(
+                        "default", new JsonObject { ["updateStrategy"] = new JsonObject { ["maxUnavailable"] = ++attempt } });
+                    return (await scene.MirrorAsync())!.Status!.Conditions.Any(
+                        condition => condition is { Type: "Degraded", Status: "True" });
                 },
                 "the failure is reported");
             (await scene.ConditionAsync("Ready", "False", reason: "ReconcileFailed")).Message.ShouldContain("down.policy.test");
@@ -117,10 +120,12 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
         nodes.Output.ShouldMatch("True +Mirroring");
         outdated.Output.ShouldMatch("Unknown +NoOperator");
         scene.Api.Throttled.Keys.ShouldAllBe(userAgent => userAgent.Contains(" kubernetes-csharp/", StringComparison.Ordinal));
-        scene.Api.Throttled.Keys.Select(userAgent => userAgent.Split(' ', '/')[0]).ShouldBe(["peili-operator", "kubectl-peili"], ignoreOrder: true);
+        scene.Api.Throttled.Keys.Select(userAgent => userAgent.Split(' ', '/')[0])
+            .ShouldBe(["peili-operator", "kubectl-peili"], ignoreOrder: true);
 
         Task<CommandResult> NodesAsync() => Command.RunAsync(
-            Checkout.PathOf("artifacts", "bin", "kubectl-peili"), ["nodes", "--kubeconfig", shared.KubeConfig, "-n", "other"], "", Cancellation);
+            Checkout.PathOf("artifacts", "bin", "kubectl-peili"),
+            ["nodes", "--kubeconfig", shared.KubeConfig, "-n", "other"], "", Cancellation);
     }
 
     [Fact]
@@ -131,7 +136,8 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
         await scene.ApplyAsync("default");
         await scene.Client.CreateAsync(CrdKinds.ImageSet, new ImageSet { Metadata = new ObjectMeta { Name = "empty" } }, Cancellation);
 
-        (await scene.KubectlAsync("get", "registrymirrors,imagesets", "-o", "jsonpath={.items[*].status.observedGeneration}")).ShouldBe("-1 -1");
+        (await scene.KubectlAsync("get", "registrymirrors,imagesets", "-o", "jsonpath={.items[*].status.observedGeneration}"))
+            .ShouldBe("-1 -1");
 
         var start = Stopwatch.GetTimestamp();
         var election = new ElectionTimings { LeaseDuration = TimeSpan.FromSeconds(137) };
@@ -140,7 +146,8 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(() => scene.Writes >= 7, "it writes");
 
         Stopwatch.GetElapsedTime(start).TotalSeconds.ShouldBeGreaterThan(1);
-        var lease = await scene.Client.GetAsync(Lease.ResourceKind, new NamespacedName(OperatorScene.Namespace, "peili-operator"), Cancellation);
+        var lease = await scene.Client.GetAsync(
+            Lease.ResourceKind, new NamespacedName(OperatorScene.Namespace, "peili-operator"), Cancellation);
         lease!.Spec.LeaseDurationSeconds.ShouldBe(137);
     }
 
@@ -149,7 +156,8 @@ public sealed class ClusterConditionsTests(SharedControlPlane shared)
     {
         Condition? ready = null;
         await Eventually.IsTrueAsync(
-            async () => (ready = (await scene.StatusAsync(node))?.Status?.Conditions.Single(each => each.Type == "Ready"))?.Reason == reason,
+            async () =>
+                (ready = (await scene.StatusAsync(node))?.Status?.Conditions.Single(each => each.Type == "Ready"))?.Reason == reason,
             $"{node} is {reason}");
         return ready!.Message;
     }

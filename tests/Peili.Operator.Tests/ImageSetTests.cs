@@ -266,7 +266,8 @@ public sealed class ImageSetTests(SharedControlPlane shared)
     [InlineData("limits", null, "32Mi")]
     [InlineData("256Mi", null, "256Mi")]
     [InlineData("", """{"limits": {"memory": "48Mi"}}""", "48Mi")]
-    public async Task Pull_pods_get_the_resources_of_the_spec_or_the_least_that_admission_accepts(string required, string? resources, string limit)
+    public async Task Pull_pods_get_the_resources_of_the_spec_or_the_least_that_admission_accepts(
+        string required, string? resources, string limit)
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         using var policy = scene.Api.Refuse(write => write.Method == "POST" && write.Path.StartsWith("/pods/", StringComparison.Ordinal)
@@ -275,7 +276,8 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         await scene.AddNodeAsync("b");
         await scene.ApplyAsync("default");
 
-        var spec = JsonNode.Parse($$"""{"images": ["{{Image}}"], "nodeSelectorExpressions": [{"key": "pool", "operator": "Exists"}]}""")!.AsObject();
+        var spec = JsonNode.Parse(
+            $$"""{"images": ["{{Image}}"], "nodeSelectorExpressions": [{"key": "pool", "operator": "Exists"}]}""")!.AsObject();
         if (resources is not null)
         {
             spec["resources"] = JsonNode.Parse(resources);
@@ -284,7 +286,8 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         await ApplyAsync(scene, spec);
 
         await StatusAsync(scene, status => status.Nodes is { Wanted: 1, Pulling: 1, Failed: 0 });
-        (await scene.KubectlAsync("get", "pods", "-n", OperatorScene.Namespace, "-o", "jsonpath={.items[*].spec.containers[*].resources.limits.memory}")).ShouldBe(limit);
+        const string Limits = "jsonpath={.items[*].spec.containers[*].resources.limits.memory}";
+        (await scene.KubectlAsync("get", "pods", "-n", OperatorScene.Namespace, "-o", Limits)).ShouldBe(limit);
     }
 
     private static string ByDigest(char digit) => $"{Image}@sha256:{new string(digit, 64)}";

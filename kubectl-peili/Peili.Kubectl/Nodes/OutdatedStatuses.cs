@@ -5,10 +5,14 @@ using Peili.Kubernetes.Models;
 
 namespace Peili.Kubectl.Nodes;
 
-/// <summary>NodeMirrorStatuses outlive the operator and its namespace. Without a leader, their last state is not presented as current.</summary>
+/// <summary>
+/// NodeMirrorStatuses outlive the operator and its namespace. Without a leader, their last state is not presented as current.
+/// </summary>
 internal static class OutdatedStatuses
 {
-    /// <summary>Returns the statuses, with Ready set to Unknown if no operator leads. A user who may not read the Lease gets them as they are.</summary>
+    /// <summary>
+    /// Returns the statuses, with Ready set to Unknown if no operator leads. A user who may not read the Lease gets them as they are.
+    /// </summary>
     public static async Task<IReadOnlyList<NodeMirrorStatus>> MarkAsync(
         Installation installation, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now, CancellationToken cancellationToken)
     {
@@ -18,7 +22,8 @@ internal static class OutdatedStatuses
         var inNamespace = mirrors?.Select(mirror => mirror.Status?.PodSecurity?.Namespace).FirstOrDefault(name => name is { Length: > 0 })
             ?? installation.Namespace;
         var key = new NamespacedName(inNamespace, Installation.OperatorName);
-        var lease = await Allowed.OrNullAsync(installation.Client.GetAsync(Lease.ResourceKind, key, cancellationToken), "the Lease", unread);
+        var lease = await Allowed.OrNullAsync(
+            installation.Client.GetAsync(Lease.ResourceKind, key, cancellationToken), "the Lease", unread);
         if (unread.Count > 0 || new OperatorOverview(null, lease, null).Leads(now))
         {
             return nodes;

@@ -23,7 +23,9 @@ public sealed class ClusterConfiguration : KubernetesClientConfiguration
         Namespace = source.Namespace?.Trim() is { Length: > 0 } name ? name : "default";
     }
 
-    /// <summary>A PEM file with the server's certificate authorities, read for every connection. Defaults to those of the machine.</summary>
+    /// <summary>
+    /// A PEM file with the server's certificate authorities, read for every connection. Defaults to those of the machine.
+    /// </summary>
     public string? CertificateAuthority { get; set; }
 
     /// <summary>The certificate authorities as PEM. Takes precedence over the file.</summary>

@@ -139,7 +139,8 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
         {
             ["server"] = cluster.Host,
             ["tls-server-name"] = cluster.TlsServerName,
-            ["certificate-authority-data"] = ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
+            ["certificate-authority-data"] =
+                ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
             ["proxy-url"] = cluster.ProxyUrl?.OriginalString,
             ["insecure-skip-tls-verify"] = cluster.SkipTlsVerify ? true : null,
         };

@@ -98,8 +98,9 @@ internal static class KubeConfigContext
     {
         var (uid, extra) = (fields.Optional("as-uid"), fields.Child("as-user-extra"));
         string[] groups = [.. user.ImpersonateGroups ?? []];
+        var extras = extra?.Names.ToDictionary(key => key, extra.Texts) ?? [];
         return user.Impersonate is { } name
-            ? new Impersonation { User = name, Uid = uid, Groups = groups, Extra = extra?.Names.ToDictionary(key => key, extra.Texts) ?? [] }
+            ? new Impersonation { User = name, Uid = uid, Groups = groups, Extra = extras }
             : uid is null && groups.Length == 0 && extra is null ? null
             : throw fields.Wrong("as", "must be set, with as-uid, as-groups or as-user-extra");
     }

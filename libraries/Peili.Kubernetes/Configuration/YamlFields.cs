@@ -46,7 +46,8 @@ internal sealed class YamlFields
             .Select(name => KeyValuePair.Create((YamlNode)name, Find(name)!));
         var entry = new YamlMappingNode { { "name", kind }, { kind, new YamlMappingNode(fields) } };
         using var text = new StringWriter();
-        new YamlStream(new YamlDocument(new YamlMappingNode { { $"{kind}s", new YamlSequenceNode(entry) } })).Save(text, assignAnchors: false);
+        new YamlStream(new YamlDocument(new YamlMappingNode { { $"{kind}s", new YamlSequenceNode(entry) } }))
+            .Save(text, assignAnchors: false);
         try
         {
             using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text.ToString()));

@@ -28,7 +28,8 @@ public sealed class EventRecorder
     private readonly Channel<ClusterEvent> _waiting =
         Channel.CreateBounded<ClusterEvent>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private readonly Dictionary<(string? Uid, string? Name, string? Type, string? Reason, string? Action, string? Note), RecordedSeries> _series = [];
+    private readonly Dictionary<(string? Uid, string? Name, string? Type, string? Reason, string? Action, string? Note), RecordedSeries>
+        _series = [];
 
     /// <summary>Makes a recorder; <see cref="RunAsync"/> does the writing.</summary>
     public EventRecorder(ApiClient client, EventRecorderOptions options)
@@ -139,13 +140,16 @@ public sealed class EventRecorder
         }
     }
 
-    /// <summary>Updates the count, or creates the event if it is missing. False if the server is unavailable: the next flush retries.</summary>
+    /// <summary>
+    /// Updates the count, or creates the event if it is missing. False if the server is unavailable: the next flush retries.
+    /// </summary>
     private async Task<bool> TryWriteAsync(RecordedSeries series, CancellationToken cancellationToken)
     {
         var counted = series.Count > 1 ? new EventSeries(series.Count, series.LastSeen) : null;
         try
         {
-            if (counted is null || await _client.PatchAsync(ClusterEvent.ResourceKind, series.First.Key, PatchOf(counted), cancellationToken) is null)
+            if (counted is null
+                || await _client.PatchAsync(ClusterEvent.ResourceKind, series.First.Key, PatchOf(counted), cancellationToken) is null)
             {
                 await _client.CreateAsync(ClusterEvent.ResourceKind, series.First with { Series = counted }, cancellationToken);
             }

@@ -57,13 +57,15 @@ public sealed partial class ApiClient
                 var (metadata, listed) = (document.RootElement.Field("metadata"), document.RootElement.Field("items"));
                 items.AddRange(listed.ValueKind switch
                 {
-                    JsonValueKind.Array => listed.EnumerateArray().Select(item => trim(ObjectReader.Read(JsonMarshal.GetRawUtf8Value(item), kind))),
+                    JsonValueKind.Array =>
+                        listed.EnumerateArray().Select(item => trim(ObjectReader.Read(JsonMarshal.GetRawUtf8Value(item), kind))),
                     JsonValueKind.Null => [],
                     _ => throw new JsonException("a list must have items"),
                 });
                 if ((rest = metadata.Text("continue")) is null)
                 {
-                    return new ResourceList<T>(items, metadata.Text("resourceVersion") ?? throw new JsonException("a list must have a version"));
+                    return new ResourceList<T>(
+                        items, metadata.Text("resourceVersion") ?? throw new JsonException("a list must have a version"));
                 }
             }
             catch (JsonException exception)

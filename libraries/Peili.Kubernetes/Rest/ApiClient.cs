@@ -43,13 +43,16 @@ public sealed partial class ApiClient : IDisposable
     public Task<T> CreateAsync<T>(ResourceKind<T> kind, T created, CancellationToken cancellationToken)
         where T : ApiObject =>
         CallAsync(
-            new ApiRequest(HttpMethod.Post, kind.PathOf(created.Metadata.Namespace)) { Body = ToJson(kind, created) }, kind, cancellationToken);
+            new ApiRequest(HttpMethod.Post, kind.PathOf(created.Metadata.Namespace)) { Body = ToJson(kind, created) },
+            kind,
+            cancellationToken);
 
     /// <summary>Replaces an object, or a subresource such as <c>status</c>.</summary>
     /// <exception cref="ApiException">It is no longer of the given resourceVersion (<see cref="ApiException.IsConflict"/>), among other reasons.</exception>
     public Task<T> ReplaceAsync<T>(ResourceKind<T> kind, T changed, CancellationToken cancellationToken, string? subresource = null)
         where T : ApiObject =>
-        CallAsync(new ApiRequest(HttpMethod.Put, kind.PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
+        CallAsync(
+            new ApiRequest(HttpMethod.Put, kind.PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
 
     /// <summary>
     /// Server-side apply: the object is to have these fields, and no others that this manager applied before. It is created where it is not there.

@@ -63,7 +63,8 @@ public sealed class ApiException : Exception
 
     /// <summary>The server did not process the request and asks for a later attempt, so a write can be repeated too.</summary>
     public bool IsThrottled =>
-        StatusCode == HttpStatusCode.TooManyRequests || (StatusCode >= HttpStatusCode.InternalServerError && RetryAfter is not null && !IsExpired);
+        StatusCode == HttpStatusCode.TooManyRequests
+            || (StatusCode >= HttpStatusCode.InternalServerError && RetryAfter is not null && !IsExpired);
 
     /// <summary>The server does not have the version to resume from, so a new list is needed.</summary>
     public bool IsExpired => StatusCode == HttpStatusCode.Gone || Status?.Reason is "Expired" or "Gone"

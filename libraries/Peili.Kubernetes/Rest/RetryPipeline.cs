@@ -19,7 +19,8 @@ internal sealed class RetryPipeline(TimeProvider time)
         {
             ShouldHandle = static attempt => new(attempt.Outcome.Exception is ApiException { IsExpired: false } failure
                 && (failure.IsThrottled
-                    || (failure.IsTransient && attempt.AttemptNumber < MaxReadRetries && attempt.Context.Properties.GetValue(s_isRead, false)))),
+                    || (failure.IsTransient && attempt.AttemptNumber < MaxReadRetries
+                        && attempt.Context.Properties.GetValue(s_isRead, false)))),
             MaxRetryAttempts = MaxThrottledRetries,
             Delay = TimeSpan.FromMilliseconds(200),
             MaxDelay = TimeSpan.FromSeconds(2),

@@ -28,7 +28,8 @@ internal static class WatchEventParser
         // A bookmark has only a version, whatever the kind's record requires.
         var changed = type == WatchEventType.Bookmark ? null : ObjectReader.Read(JsonMarshal.GetRawUtf8Value(content), kind);
         var version = content.Field("metadata").Text("resourceVersion");
-        return new WatchEvent<T>(type, changed, version ?? throw new JsonException("an event's object must have metadata.resourceVersion"), null);
+        return new WatchEvent<T>(
+            type, changed, version ?? throw new JsonException("an event's object must have metadata.resourceVersion"), null);
     }
 
     private static WatchEventType TypeOf(string? name) => name switch

@@ -18,7 +18,8 @@ internal sealed class AgentAddresses(ClusterCache cache, FlavorCatalog flavors)
         cache.Nodes.Items.Values.Select(node => (node.Name, Agent: Of(node))).Where(node => node.Agent is not null).ToDictionary(node => node.Name, node => node.Agent!, StringComparer.Ordinal);
 
     /// <summary>The peer endpoint of the agent that the node's labels ask for; null where there is none, or the node has no address.</summary>
-    public IPEndPoint? Of(Node node) => HasAgent(node) && node.Address is { } address ? new IPEndPoint(address, PortOf(node.Mirror!)) : null;
+    public IPEndPoint? Of(Node node) =>
+        HasAgent(node) && node.Address is { } address ? new IPEndPoint(address, PortOf(node.Mirror!)) : null;
 
     /// <summary>True if a DaemonSet selects the node's labels.</summary>
     public bool HasAgent(Node node) =>

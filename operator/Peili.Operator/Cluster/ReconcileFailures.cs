@@ -4,7 +4,9 @@ using Peili.Kubernetes.Rest;
 
 namespace Peili.Operator.Cluster;
 
-/// <summary>Tracks reconciles that keep failing, for the condition Degraded of RegistryMirrors. <see cref="Refusals"/> has rejected writes.</summary>
+/// <summary>
+/// Tracks reconciles that keep failing, for the condition Degraded of RegistryMirrors. <see cref="Refusals"/> has rejected writes.
+/// </summary>
 internal sealed class ReconcileFailures(TimeProvider time)
 {
     /// <summary>Fewer failures in a row are not reported: conflicts and restarting agents pass.</summary>

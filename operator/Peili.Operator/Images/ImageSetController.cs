@@ -135,7 +135,8 @@ internal sealed partial class ImageSetController(
         if (!Array.TrueForAll(images, image => watched.IsWatched(ImageReferences.Of(image))))
         {
             // Agents are told from the status what to watch.
-            var first = (set.Status ?? new ImageSetStatus()) with { Images = images, ObservedGeneration = set.Status?.ObservedGeneration ?? -1 };
+            var first =
+                (set.Status ?? new ImageSetStatus()) with { Images = images, ObservedGeneration = set.Status?.ObservedGeneration ?? -1 };
             await KeepStatusAsync(set, first, cancellationToken);
             return;
         }

@@ -25,7 +25,11 @@ internal static class SetStatusReport
             ObservedGeneration = set.Metadata.Generation,
             ImageCount = set.Spec.Images.Count,
             Conditions = Conditions(
-                set, now, (Ready, "False", "InvalidSpec", message), (Degraded, "True", "InvalidSpec", message), (Stalled, "True", "InvalidSpec", message)),
+                set,
+                now,
+                (Ready, "False", "InvalidSpec", message),
+                (Degraded, "True", "InvalidSpec", message),
+                (Stalled, "True", "InvalidSpec", message)),
         };
     }
 
@@ -50,7 +54,9 @@ internal static class SetStatusReport
                 now,
                 ReadyOf(seen, ready, wrong),
                 wrong is null ? (Degraded, "False", "AsExpected", "No pull fails.") : (Degraded, "True", wrong.Reason, $"{wrong.Name}: {wrong.Message}"),
-                images.Length == 0 ? (Stalled, "True", "NoImages", "spec.images is empty.") : (Stalled, "False", "Accepted", "The spec is valid.")),
+                images.Length == 0
+                    ? (Stalled, "True", "NoImages", "spec.images is empty.")
+                    : (Stalled, "False", "Accepted", "The spec is valid.")),
         };
     }
 

@@ -23,7 +23,8 @@ internal static class MetricsToken
         }
         catch (FormatException exception)
         {
-            throw new InvalidDataException($"Secret {secret.Key} has no usable token: {exception.Message}. Delete it to get a new one", exception);
+            throw new InvalidDataException(
+                $"Secret {secret.Key} has no usable token: {exception.Message}. Delete it to get a new one", exception);
         }
     }
 }

@@ -28,7 +28,8 @@ internal sealed class OperatorCredentials(TimeProvider time)
     /// <summary>The credentials for a call to an agent.</summary>
     /// <exception cref="AgentUnreachableException">There are none.</exception>
     public PeerCredentials ForAgents() =>
-        _current ?? throw new AgentUnreachableException($"the operator has no certificate: Secret {Trust.SecretName} is missing or damaged");
+        _current
+            ?? throw new AgentUnreachableException($"the operator has no certificate: Secret {Trust.SecretName} is missing or damaged");
 
     /// <summary>Follows the authority in the copy of the cluster, which replicas that stand by have too.</summary>
     /// <returns>Whether there is one.</returns>

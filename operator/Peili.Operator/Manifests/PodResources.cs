@@ -50,5 +50,6 @@ internal static class PodResources
         return copy;
     }
 
-    public static JsonNode ToJson(ResourceRequirements resources) => JsonSerializer.SerializeToNode(resources, CrdJson.Default.ResourceRequirements)!;
+    public static JsonNode ToJson(ResourceRequirements resources) =>
+        JsonSerializer.SerializeToNode(resources, CrdJson.Default.ResourceRequirements)!;
 }

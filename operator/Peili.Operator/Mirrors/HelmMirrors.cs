@@ -24,22 +24,27 @@ internal sealed class HelmMirrors(ApiClient client, string inNamespace, string n
     private const string AppliedByHand = "kubectl.kubernetes.io/last-applied-configuration";
 
     private static readonly ResourceKind<ApiObject> s_mirrors =
-        ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
+        ResourceKinds.Any(
+            CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
 
-    /// <summary>Deletes those that left the values, and gives the others the spec of the values: when Helm 3 adopts one, it misses what changed.</summary>
+    /// <summary>
+    /// Deletes those that left the values, and gives the others the spec of the values: when Helm 3 adopts one, it misses what changed.
+    /// </summary>
     /// <param name="wanted">The values: specs by name.</param>
     /// <param name="isRollback">True after a rollback to the revision whose hook created them. Missing ones are created again.</param>
     /// <param name="output">Gets a line for each change.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public async Task SyncAsync(JsonObject wanted, bool isRollback, TextWriter output, CancellationToken cancellationToken)
     {
-        var mirrors = (await client.ListAsync(s_mirrors, new ListOptions(), cancellationToken)).Items.Select(mirror => mirror.Metadata).ToList();
-        var missing = wanted.Where(entry => isRollback && !mirrors.Exists(mirror => mirror.Name == entry.Key)).Select(entry => new ObjectMeta
-        {
-            Name = entry.Key,
-            Labels = new Dictionary<string, string> { ["app.kubernetes.io/managed-by"] = "Helm" },
-            Annotations = new Dictionary<string, string> { [ReleaseName] = name, [ReleaseNamespace] = inNamespace },
-        });
+        var mirrors = (await client.ListAsync(s_mirrors, new ListOptions(), cancellationToken)).Items.Select(mirror => mirror.Metadata)
+            .ToList();
+        var missing = wanted.Select(entry => entry.Key).Where(key => isRollback && !mirrors.Exists(mirror => mirror.Name == key))
+            .Select(key => new ObjectMeta
+            {
+                Name = key,
+                Labels = new Dictionary<string, string> { ["app.kubernetes.io/managed-by"] = "Helm" },
+                Annotations = new Dictionary<string, string> { [ReleaseName] = name, [ReleaseNamespace] = inNamespace },
+            });
         foreach (var mirror in mirrors.Where(IsOwn).Concat(missing))
         {
             if (wanted.TryGetPropertyValue(mirror.Name!, out var spec))
@@ -50,7 +55,8 @@ internal sealed class HelmMirrors(ApiClient client, string inNamespace, string n
             else
             {
                 await client.DeleteAsync(s_mirrors, new NamespacedName(null, mirror.Name!), cancellationToken);
-                await output.WriteLineAsync($"deleted RegistryMirror {mirror.Name}, which is not in the values; the operator restores its nodes");
+                await output.WriteLineAsync(
+                    $"deleted RegistryMirror {mirror.Name}, which is not in the values; the operator restores its nodes");
             }
         }
     }
@@ -60,7 +66,8 @@ internal sealed class HelmMirrors(ApiClient client, string inNamespace, string n
         // The hook's annotation marks one that the current revision does not contain: the next upgrade runs this command again.
         var annotations = new JsonObject { [Policy] = "keep", [Hook] = isRollback ? "post-install" : null };
 
-        // Applied as Helm, or Helm 4 would report conflicts with the fields that change here. Helm 3 does not apply, so the spec is replaced too.
+        // Applied as Helm, or Helm 4 would report conflicts with the fields that change here. Helm 3 does not apply, so the spec is
+        // replaced too.
         var applied = new ApiObject
         {
             Metadata = new ObjectMeta { Name = mirror.Name, Labels = mirror.Labels, Annotations = mirror.Annotations },

@@ -121,8 +121,9 @@ internal static class MirrorConditions
                 Degraded,
                 "True",
                 "Refused",
-                $"The API server rejected {seen.Refused[0].Text.TrimEnd('.')}{More(seen.Refused.Count)}. Exempt namespace {seen.Namespace} from "
-                + "the policy, adapt spec.agent to it, or apply the manifests of this version if rights are missing.");
+                $"The API server rejected {seen.Refused[0].Text.TrimEnd('.')}{More(seen.Refused.Count)}. "
+                + $"Exempt namespace {seen.Namespace} from the policy, adapt spec.agent to it, "
+                + "or apply the manifests of this version if rights are missing.");
         }
 
         if (seen.Failures.Count > 0)
@@ -131,7 +132,8 @@ internal static class MirrorConditions
                 Degraded,
                 "True",
                 "ReconcileFailed",
-                $"The operator cannot reconcile {seen.Failures[0]}{More(seen.Failures.Count)}. It keeps retrying; its log has the details.");
+                $"The operator cannot reconcile {seen.Failures[0]}{More(seen.Failures.Count)}. "
+                + "It keeps retrying; its log has the details.");
         }
 
         if (seen.Tainted.Count > 0)

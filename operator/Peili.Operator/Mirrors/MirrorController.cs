@@ -55,7 +55,8 @@ internal sealed partial class MirrorController(
         if (!isDeleted && !(mirror.Metadata.Finalizers ?? []).Contains(Finalizer))
         {
             // Before the first effect; the informer brings it back with it.
-            refused = await TryAsync(name, () => writer.SetFinalizerAsync(CrdKinds.RegistryMirror, mirror, Finalizer, isWanted: true, cancellationToken));
+            refused = await TryAsync(
+                name, () => writer.SetFinalizerAsync(CrdKinds.RegistryMirror, mirror, Finalizer, isWanted: true, cancellationToken));
             if (refused is null)
             {
                 return ReconciliationResult<RegistryMirror>.Success(mirror);
@@ -90,8 +91,10 @@ internal sealed partial class MirrorController(
         else if (MirrorState.MayChange(mirror) && refused is null)
         {
             // A refusal is told before it is tried again, and keeps nothing else waiting.
-            refused = await TryAsync(name, async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, missing, kept, cancellationToken));
-            refused = await TryAsync(name, async () => remedy = await remediation.AdvanceAsync(mirror, has, image, cancellationToken)) ?? refused;
+            refused = await TryAsync(
+                name, async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, missing, kept, cancellationToken));
+            refused = await TryAsync(name, async () => remedy = await remediation.AdvanceAsync(mirror, has, image, cancellationToken))
+                ?? refused;
         }
 
         // The informer may still have them as they were: rolled out, but not what was asked for just now.
@@ -142,7 +145,8 @@ internal sealed partial class MirrorController(
             return null;
         }
         catch (Exception exception) when (
-            exception is ApiException { IsRefused: true } || (exception is not OperationCanceledException && failures.IsFailing(SubjectOf(mirror))))
+            exception is ApiException { IsRefused: true }
+                || (exception is not OperationCanceledException && failures.IsFailing(SubjectOf(mirror))))
         {
             return exception;
         }

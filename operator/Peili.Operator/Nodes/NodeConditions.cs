@@ -35,7 +35,9 @@ internal static class NodeConditions
     private static Condition Agent(NodeObservation seen, IReadOnlyList<Condition>? before) => seen.Report switch
     {
         _ when seen.Node.Address is null => False(
-            AgentReachable, "NoAddress", "The Node has neither an InternalIP nor an ExternalIP. Set the kubelet's --node-ip, or check the cloud provider."),
+            AgentReachable,
+            "NoAddress",
+            "The Node has neither an InternalIP nor an ExternalIP. Set the kubelet's --node-ip, or check the cloud provider."),
         { IsReachable: true, Reply.NotReady: "" } => True(AgentReachable, "Answers", "The agent is ready."),
         { IsReachable: true, Reply.NotReady: var reason } => True(AgentReachable, "NotServing", $"The agent is not ready: {reason}."),
         { UnreachableSince: { } since } report => Unreachable(seen, report, since, before?.FirstOrDefault(condition => condition.Type == AgentReachable)),
@@ -66,7 +68,8 @@ internal static class NodeConditions
     {
         null => " The node has no agent pod.",
         { Trouble: { } trouble } => $" Agent pod: {trouble}.",
-        { Status.Phase: "Pending", Key: var pod } => $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
+        { Status.Phase: "Pending", Key: var pod } =>
+            $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
         _ => "",
     };
 

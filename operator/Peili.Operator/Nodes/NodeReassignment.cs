@@ -129,7 +129,8 @@ internal sealed partial class NodeReassignment(
         {
             foreach (var file in await agents.ReleaseAsync(agent, cancellationToken))
             {
-                events.Record(Kinds.Node, node, isWarning: true, "HostsLeft", "Release", $"A hosts file of containerd could not be restored: {file}");
+                events.Record(
+                    Kinds.Node, node, isWarning: true, "HostsLeft", "Release", $"A hosts file of containerd could not be restored: {file}");
             }
         }
         catch (AgentUnreachableException exception)

@@ -75,5 +75,6 @@ internal sealed record Node : ApiObject
     };
 
     private IPAddress? AddressOf(string type) => (Status?.Addresses ?? []).Where(address => address.Type == type)
-        .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null).FirstOrDefault(address => address is not null);
+        .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null)
+            .FirstOrDefault(address => address is not null);
 }

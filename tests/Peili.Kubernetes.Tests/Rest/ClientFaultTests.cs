@@ -64,7 +64,8 @@ public sealed class ClientFaultTests
         var version = 0;
         var api = new FakeApi(request => Task.FromResult(request.RequestUri!.Query switch
         {
-            "?limit=500" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"{{{++version}}}","continue":"next"},"items":[{{{Item}}}]}"""),
+            "?limit=500" =>
+                FakeApi.Json($$$"""{"metadata":{"resourceVersion":"{{{++version}}}","continue":"next"},"items":[{{{Item}}}]}"""),
             "?limit=500&continue=next" when version == 1 => FakeApi.Refusal(410, "Expired"),
             "?limit=500&continue=next" => FakeApi.Json($$$"""{"metadata":{"resourceVersion":"2"},"items":[{{{Item}}}]}"""),
             var other => throw new InvalidOperationException(other),

@@ -40,7 +40,8 @@ public sealed class PackageGapTests
         var file = Path.GetTempFileName();
         try
         {
-            const string Context = "clusters: [{name: c, cluster: {server: 'https://c'}}]\ncontexts: [{name: x, context: {cluster: c, user: u}}]";
+            const string Context =
+                "clusters: [{name: c, cluster: {server: 'https://c'}}]\ncontexts: [{name: x, context: {cluster: c, user: u}}]";
             File.WriteAllText(file, $"{Context}\n{users}");
 
             Should.Throw<Exception>(() => KubernetesClientConfiguration.BuildConfigFromConfigFile(file, "x"));

@@ -75,7 +75,8 @@ public sealed class RetryTests
     {
         var api = Api(request => request % 3 == 0
             ? FakeApi.Throttle(0)
-            : FakeApi.Json($$$"""{"metadata":{"resourceVersion":"1","continue":"{{{(request < 7 ? request : "")}}}"},"items":[{{{Item}}}]}"""));
+            : FakeApi.Json(
+                $$$"""{"metadata":{"resourceVersion":"1","continue":"{{{(request < 7 ? request : "")}}}"},"items":[{{{Item}}}]}"""));
         using var client = api.Client();
 
         (await client.ListAsync(ConfigMap.ResourceKind, new ListOptions(), Cancellation)).Items.Count.ShouldBe(5);

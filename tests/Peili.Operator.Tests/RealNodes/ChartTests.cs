@@ -28,7 +28,8 @@ public sealed class ChartTests
         await cluster.WaitUntilReadyAsync();
         cluster.ReadHosts().ShouldContain(file => file.Contains("peili-agent", StringComparison.Ordinal));
         var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 1, 100_000), "team/app", "1", Cancellation);
-        var set = $$$"""{"apiVersion":"peili.dev/v1alpha1","kind":"ImageSet","metadata":{"name":"app"},"spec":{"images":["{{{image.ByTag}}}"]}}""";
+        var set =
+            $$$"""{"apiVersion":"peili.dev/v1alpha1","kind":"ImageSet","metadata":{"name":"app"},"spec":{"images":["{{{image.ByTag}}}"]}}""";
         (await cluster.Kubernetes.KubectlAsync(["apply", "-f", "-"], set, Cancellation)).OutputOrThrow("kubectl apply");
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "imageset/app", "--timeout=300s");
 

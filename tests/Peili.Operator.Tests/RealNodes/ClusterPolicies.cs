@@ -29,7 +29,8 @@ internal sealed class ClusterPolicies : IAsyncDisposable
         var (certificate, key) = _authority.Issue(identity: null, address: IPAddress.Loopback);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(
-            kestrel => kestrel.ListenHandle((ulong)_socket.Handle, endpoint => endpoint.UseHttps(X509Certificate2.CreateFromPem(certificate, key))));
+            kestrel => kestrel.ListenHandle(
+                (ulong)_socket.Handle, endpoint => endpoint.UseHttps(X509Certificate2.CreateFromPem(certificate, key))));
         _host = builder.Build();
         _host.Run(ReviewAsync);
     }
@@ -70,7 +71,8 @@ internal sealed class ClusterPolicies : IAsyncDisposable
                 url: https://{{{policies._socket.LocalEndPoint}}}/
                 caBundle: {{{Convert.ToBase64String(Encoding.ASCII.GetBytes(policies._authority.Pem))}}}
             """;
-        (await cluster.Kubernetes.KubectlAsync(["create", "-f", "-"], $"---\n{objects}", TestContext.Current.CancellationToken)).OutputOrThrow("kubectl");
+        (await cluster.Kubernetes.KubectlAsync(["create", "-f", "-"], $"---\n{objects}", TestContext.Current.CancellationToken))
+            .OutputOrThrow("kubectl");
         return policies;
     }
 
@@ -114,7 +116,8 @@ internal sealed class ClusterPolicies : IAsyncDisposable
 
     /// <summary>The opt-outs of Istio and Linkerd.</summary>
     private static bool IsInjected(JsonNode metadata) =>
-        (string?)metadata["labels"]?["sidecar.istio.io/inject"] != "false" || (string?)metadata["annotations"]?["linkerd.io/inject"] != "disabled";
+        (string?)metadata["labels"]?["sidecar.istio.io/inject"] != "false"
+            || (string?)metadata["annotations"]?["linkerd.io/inject"] != "disabled";
 
     private async Task<bool> HasEgressAsync(JsonNode pod)
     {
@@ -123,7 +126,8 @@ internal sealed class ClusterPolicies : IAsyncDisposable
             return true;
         }
 
-        var policies = await _cluster.Kubernetes.KubectlAsync(["get", "networkpolicies", "-n", Namespace, "-o", "json"], CancellationToken.None);
+        var policies = await _cluster.Kubernetes.KubectlAsync(
+            ["get", "networkpolicies", "-n", Namespace, "-o", "json"], CancellationToken.None);
         return JsonNode.Parse(policies.Output)!["items"]!.AsArray().Any(policy => policy!["spec"]!["egress"] is JsonArray { Count: > 0 }
             && policy["spec"]!["podSelector"]!["matchLabels"]!.AsObject()
                 .All(label => (string?)pod["metadata"]!["labels"]![label.Key] == (string?)label.Value));

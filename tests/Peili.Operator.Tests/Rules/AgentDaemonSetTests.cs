@@ -232,7 +232,8 @@ public sealed class AgentDaemonSetTests
     [InlineData("""{"limits": {"cpu": 1}, "requests": {"memory": "0.1Gi"}}""", "cpu=20m memory=0.1Gi", "cpu=1 memory=256Mi")]
     public void Default_resources_yield_to_those_of_the_spec(string resources, string requests, string limits)
     {
-        var agent = new AgentSpec { Resources = System.Text.Json.JsonSerializer.Deserialize(resources, CrdJson.Default.ResourceRequirements)! };
+        var agent =
+            new AgentSpec { Resources = System.Text.Json.JsonSerializer.Deserialize(resources, CrdJson.Default.ResourceRequirements)! };
         var rendered = Container(Pod(Render("kubeadm", new RegistryMirrorSpec { Agent = agent })))["resources"]!;
 
         (Text("requests"), Text("limits")).ShouldBe((requests, limits));

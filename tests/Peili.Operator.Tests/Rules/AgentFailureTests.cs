@@ -44,7 +44,8 @@ public sealed class AgentFailureTests
 
             await using var tls = new SslStream(stream);
             var certificate = (listener == "another CA" ? Credentials() : own).Current.Context;
-            await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificateContext = certificate }, Cancellation);
+            await tls.AuthenticateAsServerAsync(
+                new SslServerAuthenticationOptions { ServerCertificateContext = certificate }, Cancellation);
         }
     }
 

@@ -72,7 +72,7 @@ public sealed class NodeConditionsTests
     }
 
     [Theory]
-    [InlineData("Error", "level=info msg=Starting\npeili-agent: /var/lib/peili is full.\n", "CrashLoopBackOff: peili-agent: /var/lib/peili is full.")]
+    [InlineData("Error", "level=info msg=Starting\npeili-agent: /var/lib/peili is full.\n", ": peili-agent: /var/lib/peili is full.")]
     [InlineData("OOMKilled", "level=info msg=Starting\n", "raise resources.limits.memory")]
     [InlineData("StartError", "exec format error", "the container runtime cannot start it: exec format error")]
     public void An_agent_that_cannot_start_is_reported_with_the_cause(string reason, string log, string expected)
@@ -82,7 +82,8 @@ public sealed class NodeConditionsTests
             State = new ContainerState { Waiting = new ContainerWaiting { Reason = "CrashLoopBackOff" } },
             LastState = new ContainerState { Terminated = new ContainerTerminated { ExitCode = 1, Reason = reason, Message = log } },
         };
-        var seen = Seen(new AgentReport { UnreachableSince = s_now }) with { Pod = new Pod { Status = new() { ContainerStatuses = [container] } } };
+        var pod = new Pod { Status = new PodStatus { ContainerStatuses = [container] } };
+        var seen = Seen(new AgentReport { UnreachableSince = s_now }) with { Pod = pod };
 
         Conditions(seen)[0].Message.ShouldContain(expected);
     }
