@@ -10,7 +10,7 @@ namespace Peili.Docs.Tests;
 /// </summary>
 public sealed class LayerTests
 {
-    public static TheoryData<string> Programs => ["node-agent/Peili.NodeAgent"];
+    public static TheoryData<string> Programs => ["node-agent/Peili.NodeAgent", "operator/Peili.Operator"];
 
     [Theory]
     [MemberData(nameof(Programs))]
