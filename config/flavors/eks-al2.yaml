@@ -18,8 +18,8 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
-verdict: NeedsConfiguration
-why: 'Layers are discarded after unpacking. Amazon Linux 2 has reached its end of life.'
+verdict: Compatible
+why: 'The agent keeps the layers that containerd would discard. Amazon Linux 2 has reached its end of life.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:

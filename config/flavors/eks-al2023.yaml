@@ -46,13 +46,13 @@ remediation:
               discard_unpacked_layers = false
             [plugins."io.containerd.cri.v1.images".registry]
               config_path = "/etc/containerd/certs.d"
-verdict: NeedsConfiguration
-why: 'Layers are discarded after unpacking, and config_path is a list of directories.'
+verdict: Compatible
+why: 'The agent keeps the layers that containerd would discard.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [LayersDiscarded, ConfigPathList]
-  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Change both settings together, because containerd ignores the list once layers are kept.{remediate}'
+  text: 'Add this to the user data (launch template, EC2NodeClass) or to /etc/eks/nodeadm.d. Change both settings together, because containerd ignores the list once it no longer discards layers.{remediate}'
   snippets:
   - config: 2
     text: |

@@ -33,8 +33,11 @@ steps:
         dialTimeout: 1s
       - host: https://mirror.gcr.io
         capabilities: [HOST_CAPABILITY_PULL, HOST_CAPABILITY_RESOLVE]
+- finding: LayersDiscarded
+  text: 'Set spec.keepLayers.mode of the RegistryMirror to Enabled. GKE has no setting for discard_unpacked_layers.'
 - finding: LazySnapshotter
   text: 'Disable image streaming. The gcfs snapshotter bypasses the content store.'
 confidence: Documented
 sources:
 - https://cloud.google.com/kubernetes-engine/docs
+- https://github.com/confidential-containers/cloud-api-adaptor/issues/2257

@@ -18,12 +18,12 @@ restart: 'k0s restarts containerd when a file in /etc/k0s/containerd.d changes'
 # k0s watches this directory but not its subdirectories: it restarts containerd for the drop-in, but not for a hosts.toml.
 remediation: {edits: DropIn, path: /etc/k0s/containerd.d/cri-registry.toml}
 verdict: NeedsConfiguration
-why: 'config_path is not set in k0s 1.35 and earlier. From 1.36 on it is a list of directories, which containerd ignores.'
+why: 'config_path is not set in k0s 1.35 and earlier. From 1.36 on its default works without a restart, if the hosts directory is /etc/containerd/certs.d.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Create /etc/k0s/containerd.d/cri-registry.toml. k0s then restarts containerd.{remediate}'
+  text: 'Create /etc/k0s/containerd.d/cri-registry.toml. k0s then restarts containerd.{remediate} From k0s 1.36 on, you can instead set spec.containerd.hostsPath to /etc/containerd/certs.d, which needs no restart.'
   snippets:
   - config: 2
     text: |

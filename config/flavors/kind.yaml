@@ -14,8 +14,8 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
-verdict: NeedsConfiguration
-why: 'Layers are discarded after unpacking, and config_path is a list of directories by default.'
+verdict: Compatible
+why: 'The agent keeps the layers that containerd would discard. Node images with containerd 2.1 or earlier need config_path.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:

@@ -17,7 +17,7 @@ paths:
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
 verdict: NeedsConfiguration
-why: 'Depends on the containerd package. config_path is not set by default in containerd 2.1 and earlier. From 2.2 on it is a list of directories, which containerd ignores.'
+why: 'Depends on the containerd package. config_path is not set by default in containerd 2.1 and earlier. From 2.2 on the default works without a restart.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 confidence: SourceRead

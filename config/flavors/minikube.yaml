@@ -15,8 +15,8 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
-verdict: NeedsConfiguration
-why: 'Layers are discarded after unpacking.'
+verdict: Compatible
+why: 'The agent keeps the layers that containerd would discard.'
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:

@@ -17,7 +17,7 @@ remediation:
   edits: None
   why: 'Talos generates containerd''s configuration from the machine configuration, on a read-only file system.'
 verdict: NeedsConfiguration
-why: 'Layers are discarded after unpacking, and Talos deletes hosts.toml files that it did not write.'
+why: 'Talos deletes hosts.toml files that it did not write.'
 registryAuth: none
 hostsAccess: read
 podSecurity: 'Enforces the level baseline. The namespace needs the level privileged.'

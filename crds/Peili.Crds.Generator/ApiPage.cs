@@ -106,11 +106,11 @@ internal static partial class ApiPage
             [
                 new NodeFinding
                 {
-                    Reason = "LayersDiscarded",
-                    Severity = FindingSeverity.Warning,
-                    Message = "discard_unpacked_layers is true: the node pulls from other nodes, but has no layers to share",
+                    Reason = "ConfigPathUnset",
+                    Severity = FindingSeverity.Error,
+                    Message = "config_path is not set, so containerd reads no hosts.toml",
                     Evidence = "/etc/containerd/config.toml:12",
-                    Remedy = "discard_unpacked_layers = false",
+                    Remedy = "Set config_path, then restart containerd.",
                 },
             ],
             Registries = [new RegistryStatus { Host = "docker.io", State = RegistryState.Mirrored }],

@@ -46,6 +46,14 @@ spec:
       type: integer
       description: "Number of blobs that the node offers to others."
       jsonPath: ".status.overlay.digests"
+    - name: Restart
+      type: boolean
+      description: "Whether containerd must be restarted."
+      jsonPath: ".status.restartRequired"
+    - name: Pending
+      type: string
+      description: "Changes that the mode Mirror would make."
+      jsonPath: ".status.pendingChanges"
     - name: Reason
       type: string
       description: "Reason of the condition Ready."
@@ -139,6 +147,19 @@ spec:
                       description: "Remedy on this node. Empty if nothing has to be done."
                       type: string
                       maxLength: 4096
+              restartRequired:
+                description: >-
+                  Whether the remedies in findings include a restart of containerd. Unset if the verdict is Unknown or Unsupported.
+                type: boolean
+              pendingChanges:
+                description: >-
+                  Changes that the agent would make in the mode Mirror. Set only in the mode Inspect. At most 32.
+                type: array
+                maxItems: 32
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+                  maxLength: 512
               registries:
                 description: "State of each mirrored registry on this node. At most 256."
                 type: array
@@ -318,6 +339,14 @@ spec:
                     x-kubernetes-validations:
                     - rule: "self.matches(r'^[0-9]+$')"
                       message: "must be a decimal number"
+              keptLayerBytes:
+                description: >-
+                  Bytes of the layers that the agent keeps although containerd would discard them, rounded, as a string of digits.
+                type: string
+                maxLength: 20
+                x-kubernetes-validations:
+                - rule: "self.matches(r'^[0-9]+$')"
+                  message: "must be a decimal number"
               lastMirroredAt:
                 description: >-
                   Time at which containerd last received a layer from another node, to the minute. It is updated with other changes of the status,

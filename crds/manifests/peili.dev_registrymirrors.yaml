@@ -82,6 +82,15 @@ spec:
               every Linux node.
             type: object
             properties:
+              mode:
+                description: >-
+                  Mirror configures containerd and mirrors images. Inspect changes nothing of containerd and reverts earlier changes of the agents;
+                  each NodeMirrorStatus reports the verdict, the pending changes, and whether a restart is required. Defaults to Mirror.
+                type: string
+                enum:
+                - Mirror
+                - Inspect
+                default: Mirror
               registries:
                 description: >-
                   Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored. At most
@@ -788,6 +797,40 @@ spec:
                     default: "Off"
                 default:
                   remediation: "Off"
+              keepLayers:
+                description: >-
+                  Keeping of layers on nodes whose containerd discards them after unpacking (discard_unpacked_layers).
+                type: object
+                properties:
+                  mode:
+                    description: >-
+                      Whether layers are kept: Enabled or Disabled. Kept layers are deleted with their image. Defaults to Enabled.
+                    type: string
+                    enum:
+                    - Enabled
+                    - Disabled
+                    default: Enabled
+                  maxPercent:
+                    description: >-
+                      Maximum size of kept layers, in percent of containerd's file system. Between 1 and 100. Defaults to 10.
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    maximum: 100
+                    default: 10
+                  releasePercent:
+                    description: >-
+                      Usage of containerd's file system in percent above which kept layers are released, the least recently served first. Keep
+                      it below the kubelet's imageGCHighThresholdPercent. Between 1 and 100. Defaults to 70.
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    maximum: 100
+                    default: 70
+                default:
+                  mode: Enabled
+                  maxPercent: 10
+                  releasePercent: 70
               relay:
                 description: >-
                   Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from
@@ -927,6 +970,7 @@ spec:
               message: >-
                 must list under registries every registry that one of additionalMirrors lists, or none at all
             default:
+              mode: Mirror
               resolveTags: WhenUpstreamDown
               privateImages: Serve
               upstreamFallback: true
@@ -943,6 +987,10 @@ spec:
                 metrics: 29953
               containerd:
                 remediation: "Off"
+              keepLayers:
+                mode: Enabled
+                maxPercent: 10
+                releasePercent: 70
               relay:
                 mode: "On"
                 wait: "2s"

@@ -9,7 +9,7 @@ public enum Finding
     /// <summary><c>config_path</c> is a colon list, which containerd 2.1 and newer ignore when they pull through the transfer service.</summary>
     ConfigPathList,
 
-    /// <summary><c>discard_unpacked_layers</c> is on: the node reads from peers but has no layers to give.</summary>
+    /// <summary><c>discard_unpacked_layers</c> is on: the node has layers to share only while the agent keeps them.</summary>
     LayersDiscarded,
 
     /// <summary><c>registry.mirrors</c> is set; together with <c>config_path</c> it keeps the CRI plugin from loading.</summary>

@@ -15,6 +15,7 @@ public sealed class ContainerdClient : IDisposable
 {
     private const string ContentPlugin = "io.containerd.content.v1";
     private const string MetadataPlugin = "io.containerd.metadata.v1";
+    private const int WriteBlock = 32 * 1024;
 
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
@@ -27,6 +28,7 @@ public sealed class ContainerdClient : IDisposable
     private readonly Images.ImagesClient _images;
     private readonly Content.ContentClient _content;
     private readonly Events.EventsClient _events;
+    private readonly Leases.LeasesClient _leases;
     private readonly Metadata _headers = new();
     private readonly TimeProvider _timeProvider;
 
@@ -45,6 +47,7 @@ public sealed class ContainerdClient : IDisposable
         _images = new Images.ImagesClient(_channel.Calls);
         _content = new Content.ContentClient(_channel.Calls);
         _events = new Events.EventsClient(_channel.Calls);
+        _leases = new Leases.LeasesClient(_channel.Calls);
         _headers.Add("containerd-namespace", containerdNamespace);
         Namespace = containerdNamespace;
     }
@@ -139,6 +142,58 @@ public sealed class ContainerdClient : IDisposable
         return new ContentInfo(digest, info.Size, info.Labels);
     }
 
+    /// <summary>Writes a blob. containerd verifies it, and deletes it at the next garbage collection unless a label refers to it.</summary>
+    /// <param name="blob">The digest and size that the content must have.</param>
+    /// <param name="content">The content, read to its end.</param>
+    /// <param name="stallTimeout">The maximum time for one block.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <exception cref="IOException">The content cannot be read, or stalls.</exception>
+    /// <exception cref="InvalidDataException">The content has another digest.</exception>
+    public async Task WriteContentAsync(Descriptor blob, Stream content, TimeSpan stallTimeout, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(content);
+
+        // Not containerd's own name for the blob: a pull would wait for this write.
+        var request = new WriteContentRequest { Ref = $"peili-fill-{blob.Digest.Hex}", Total = blob.Size, Expected = $"{blob.Digest}" };
+        using var stall = new CancellationTokenSource(stallTimeout, _timeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
+        try
+        {
+            using var call = _content.Write(new CallOptions(_headers, cancellationToken: either.Token));
+            await SendContentAsync(call, request, content, () => stall.CancelAfter(stallTimeout), either.Token);
+        }
+        catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
+        {
+            // A pull has committed the blob meanwhile.
+        }
+        catch (Exception failure) when (failure is RpcException or IOException or OperationCanceledException)
+        {
+            // An ingest that stays is reused by the next write, or expires after a day.
+            cancellationToken.ThrowIfCancellationRequested();
+            await AbortIngestAsync(request.Ref, cancellationToken);
+            var reason = stall.IsCancellationRequested ? $"no progress for {stallTimeout.TotalSeconds} s" : failure.Message;
+            throw failure is RpcException { StatusCode: StatusCode.FailedPrecondition }
+                ? new InvalidDataException(reason, failure)
+                : new IOException(reason, failure);
+        }
+    }
+
+    /// <summary>Runs a garbage collection. containerd starts none when a label is removed, but when a lease is.</summary>
+    public async Task CollectGarbageAsync(CancellationToken cancellationToken)
+    {
+        const string Id = "peili-collect";
+        try
+        {
+            await _leases.CreateAsync(new LeaseRequest { Id = Id }, Options(s_callTimeout, cancellationToken));
+        }
+        catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
+        {
+            // Left by a process that was killed between the two calls.
+        }
+
+        await _leases.DeleteAsync(new LeaseRequest { Id = Id, Sync = true }, Options(s_listTimeout, cancellationToken));
+    }
+
     /// <summary>Throws away an unfinished write.</summary>
     /// <param name="reference">Its name within the namespace, as <see cref="Ingest.Reference"/> has it.</param>
     /// <param name="cancellationToken">Ends the call.</param>
@@ -172,6 +227,33 @@ public sealed class ContainerdClient : IDisposable
         return EventSubscription.EstablishAsync(call, PublishMarkerAsync, s_callTimeout, _timeProvider, cancellationToken);
     }
 
+    /// <summary>Sets labels of a blob and leaves its other labels unchanged. An empty value removes a label.</summary>
+    /// <returns>False if the namespace does not have the blob.</returns>
+    /// <exception cref="ArgumentException">There are no labels.</exception>
+    internal async Task<bool> SetContentLabelsAsync(Digest digest, Dictionary<string, string> labels, CancellationToken cancellationToken)
+    {
+        // With an empty mask containerd replaces all labels. It then collects the image's config, and no container can be created.
+        if (labels.Count == 0)
+        {
+            throw new ArgumentException("An update without labels would remove all labels of the blob.", nameof(labels));
+        }
+
+        var request = new UpdateRequest
+        {
+            Info = new Info { Digest = digest.ToString(), Labels = { labels } },
+            UpdateMask = new FieldMask { Paths = { labels.Keys.Select(key => $"labels.{key}") } },
+        };
+        try
+        {
+            await _content.UpdateAsync(request, Options(s_callTimeout, cancellationToken));
+            return true;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Lists the committed blobs, each as the bytes of an <see cref="Info"/>.</summary>
     internal async IAsyncEnumerable<ByteString> ListRawContentAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -191,6 +273,42 @@ public sealed class ContainerdClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
+
+    private static async Task SendContentAsync(
+        AsyncDuplexStreamingCall<WriteContentRequest, Empty> call,
+        WriteContentRequest request,
+        Stream content,
+        Action onProgress,
+        CancellationToken cancellationToken)
+    {
+        var buffer = new byte[WriteBlock];
+        while (request.Action != WriteAction.Commit)
+        {
+            request.Offset += request.Data.Length;
+            var block = buffer.AsMemory(0, (int)Math.Min(buffer.Length, request.Total - request.Offset));
+            try
+            {
+                await content.ReadExactlyAsync(block, cancellationToken);
+            }
+            catch (IOException)
+            {
+                // containerd closes the ingest before it ends the call. Until then, an abort or the next write can fail.
+                await call.RequestStream.CompleteAsync();
+                await call.ResponseStream.MoveNext(cancellationToken);
+                throw;
+            }
+
+            request.Data = UnsafeByteOperations.UnsafeWrap(block);
+            request.Action = request.Offset + block.Length == request.Total ? WriteAction.Commit : WriteAction.Write;
+            await call.RequestStream.WriteAsync(request, cancellationToken);
+            if (!await call.ResponseStream.MoveNext(cancellationToken))
+            {
+                throw new IOException("containerd ended the write early");
+            }
+
+            onProgress();
+        }
+    }
 
     private async Task<ByteString?> GetRawContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -79,6 +79,23 @@ public sealed class ContentStore(string root)
         return ingests;
     }
 
+    /// <summary>Returns the blobs that a manifest or index refers to: none if it is neither, null if it is not there.</summary>
+    /// <exception cref="IOException">It is there but cannot be read.</exception>
+    public IReadOnlyList<Descriptor>? TryReadChildren(Digest manifest)
+    {
+        if (TryReadBlob(manifest, Manifest.MaxLength) is not { } json)
+        {
+            return null;
+        }
+
+        var children = new List<Descriptor>();
+        Manifest.TryReadChildren(json, children);
+        return children;
+    }
+
+    /// <summary>Returns the time at which a blob was written.</summary>
+    public DateTime GetWriteTime(Digest digest) => File.GetLastWriteTimeUtc(PathOf(digest));
+
     /// <summary>Whether a blob's file is there, for whichever namespace.</summary>
     internal bool HasBlob(Digest digest) => File.Exists(PathOf(digest));
 

@@ -27,7 +27,8 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
     private TimeSpan UntilList => TimeSpan.FromTicks(Math.Max(0, (_pause - timeProvider.GetElapsedTime(_listed)).Ticks));
 
     /// <summary>Lists everything.</summary>
-    public async Task<ImageStoreSnapshot> ListAsync(ContentStore? store, int expectedBlobs, CancellationToken cancellationToken)
+    public async Task<(ImageStoreSnapshot Snapshot, ContentChanges Changes)> ListAsync(
+        ContentStore? store, int expectedBlobs, CancellationToken cancellationToken)
     {
         var start = timeProvider.GetTimestamp();
         _listWanted = false;
@@ -44,11 +45,11 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
         _listed = timeProvider.GetTimestamp();
         var pause = PauseToList * timeProvider.GetElapsedTime(start);
         _pause = pause > s_shortestPause ? pause : s_shortestPause;
-        return snapshot;
+        return (snapshot, builder.Changes);
     }
 
     /// <summary>Looks at what changed, and at what is due for another look.</summary>
-    public async Task<ImageStoreSnapshot> RefreshAsync(
+    public async Task<(ImageStoreSnapshot Snapshot, ContentChanges Changes)> RefreshAsync(
         ImageStoreSnapshot current, StoreChanges.Batch changes, ContentStore? store, CancellationToken cancellationToken)
     {
         _listWanted |= changes.Everything;
@@ -83,7 +84,7 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
             await AskAsync(question, builder, store, cancellationToken);
         }
 
-        return builder.Build(manifests, store);
+        return (builder.Build(manifests, store), builder.Changes);
     }
 
     /// <summary>

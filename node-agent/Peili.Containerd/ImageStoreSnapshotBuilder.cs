@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Peili.Containerd.Api;
+using Peili.Containerd.Layers;
 using Blob = Peili.Containerd.ImageStoreSnapshot.Blob;
 
 namespace Peili.Containerd;
@@ -13,6 +14,8 @@ internal sealed class ImageStoreSnapshotBuilder
 {
     private readonly Dictionary<Digest, Blob> _blobs;
     private readonly SourceLabels _sourceLabels = new();
+    private readonly Dictionary<Digest, int> _discarding = [];
+    private readonly HashSet<Digest>? _changed;
     private IReadOnlyDictionary<string, Digest> _images = new Dictionary<string, Digest>();
 
     /// <summary>Begins with nothing.</summary>
@@ -24,7 +27,11 @@ internal sealed class ImageStoreSnapshotBuilder
     {
         _images = earlier.Targets;
         _blobs = new Dictionary<Digest, Blob>(earlier.Blobs);
+        _changed = [];
     }
+
+    /// <summary>The blobs that were added or removed.</summary>
+    public ContentChanges Changes => new(_changed, _discarding);
 
     /// <summary>Takes up a blob, given as an <see cref="Info"/>; one not named by SHA-256 is left out.</summary>
     /// <returns>Whether it is labelled with where it was pulled from.</returns>
@@ -34,6 +41,7 @@ internal sealed class ImageStoreSnapshotBuilder
         var digest = default(Digest);
         long size = 0;
         string[] sources = [];
+        var labels = default(LabelCounter);
         var reader = new ProtobufReader(info);
         while (reader.Read())
         {
@@ -48,18 +56,30 @@ internal sealed class ImageStoreSnapshotBuilder
                 case Info.LabelsFieldNumber when _sourceLabels.Read(reader.Bytes) is { Length: > 0 } more:
                     sources = sources.Length == 0 ? more : [.. sources, .. more];
                     break;
+                case Info.LabelsFieldNumber:
+                    labels.Add(reader.Bytes);
+                    break;
             }
         }
 
         if (named)
         {
             _blobs[digest] = new Blob(size, [], sources);
+            _changed?.Add(digest);
+            if (labels.IsDiscarding)
+            {
+                _discarding[digest] = labels.Ours;
+            }
         }
 
         return sources.Length > 0;
     }
 
-    public void Remove(Digest digest) => _blobs.Remove(digest);
+    public void Remove(Digest digest)
+    {
+        _blobs.Remove(digest);
+        _changed?.Add(digest);
+    }
 
     public void SetImages(IEnumerable<Image> images)
     {

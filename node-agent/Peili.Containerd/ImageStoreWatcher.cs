@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 
@@ -11,6 +12,8 @@ namespace Peili.Containerd;
 /// </summary>
 public sealed partial class ImageStoreWatcher
 {
+    private const int MaxUnreadChanges = 256;
+
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_lastRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_infoTimeout = TimeSpan.FromMilliseconds(500);
@@ -22,6 +25,9 @@ public sealed partial class ImageStoreWatcher
     private readonly StoreChanges _changes;
     private readonly ImageStoreReader _reader;
     private readonly string[] _filters;
+    private readonly Channel<ContentChanges> _published =
+        Channel.CreateBounded<ContentChanges>(new BoundedChannelOptions(MaxUnreadChanges) { FullMode = BoundedChannelFullMode.DropOldest });
+
     private readonly TaskCompletionSource _firstVersion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _firstList = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -55,6 +61,9 @@ public sealed partial class ImageStoreWatcher
 
     /// <summary>The content store's files; null until containerd told where they are.</summary>
     public ContentStore? ContentStore => _contentStore;
+
+    /// <summary>The changes that <see cref="Current"/> already has, for one reader. The next list makes up for dropped ones.</summary>
+    public ChannelReader<ContentChanges> Changes => _published.Reader;
 
     /// <summary>How many times everything was listed. Changes that are known one by one need no list.</summary>
     public long Lists => _reader.Lists;
@@ -226,7 +235,13 @@ public sealed partial class ImageStoreWatcher
         throw new RpcException(new Status(StatusCode.Unavailable, "containerd ended the subscription to its events."));
     }
 
-    private void Publish(ImageStoreSnapshot snapshot)
+    private void Publish((ImageStoreSnapshot Snapshot, ContentChanges Changes) read)
+    {
+        SetCurrent(read.Snapshot);
+        _published.Writer.TryWrite(read.Changes);
+    }
+
+    private void SetCurrent(ImageStoreSnapshot snapshot)
     {
         if (_current is { } current && current.IsSameAs(snapshot))
         {

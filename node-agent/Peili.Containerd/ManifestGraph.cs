@@ -62,11 +62,9 @@ internal sealed partial class ManifestGraph(ILogger logger)
     {
         try
         {
-            var children = new List<Descriptor>();
-            return store?.TryReadBlob(digest, Manifest.MaxLength) is not { } json ? null
-                : Manifest.TryReadChildren(json, children)
-                    ? [.. children.Select(child => new Reference(child.Digest, MediaTypes.IsManifest(child.MediaType)))]
-                    : [];
+            return store?.TryReadChildren(digest) is { } children
+                ? [.. children.Select(child => new Reference(child.Digest, MediaTypes.IsManifest(child.MediaType)))]
+                : null;
         }
         catch (IOException unreadable)
         {

@@ -22,13 +22,14 @@ internal static class BenchCommand
     private const string Pair = "pair";
     private const string Light = "light";
     private const string Miss = "miss";
+    private const string Keep = "keep";
 
     /// <param name="part">agent, or of that metrics, the pair or how light it is alone, or operator; null for all.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Metrics or Pair or Light or Miss))
+        if (part is not (null or Agent or Operator or Metrics or Pair or Light or Miss or Keep))
         {
-            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss} and {Operator}", Failure);
+            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep} and {Operator}", Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
@@ -66,10 +67,12 @@ internal static class BenchCommand
             Pair => await MeasurePairAsync(release, screen, cancellationToken),
             Light => await MeasureLightAsync(release, screen, cancellationToken),
             Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
+            Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
             _ =>
             [
                 .. await MeasureAgentAsync(release, screen, cancellationToken),
                 .. await UncachedPullMeasurement.RunAsync(release, cancellationToken),
+                .. await KeptLayersMeasurement.RunAsync(release, cancellationToken),
             ],
         };
         if (part is null or Operator)

@@ -243,6 +243,32 @@ public sealed class ImageSetTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task A_node_that_lacks_layers_is_no_copy_and_only_as_many_others_replace_it()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await using var kubelets = new SimulatedKubelets(scene.Client, scene.Agents);
+        kubelets.Registry["redis:7"] = '1';
+        await scene.ApplyAsync("default");
+        foreach (var name in new[] { "a", "b", "c" })
+        {
+            (await scene.AddNodeAsync(name)).Differs = reply => reply.WatchedLayers.Add(AgentApi.LayerState.NoSource);
+        }
+
+        await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray("redis:7"), ["copies"] = 1 });
+
+        var status = await StatusAsync(scene, status => status.Images is [{ Reason: "LayersMissing" }] && Holders() == 2
+            && status.Nodes.Pulling == 0);
+        (status.Nodes.Ready, IsReady(status)).ShouldBe((0, false));
+        status.Images[0].Message.ShouldContain($"content fetch docker.io/library/redis@sha256:{new string('1', 64)} ");
+
+        scene.Agents.All.First(agent => !agent.Images.IsEmpty).Change(agent => agent.Differs = null);
+        await StatusAsync(scene, status => status.Images is [{ Nodes: 1, Reason: "" }] && IsReady(status));
+        kubelets.AllPods.ShouldBe(2);
+
+        int Holders() => scene.Agents.All.Count(agent => !agent.Images.IsEmpty);
+    }
+
+    [Fact]
     public async Task Nodes_with_the_configured_startup_taint_are_served_first()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

@@ -20,6 +20,10 @@ public abstract class CheckTests(SingleNode nodes) : ClusterTest(nodes)
     {
         await PrepareAsync();
         await ConfigureHostsAsync();
+
+        // The agent would keep the layers whose fate is observed here.
+        await Node.Agent.StopAsync(Cancelled);
+        await Node.Agent.StartAsync(Nodes.OptionsOf("--keep-layers=off"), Cancelled);
         var cases = CheckCase.For(Node.Containerd.Release, Node.Containerd.Version).ToList();
         var wrong = new List<string>();
         foreach (var configuration in cases)
@@ -124,7 +128,7 @@ public abstract class CheckTests(SingleNode nodes) : ClusterTest(nodes)
     private Task<AgentCommand> CheckAsync(params string[] more) => AgentCommand.RunAsync(
         Node,
         [
-            "check", "--output", "json", "--flavor", "kubeadm", "--containerd-socket", Node.Containerd.SocketPath,
+            "check", "--output", "json", "--keep-layers", "off", "--flavor", "kubeadm", "--containerd-socket", Node.Containerd.SocketPath,
             "--containerd-config", Node.Containerd.ConfigurationFile, "--hosts-dir", Node.Containerd.HostsDirectory, .. more,
         ],
         Cancelled);

@@ -93,9 +93,9 @@ internal sealed class ContainerdHost : IAsyncDisposable
     public Task<CommandResult> RemediateAsync(params string[] arguments) => RunAgentAsync(["remediate", "--state-path", StatePath, .. arguments]);
 
     /// <summary>See that <c>check</c> gives this exit status, its verdict.</summary>
-    public async Task CheckAsync(int status)
+    public async Task CheckAsync(int status, params string[] options)
     {
-        var result = await RunAgentAsync("check");
+        var result = await RunAgentAsync(["check", .. options]);
         result.ExitCode.ShouldBe(status, result.Output + result.Error);
     }
 

@@ -39,7 +39,8 @@ public sealed class RemediateTests
     public async Task Discarded_layers_and_the_list_beside_them_are_mended(ContainerdRelease release, string version, string tables)
     {
         await using var host = await ContainerdHost.StartAsync(release, version + tables);
-        await host.CheckAsync(1);
+        await host.CheckAsync(0);
+        await host.CheckAsync(1, "--keep-layers=off");
 
         await MendAsync(host);
 

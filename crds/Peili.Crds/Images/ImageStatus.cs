@@ -17,7 +17,7 @@ public sealed record ImageStatus
     [Length(1024)]
     public string AdmittedAs { get; init => field = Bounded.Text(value, 1024); } = "";
 
-    /// <summary>Number of nodes that have the image.</summary>
+    /// <summary>Number of nodes that have the image with all its layers.</summary>
     [Range(0, int.MaxValue)]
     public int Nodes { get; init; }
 
@@ -27,7 +27,7 @@ public sealed record ImageStatus
     /// <summary>Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.</summary>
     public DateTimeOffset? DeletedAt { get; init; }
 
-    /// <summary>Reason for a failed pull in CamelCase, such as ErrImagePull. Empty if no pull fails.</summary>
+    /// <summary>Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is none.</summary>
     [Length(64)]
     public string Reason { get; init => field = Bounded.Text(value, 64); } = "";
 

@@ -14,6 +14,12 @@ namespace Peili.Crds;
 public sealed record RegistryMirrorSpec
 {
     /// <summary>
+    /// Mirror configures containerd and mirrors images. Inspect changes nothing of containerd and reverts earlier changes of the agents;
+    /// each NodeMirrorStatus reports the verdict, the pending changes, and whether a restart is required. Defaults to Mirror.
+    /// </summary>
+    public MirrorMode Mode { get; init; }
+
+    /// <summary>
     /// Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored. At most 32, each of at most 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
@@ -109,6 +115,9 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>Paths of containerd on the nodes, and remediation of its configuration.</summary>
     public ContainerdSpec Containerd { get; init => field = value ?? new ContainerdSpec(); } = new();
+
+    /// <summary>Keeping of layers on nodes whose containerd discards them after unpacking (discard_unpacked_layers).</summary>
+    public KeepLayersSpec KeepLayers { get; init => field = value ?? new KeepLayersSpec(); } = new();
 
     /// <summary>Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from the upstream registry.</summary>
     public RelaySpec Relay { get; init => field = value ?? new RelaySpec(); } = new();

@@ -30,6 +30,18 @@ public sealed record NodeMirrorStatusStatus
     [Items(64)]
     public IReadOnlyList<NodeFinding> Findings { get; init => field = Bounded.List(value, 64); } = [];
 
+    /// <summary>Whether the remedies in findings include a restart of containerd. Unset if the verdict is Unknown or Unsupported.</summary>
+    public bool? RestartRequired { get; init; }
+
+    /// <summary>Changes that the agent would make in the mode Mirror. Set only in the mode Inspect. At most 32.</summary>
+    [Items(32)]
+    [Length(512)]
+    public IReadOnlyList<string> PendingChanges
+    {
+        get;
+        init => field = [.. Bounded.List(value, 32).Select(change => Bounded.Text(change, 512))];
+    } = [];
+
     /// <summary>State of each mirrored registry on this node. At most 256.</summary>
     [Items(256, Keys = ["host"])]
     public IReadOnlyList<RegistryStatus> Registries { get; init => field = Bounded.List(value, 256); } = [];
@@ -52,6 +64,12 @@ public sealed record NodeMirrorStatusStatus
 
     /// <summary>Bytes since the agent started, rounded. They are updated with other changes of the status, at least once an hour. Use the metrics for current values.</summary>
     public ByteCounters? Bytes { get; init; }
+
+    /// <summary>Bytes of the layers that the agent keeps although containerd would discard them, rounded, as a string of digits.</summary>
+    [Length(20)]
+    [Pattern(Patterns.DecimalNumber, Patterns.DecimalNumberMessage)]
+    [JsonNumberHandling(JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.WriteAsString)]
+    public long KeptLayerBytes { get; init; }
 
     /// <summary>Time at which containerd last received a layer from another node, to the minute. It is updated with other changes of the status, at least once an hour.</summary>
     [JsonConverter(typeof(TimeConverter))]

@@ -298,8 +298,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails; the message has the error of the registry or the node. Stalled: the spec is
-                  invalid or has no images. At most 16.
+                  later do not change it. Degraded: a pull fails, or layers are missing; the message has the error of the registry or the node.
+                  Stalled: the spec is invalid or has no images. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -422,7 +422,7 @@ spec:
                       type: string
                       maxLength: 1024
                     nodes:
-                      description: "Number of nodes that have the image."
+                      description: "Number of nodes that have the image with all its layers."
                       type: integer
                       format: int32
                       minimum: 0
@@ -440,7 +440,8 @@ spec:
                       maxLength: 64
                     reason:
                       description: >-
-                        Reason for a failed pull in CamelCase, such as ErrImagePull. Empty if no pull fails.
+                        Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is
+                        none.
                       type: string
                       maxLength: 64
                     message:

@@ -117,6 +117,8 @@ internal static class ProblemFinder
             var of = names.Length == 1 ? "" : $" ({listed})";
             yield return group.Key.Verdict == Verdict.Unsupported
                 ? new(false, $"{count} not support mirroring{of}.{message}", "")
+                : group.Key.Reason == "HostsNotWritten" ? new(false, $"{count} not mirror yet{of}.{message}",
+                    "kubectl get nodemirrorstatus")
                 : new(true, $"{count} not mirror{of}, {group.Key.Reason}.{message}", $"kubectl peili check {names[0]}");
         }
     }

@@ -63,7 +63,10 @@ public sealed record ImageSettings
     public bool IsList => ConfigPath.Value.Contains(':');
 
     /// <summary>Whether hosts.toml files are read at all: the transfer service takes a list of folders for one folder's name.</summary>
-    public bool ReadsHosts(ReleaseNumber release) => HostsDirectories.Count > 0 && !(IsList && PullsByTransfer(release));
+    public bool ReadsHosts(ReleaseNumber release) => HostsDirectories.Count > 0 && ListIgnoredBy(release) is null;
+
+    /// <summary>Returns <see cref="ConfigPath"/> if it is a list that a release takes for one path; otherwise null.</summary>
+    public string? ListIgnoredBy(ReleaseNumber release) => IsList && PullsByTransfer(release) ? ConfigPath.Value : null;
 
     private const long DefaultConcurrentDownloads = 3;
 

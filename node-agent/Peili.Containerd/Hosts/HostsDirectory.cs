@@ -18,6 +18,7 @@ public sealed class HostsDirectory
     private readonly string _state;
     private readonly string _backups;
     private readonly string _further;
+    private readonly string _link;
     private readonly FileOperations _files;
     private readonly MadeFolders _made;
     private readonly AuthorityFiles _authorities;
@@ -40,6 +41,7 @@ public sealed class HostsDirectory
         _backups = Path.Combine(_state, "hosts");
         _files = files;
         _further = Path.Combine(_backups, ".further");
+        _link = Path.Combine(_backups, ".link");
         _made = new MadeFolders(_backups, root, files);
         _authorities = new AuthorityFiles(Path.GetFullPath(statePath), root, files);
     }
@@ -80,9 +82,11 @@ public sealed class HostsDirectory
         // _default comes last: a registry's own file, as long as it does not name the agent, would hide it.
         var edits = registries.Distinct(StringComparer.Ordinal).Select(FolderOf).Distinct(StringComparer.Ordinal).OrderBy(folder => folder == Default).Select(folder => TryPlan(planner, folder, skipped)).OfType<HostsEdit>();
         HostsEdit[] files = [.. edits];
+        var link = settings.IgnoredList is { } list ? new ConfigPathLink(_root, list, _hostPath) : null;
         return new HostsEdits(_authorities.Missing(settings.Hosts), files, warnings)
         {
             Skipped = skipped,
+            Link = link is { Exists: false } && link.FindObstacle() is null ? link : null,
             FurtherFolders = settings.FurtherFolders,
             DefaultText = !settings.Registries.Contains(Default) ? null
                 : files is [.., var last] && last.Path == FileOf(Default) ? last.After
@@ -202,7 +206,7 @@ public sealed class HostsDirectory
     public IReadOnlyList<HostsChange> Apply(HostsEdits edits, Action<int, int>? progress = null)
     {
         RemoveLeftovers();
-        if (edits.Files.Count + edits.Authorities.Count == 0)
+        if (edits.IsEmpty)
         {
             return [];
         }
@@ -235,6 +239,14 @@ public sealed class HostsDirectory
             progress?.Invoke(index + 1, edits.Files.Count);
         }
 
+        if (edits.Link is { } link && failures.Count == 0)
+        {
+            // An earlier link belongs to another config_path.
+            DeleteLink();
+            AtomicFile.Write(_files, _link, Encoding.UTF8.GetBytes(link.Location), OwnerOnly);
+            changes.Add(link.Create(_made));
+        }
+
         return failures.Count == 0 ? changes : throw new IOException(string.Join("; ", failures.Select(failure => failure.Message)), failures[0]);
     }
 
@@ -247,6 +259,7 @@ public sealed class HostsDirectory
         RefuseOtherFolder();
         RemoveLeftovers();
         ProbeFolder.DeleteAll(_path);
+        var link = DeleteLink();
         string[] folders = [.. FoldersOf(_backups).Union(_root.FoldersIn(_hostPath).Where(IsMarked), StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         string[] dropped = read?.Any(folder => _root.IsSame(folder, _hostPath)) == true ? [.. ReadFurther().Where(folder => !read.Any(other => _root.IsSame(folder, other)))] : [];
         var planner = Planner(new HostsSettings { Registries = [], Hosts = [], FurtherFolders = dropped }, []);
@@ -254,7 +267,8 @@ public sealed class HostsDirectory
         // Found before the first file goes: ours in the default counts for others.
         var copies = (dropped.Length == 0 ? [] : folders).Select(Existing).Where(existing => existing is { Current: not null, IsMade: true })
             .Select(existing => (existing.Folder, Copy: planner.Copy(existing, $"{_hostPath}/{existing.Folder}"))).Where(found => found.Copy is not null).ToDictionary(found => found.Folder, found => found.Copy!, StringComparer.Ordinal);
-        var changes = folders.Select((folder, index) => Counted(copies.TryGetValue(folder, out var copy) ? Keep(folder, copy) : Cleanup(folder), index, folders.Length, progress)).OfType<HostsChange>().ToArray();
+        var changes = folders.Select((folder, index) => Counted(copies.TryGetValue(folder, out var copy) ? Keep(folder, copy) : Cleanup(folder), index, folders.Length, progress))
+            .Prepend(link).OfType<HostsChange>().ToArray();
         _made.Delete();
         if (changes.Any(change => change.Action == HostsAction.Left))
         {
@@ -271,6 +285,18 @@ public sealed class HostsDirectory
     {
         progress?.Invoke(index + 1, total);
         return done;
+    }
+
+    private HostsChange? DeleteLink()
+    {
+        if (!File.Exists(_link))
+        {
+            return null;
+        }
+
+        var change = ConfigPathLink.Delete(_root, File.ReadAllText(_link));
+        _files.Delete(_link);
+        return change;
     }
 
     private HostsChange Keep(string folder, HostsCopy copy)

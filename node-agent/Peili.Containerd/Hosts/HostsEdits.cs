@@ -12,6 +12,12 @@ public sealed record HostsEdits(IReadOnlyList<AuthorityFile> Authorities, IReadO
     /// <summary>The text of <c>_default/hosts.toml</c> after the edits; null if nothing of ours is in it.</summary>
     public string? DefaultText { get; init; }
 
+    /// <summary>The link to create after the files; null if none is needed or allowed.</summary>
+    public ConfigPathLink? Link { get; init; }
+
+    /// <summary>True if there is nothing to write.</summary>
+    public bool IsEmpty => Files.Count + Authorities.Count == 0 && Link is null;
+
     /// <summary>The other folders that registries were looked up in.</summary>
     internal IReadOnlyList<string> FurtherFolders { get; init; } = [];
 }

@@ -28,4 +28,7 @@ public sealed record HostsSettings
 
     /// <summary>The folders that containerd's <c>config_path</c> names after ours. What they have for a registry would be hidden by our files, and is copied into them.</summary>
     public IReadOnlyList<string> FurtherFolders { get; init; } = [];
+
+    /// <summary>The value of <c>config_path</c> if it is a list that containerd takes for one path; otherwise null.</summary>
+    public string? IgnoredList { get; init; }
 }

@@ -1,5 +1,6 @@
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Cri;
+using Peili.Containerd.Hosts;
 using Peili.Flavors;
 
 namespace Peili.NodeAgent.Checks;
@@ -9,7 +10,7 @@ internal static class ConfigurationChecks
 {
     private static readonly string[] LazySnapshotters = ["soci", "gcfs", "overlaybd", "stargz", "nydus", "cvmfs-snapshotter"];
 
-    public static IEnumerable<NodeFinding> Find(EffectiveConfiguration configuration, RunningSettings? running)
+    public static IEnumerable<NodeFinding> Find(NodeUnderCheck node, EffectiveConfiguration configuration)
     {
         if (configuration.Refusal is { } refusal)
         {
@@ -22,17 +23,15 @@ internal static class ConfigurationChecks
             yield return Error(Finding.CriDisabled, $"disabled_plugins contains {disabled.Value}, so the kubelet cannot use this containerd", disabled.Source);
         }
 
-        var images = Merge(configuration.Images, running);
-        foreach (var finding in ConfigPath(configuration, images).Concat(Deprecated(configuration, images)))
+        var images = Merge(configuration.Images, node.Daemon?.Running);
+        foreach (var finding in ConfigPath(node, configuration, images).Concat(Deprecated(configuration, images)))
         {
             yield return finding;
         }
 
         if (images.DiscardUnpackedLayers.Value)
         {
-            yield return new NodeFinding(
-                Finding.LayersDiscarded, FindingSeverity.Warning, "discard_unpacked_layers is true: the node pulls from other nodes, but has no layers to share",
-                Evidence(images.DiscardUnpackedLayers.Source));
+            yield return Discarded(node, images.DiscardUnpackedLayers.Source);
         }
 
         if (LazySnapshotters.Contains(images.Snapshotter.Value))
@@ -56,7 +55,7 @@ internal static class ConfigurationChecks
         DiscardUnpackedLayers = running.DiscardUnpackedLayers == files.DiscardUnpackedLayers.Value ? files.DiscardUnpackedLayers : new(running.DiscardUnpackedLayers, null),
     };
 
-    private static IEnumerable<NodeFinding> ConfigPath(EffectiveConfiguration configuration, ImageSettings images)
+    private static IEnumerable<NodeFinding> ConfigPath(NodeUnderCheck node, EffectiveConfiguration configuration, ImageSettings images)
     {
         // Since 2.2 there is a default, a list, so what is ignored does not leave config_path empty.
         var isUnset = images.HostsDirectories.Count == 0;
@@ -71,16 +70,39 @@ internal static class ConfigurationChecks
         }
         else if (images.IsList && configuration.Release.PullsByTransfer)
         {
-            var isIgnored = !images.ReadsHosts(configuration.Release);
-            var what = $"config_path is a list of directories{(images.ConfigPath.Source is null ? " by default" : string.Empty)} (\"{images.ConfigPath.Value}\")";
+            var (severity, effect) = EffectOfList(node, configuration.Release, images);
+            var origin = images.ConfigPath.Source is null ? " by default" : string.Empty;
             yield return new NodeFinding(
-                Finding.ConfigPathList,
-                isIgnored ? FindingSeverity.Error : FindingSeverity.Warning,
-                isIgnored
-                    ? $"{what}. containerd {configuration.Release} treats it as the name of a single directory, so it reads no hosts.toml"
-                    : $"{what}. This works only while another setting disables the transfer service of containerd {configuration.Release} for pulls",
+                Finding.ConfigPathList, severity, $"config_path is a list of directories{origin} (\"{images.ConfigPath.Value}\"). {effect}",
                 Evidence(images.ConfigPath.Source) ?? Root(configuration));
         }
+    }
+
+    private static (FindingSeverity Severity, string Effect) EffectOfList(NodeUnderCheck node, ReleaseNumber release, ImageSettings images)
+    {
+        if (images.ListIgnoredBy(release) is not { } list)
+        {
+            return (FindingSeverity.Information, $"containerd {release} reads it, because {images.LocalPullCause} is set");
+        }
+
+        var cause = $"containerd {release} treats it as the name of a single directory";
+        var link = new ConfigPathLink(node.Host, list, node.HostsDirectory);
+        return (node.LinkFault ?? (node.Flavor.HostsAreReadOnly ? "the files are read-only" : link.FindObstacle())) is { } fault
+            ? (FindingSeverity.Error, $"{cause}, so it reads no hosts.toml. A link of that name is no remedy here: {fault}")
+            : (FindingSeverity.Information, link.Exists
+                ? $"{cause}, which is a link to {node.HostsDirectory}"
+                : $"{cause}. The agent creates it as a link to {node.HostsDirectory}, which needs no restart");
+    }
+
+    private static NodeFinding Discarded(NodeUnderCheck node, SettingSource? source)
+    {
+        var (severity, effect) = node switch
+        {
+            { KeepsLayers: false } => (FindingSeverity.Warning, "keeping layers is disabled, so the node has none to share"),
+            { LayersFault: { } fault } => (FindingSeverity.Warning, $"the agent fails to keep layers: {fault}"),
+            _ => (FindingSeverity.Information, "the agent keeps the layers of new pulls within its disk budget, which needs no restart"),
+        };
+        return new NodeFinding(Finding.LayersDiscarded, severity, $"discard_unpacked_layers is true, and {effect}", Evidence(source));
     }
 
     private static string? Root(EffectiveConfiguration configuration) => configuration.Files is [var root, ..] ? root.Path : null;

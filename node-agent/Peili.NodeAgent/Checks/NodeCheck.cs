@@ -61,7 +61,7 @@ internal static class NodeCheck
         try
         {
             var configuration = ConfigurationReader.Read(node.Host, node.ConfigFile, release, node.Flavor.MergedDropIns);
-            findings.AddRange(ConfigurationChecks.Find(configuration, node.Daemon?.Running).Select(finding => WithDropIn(node, configuration, finding)));
+            findings.AddRange(ConfigurationChecks.Find(node, configuration).Select(finding => WithDropIn(node, configuration, finding)));
             findings.AddRange(HostsChecks.Find(node, configuration));
             findings.AddRange(UnpackChecks.Find(node, configuration));
             findings.AddRange(node.Daemon is null ? [] : DaemonChecks.Edited(node, node.Daemon, configuration));
@@ -92,7 +92,8 @@ internal static class NodeCheck
 
     /// <summary>Where a platform has drop-ins, ours does not win over one that is read after it.</summary>
     private static NodeFinding WithDropIn(NodeUnderCheck node, EffectiveConfiguration configuration, NodeFinding finding) =>
-        finding.Reason == Finding.ConfigPathList && node.Flavor.MergedDropIns is not null && configuration.Images.ConfigPath.Source is { } source
+        finding is { Reason: Finding.ConfigPathList, Severity: not FindingSeverity.Information }
+        && node.Flavor.MergedDropIns is not null && configuration.Images.ConfigPath.Source is { } source
             ? finding with { Remedy = $"Name one folder in {source}, which counts over every other file; {node.Flavor.Restart}.", Snippet = $"config_path = \"{(node.WritesHosts ? node.HostsDirectory : configuration.Images.HostsDirectories[0])}\"" }
             : finding;
 

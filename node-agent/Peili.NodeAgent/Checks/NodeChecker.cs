@@ -1,5 +1,6 @@
 using Peili.Flavors;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 
 namespace Peili.NodeAgent.Checks;
@@ -8,7 +9,7 @@ namespace Peili.NodeAgent.Checks;
 /// Checks this node, as <c>peili-agent check</c> does, while the agent runs: whenever a file that the last check looked at has changed, some
 /// times after that, for a containerd that was restarted needs a while, and once a minute in any case.
 /// </summary>
-internal sealed class NodeChecker(AgentOptions options, TimeProvider time)
+internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -63,7 +64,10 @@ internal sealed class NodeChecker(AgentOptions options, TimeProvider time)
             NamedConfigFile = options.ContainerdConfig,
             HostsDirectory = options.HostsDirectory ?? flavor.Paths.Hosts ?? _flavors.Unknown.Paths.Hosts!,
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),
+            KeepsLayers = options.Layers.IsOn,
+            LayersFault = layers.Fault,
         };
-        return await node.AskedAsync(cancellationToken);
+        node = await node.AskedAsync(cancellationToken);
+        return node with { LinkFault = await link.FindFaultAsync(node.Daemon?.Started, cancellationToken) };
     }
 }

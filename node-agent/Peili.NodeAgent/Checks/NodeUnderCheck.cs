@@ -60,6 +60,15 @@ internal sealed record NodeUnderCheck
     /// <summary>Where the backups of these files are, by the host's path; null where an agent keeps them up to date.</summary>
     public string? StatePath { get; init; }
 
+    /// <summary>Whether the agent keeps the layers that containerd would discard.</summary>
+    public bool KeepsLayers { get; init; } = true;
+
+    /// <summary>The error with which the running agent fails to keep them; otherwise null.</summary>
+    public string? LayersFault { get; init; }
+
+    /// <summary>The reason why the running agent's link at <c>config_path</c> does not work; otherwise null.</summary>
+    public string? LinkFault { get; init; }
+
     /// <summary>The agent's registry listener as containerd reaches it, such as <c>http://127.0.0.1:29950</c>.</summary>
     public required Uri Agent { get; init; }
 

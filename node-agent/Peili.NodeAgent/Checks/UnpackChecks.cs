@@ -23,7 +23,7 @@ internal static class UnpackChecks
             return setting.Value > 1 ? note with { Message = $"layers are unpacked one at a time: {reason}" } : null;
         }
 
-        var when = configuration.Images.DiscardUnpackedLayers.Value ? "once layers are kept, and " : "";
+        var when = configuration.Images.DiscardUnpackedLayers.Value ? "once discard_unpacked_layers is false, and " : "";
         return (setting.Value, ParallelUnpacking.Defect(configuration.Release, configuration.Images)) switch
         {
             ( <= 1, null) => node.WithStep(note, configuration.RootVersion),

@@ -21,7 +21,7 @@ internal static class CheckCommand
     {
         var command = new HelpfulCommand(
             "check",
-            "Check that this node's containerd reads the agent's hosts.toml and keeps the layers that it pulls. Prints a remedy for each problem. "
+            "Check that this node's containerd reads the agent's hosts.toml and that the node can share the layers that it pulls. Prints a remedy for each problem. "
             + "Changes nothing and runs nothing on the host. Exit status 0: compatible; 1: needs configuration; 2: unsupported; 3: unknown.",
             """
             peili-agent check                       # on the node, as root
@@ -35,6 +35,7 @@ internal static class CheckCommand
         };
         NodeLook.AddTo(command);
         command.Options.Add(CommonOptions.OperationsAddress);
+        command.Options.Add(LayerArguments.Mode);
         command.Options.Add(ProbeOption);
         AnswerOptions.AddTo(command);
         command.SetAction(RunAsync);

@@ -1,5 +1,9 @@
 using System.CommandLine;
+using Grpc.Core;
+using Peili.Containerd;
 using Peili.Containerd.Hosts;
+using Peili.Containerd.Layers;
+using Peili.NodeAgent.Layers;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -12,7 +16,7 @@ internal static class CleanupCommand
         var command = new HelpfulCommand(
             "cleanup",
             "Restore containerd's certs.d and k0s' drop-in byte for byte, as they were before `configure` or `serve`, and exit. From files that were edited since, only Peili's hosts are removed. "
-            + "--hosts-dir defaults to the directory that was written last.",
+            + "Also removes the labels that keep layers. --hosts-dir defaults to the directory that was written last.",
             """
             peili-agent cleanup                                          # the directory that configure or serve wrote last
             peili-agent cleanup --hosts-dir /etc/containerd/certs.d --state-path /var/lib/peili
@@ -23,12 +27,13 @@ internal static class CleanupCommand
             NodeOptions.Flavor,
             CommonOptions.StatePath,
             NodeOptions.HostRoot,
+            NodeOptions.ContainerdSocket,
         };
-        command.SetAction(Run);
+        command.SetAction(RunAsync);
         return command;
     }
 
-    private static int Run(ParseResult parsed)
+    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var root = NodeOptions.BindHost(parsed);
         var statePath = parsed.GetRequiredValue(CommonOptions.StatePath);
@@ -38,8 +43,35 @@ internal static class CleanupCommand
         // First the drop-in, which stands in a folder that goes with the last of the others.
         var dropIn = new K0sDropIn(root, statePath).Cleanup();
         HostsChange[] changes = [.. dropIn is null ? [] : (HostsChange[])[dropIn], .. Cleanup(new HostsDirectory(folder, statePath, root), ConfigureCommand.Read(parsed, root, folder, release: null).Folders)];
+        changes = [.. changes, .. await RemoveLabelsAsync(parsed, root, root.At(statePath), cancellationToken)];
         ConfigureCommand.Print(changes, root);
         return changes.Any(change => change.Action == HostsAction.Left) ? ExitCodes.Failure : ExitCodes.Success;
+    }
+
+    /// <summary>
+    /// containerd is contacted only if an agent has recorded labels, or if its socket is named because the record is lost.
+    /// </summary>
+    private static async Task<HostsChange[]> RemoveLabelsAsync(
+        ParseResult parsed, HostRoot root, string statePath, CancellationToken cancellationToken)
+    {
+        const string Labels = "the labels that keep layers";
+        var record = LabelRecord.Read(statePath);
+        if ((parsed.GetValue(NodeOptions.ContainerdSocket) ?? record?.Socket) is not { } socket)
+        {
+            return [];
+        }
+
+        try
+        {
+            using var containerd = new ContainerdClient(root.At(socket), record?.Namespace ?? "k8s.io");
+            var manifests = await new LayerLabels(containerd).RemoveAllAsync(cancellationToken);
+            LabelRecord.Delete(statePath);
+            return manifests == 0 ? [] : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}")];
+        }
+        catch (Exception exception) when (exception is RpcException or ArgumentException)
+        {
+            return [new HostsChange(Labels, HostsAction.Left, $"{socket}: {exception.Message}; start containerd and run cleanup again")];
+        }
     }
 
     /// <summary>What cannot be seen must not be taken for nothing to put back.</summary>

@@ -73,7 +73,8 @@ internal static class ConfigureCommand
             : dryRun && !RegistrySecretFile.Exists(root.At(statePath)) ? HostsPreview.Mask
             : RegistrySecretFile.ReadOrCreate(root.At(statePath));
         var hosts = new HostsDirectory(place.Folder, statePath, root);
-        var edits = hosts.Plan(HostsTarget.Settings(wishes, parsed.GetValue(CommonOptions.Registries) ?? [], parsed.GetRequiredValue(CommonOptions.RegistryAddress), secret, Read(parsed, root, place.Folder, parsed.GetValue(NodeOptions.ContainerdVersion))));
+        var reading = Read(parsed, root, place.Folder, parsed.GetValue(NodeOptions.ContainerdVersion));
+        var edits = hosts.Plan(HostsTarget.Settings(wishes, parsed.GetValue(CommonOptions.Registries) ?? [], parsed.GetRequiredValue(CommonOptions.RegistryAddress), secret, reading));
         var dropIn = place.DropIn?.Plan(ConfigurationVersion(parsed, root));
         foreach (var warning in edits.Warnings)
         {
@@ -87,7 +88,8 @@ internal static class ConfigureCommand
 
         if (dryRun)
         {
-            HostsPreview.Print(edits.Authorities, [.. edits.Files, .. dropIn is null ? [] : (HostsEdit[])[dropIn]], wishes, root);
+            HostsPreview.Print(
+                edits.Authorities, edits.Link, [.. edits.Files, .. dropIn is null ? [] : (HostsEdit[])[dropIn]], wishes, root);
         }
         else
         {
@@ -96,7 +98,8 @@ internal static class ConfigureCommand
             Print([.. Apply(hosts, edits), .. dropIn is null ? [] : (HostsChange[])[place.DropIn!.Apply(dropIn)]], root);
         }
 
-        if (place.FindIgnoredList(parsed, root) is { } ignored)
+        var isLinked = reading.IgnoredList is { } list && new ConfigPathLink(root, list, place.Folder).FindObstacle() is null;
+        if (!isLinked && place.FindIgnoredList(parsed, root) is { } ignored)
         {
             Console.Error.WriteLine(
                 $"peili-agent: {ignored}: config_path is a list of directories, which the containerd of this k0s version ignores. Set a single directory: config_path = \"{place.Folder}\"");

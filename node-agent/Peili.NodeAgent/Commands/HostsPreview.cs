@@ -13,7 +13,9 @@ internal static partial class HostsPreview
     public const string Mask = "***";
 
     /// <summary>A unified diff of each file.</summary>
-    public static void Print(IReadOnlyCollection<AuthorityFile> authorities, IReadOnlyCollection<HostsEdit> edits, HostsWishes wishes, HostRoot root)
+    public static void Print(
+        IReadOnlyCollection<AuthorityFile> authorities, ConfigPathLink? link, IReadOnlyCollection<HostsEdit> edits, HostsWishes wishes,
+        HostRoot root)
     {
         foreach (var file in authorities)
         {
@@ -22,7 +24,11 @@ internal static partial class HostsPreview
         }
 
         PrintDiffs(edits, wishes, root);
-        if (edits.Count + authorities.Count == 0)
+        if (link is not null)
+        {
+            Console.WriteLine($"# {link.Location}: becomes a link to the hosts directory");
+        }
+        else if (edits.Count + authorities.Count == 0)
         {
             Console.WriteLine("nothing to change");
         }

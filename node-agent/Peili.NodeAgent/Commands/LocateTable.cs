@@ -6,6 +6,9 @@ namespace Peili.NodeAgent.Commands;
 /// <summary>The report of <c>locate</c> for people.</summary>
 internal static class LocateTable
 {
+    /// <summary>The algorithm and twelve digits.</summary>
+    private const int ShortDigest = 19;
+
     public static void Write(LocateReport report, TextReport page)
     {
         if (report.Holders.Count == 0)
@@ -22,19 +25,29 @@ internal static class LocateTable
 
         page.Table(
         [
-            ["NODE", "ADDRESS", "ZONE", "HOLDS IT"],
-            .. report.Holders.Select(holder => (Cell[])[holder.Node, holder.Address, holder.Zone, Holding(holder)]),
+            ["NODE", "ADDRESS", "ZONE", "DIGEST", "HOLDS IT"],
+            .. report.Holders.Select(holder => (Cell[])[holder.Node, holder.Address, holder.Zone, DigestOf(holder, page), Holding(holder)]),
         ]);
+        if (report.Holders.All(holder => holder.Holds != true) && report.Holders.Any(holder => holder.Lacks == "layers"))
+        {
+            page.Paragraph("What to do: another pull fetches no layer that is already unpacked. On one of these nodes, run:");
+            page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
+        }
+
         if (!report.Complete)
         {
             page.Paragraph("(in large clusters, only the three nearest nodes are listed)");
         }
     }
 
+    private static string DigestOf(HolderReport holder, TextReport page) =>
+        holder.Digest is not { } digest ? "-" : page.IsWide ? digest : string.Concat(digest.Take(ShortDigest));
+
     private static Cell Holding(HolderReport holder) => holder switch
     {
         { Holds: true, Announced: true } => new Cell("yes", Tint.Green),
         { Holds: true } => new Cell("yes, not announced yet", Tint.Green),
+        { Lacks: { } part } => new Cell($"no, lacks {part}", Tint.Yellow),
         { Holds: false } => "no more",
         _ => new Cell("does not answer", Tint.Yellow),
     };

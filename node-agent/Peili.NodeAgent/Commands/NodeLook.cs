@@ -42,6 +42,7 @@ internal static class NodeLook
             WritesHosts = written is not null,
             HostsDirectory = written ?? flavor.Paths.Hosts ?? unknown.Hosts!,
             StatePath = statePath,
+            KeepsLayers = parsed.GetValue(LayerArguments.Mode)?.Value != false,
             Agent = HostsTarget.AgentUrl(parsed.GetRequiredValue(CommonOptions.RegistryAddress)),
         };
         return await node.AskedAsync(cancellationToken);

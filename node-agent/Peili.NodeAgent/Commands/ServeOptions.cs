@@ -155,6 +155,11 @@ internal static class ServeOptions
         Description = "Disable TLS, cluster keys and, unless --registry-auth header is set, the registry secret. For tests and single machines only.",
     };
 
+    private static readonly Option<bool> Inspect = new("--inspect")
+    {
+        Description = "Change nothing of containerd, and report what would be changed. Earlier changes of the agent are reverted.",
+    };
+
     public static void AddTo(Command command)
     {
         foreach (var option in new Option[]
@@ -163,8 +168,8 @@ internal static class ServeOptions
             CommonOptions.OperationsAddress, Seeds, SeedFile, CommonOptions.Registries, Filters, ResolveTags, PrivateImagePolicy, PublicImages, CommonOptions.RegistryAuthentication,
             ClusterKeyFile, TlsAuthorities, TlsCertificate, TlsKey, CommonOptions.StatePath,
             CommonOptions.HostsDirectory, HostsOptions.Mirrors, HostsOptions.RegistriesYaml, HostsOptions.ReplaceExisting, HostsOptions.NoUpstream, Level, Insecure,
-            Format,
-        }.Concat(RelayArguments.All).Concat(MetricsArguments.All))
+            Format, Inspect,
+        }.Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All))
         {
             command.Options.Add(option);
         }
@@ -208,6 +213,8 @@ internal static class ServeOptions
             StatePath = parsed.GetRequiredValue(CommonOptions.StatePath),
             HostsDirectory = parsed.GetValue(CommonOptions.HostsDirectory),
             Hosts = HostsOptions.Bind(parsed, HostRoot.Own),
+            Inspect = parsed.GetValue(Inspect),
+            Layers = LayerArguments.Bind(parsed),
             Relay = RelayArguments.Bind(parsed),
             MetricsAddress = metrics?.Address,
             MetricsFiles = metrics?.Files ?? new MetricsFiles(null, null, null),

@@ -35,6 +35,9 @@ internal static class StatusTable
             ("containerd", containerd.Connected
                 ? $"{containerd.Version}, {containerd.Images} images, {containerd.Digests} blobs in {containerd.ContentRoot}"
                 : new Cell($"NOT CONNECTED: {containerd.LastError}", Tint.Red)),
+            .. containerd.KeptLayerBytes > 0
+                ? One("kept layers", $"{ByteCount.Format(containerd.KeptLayerBytes)} that containerd would discard")
+                : [],
             ("overlay", $"{overlay.Address}{(overlay.Zone.Length > 0 ? $", zone {overlay.Zone}" : string.Empty)}, {(overlay.Sealed ? "sealed" : "INSECURE")}, {overlay.Announced} blobs and tags announced"),
             .. overlay.NameTakenBy is { } twin ? One("", new Cell($"NAME TAKEN: the agent at {twin} has the same name; change the --node-name of one of them", Tint.Red)) : [],
             ("members", Members(overlay.Members)),

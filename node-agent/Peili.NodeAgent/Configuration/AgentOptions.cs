@@ -68,6 +68,11 @@ internal sealed record AgentOptions
     /// <summary>What to keep there.</summary>
     public HostsWishes Hosts { get; init; } = new();
 
+    /// <summary>Whether the agent leaves containerd unchanged, and only reports what it would change.</summary>
+    public bool Inspect { get; init; }
+
+    public LayerOptions Layers { get; init; } = new();
+
     /// <summary>Its part in cold starts.</summary>
     public RelayOptions Relay { get; init; } = new();
 

@@ -13,6 +13,9 @@ internal sealed record HostsReading(IReadOnlyList<ReleaseNumber> Releases, IRead
     /// <summary>The first configuration version that containerd 1 refuses.</summary>
     private const int FirstOfContainerd2 = 3;
 
+    /// <summary>The value of <c>config_path</c> if it is a list that all of the releases take for one path; otherwise null.</summary>
+    public string? IgnoredList { get; init; }
+
     /// <summary>
     /// The same for a node of a flavor. k3s and RKE2 bring a containerd of their own, whether or not its version is known.
     /// </summary>
@@ -38,7 +41,12 @@ internal sealed record HostsReading(IReadOnlyList<ReleaseNumber> Releases, IRead
         return new HostsReading(
             [.. read.Select(one => one.Release)],
             [.. folders.SelectMany(list => list).Distinct(StringComparer.Ordinal)],
-            [.. folders.SelectMany(list => list.SkipWhile(folder => !host.IsSame(folder, hostsDirectory)).Skip(1)).Distinct(StringComparer.Ordinal)]);
+            [.. folders.SelectMany(list => list.SkipWhile(folder => !host.IsSame(folder, hostsDirectory)).Skip(1)).Distinct(StringComparer.Ordinal)])
+        {
+            IgnoredList = read.Select(one => one.Configuration?.Images.ListIgnoredBy(one.Release)).Distinct().ToList() is [var ignored]
+                ? ignored
+                : null,
+        };
     }
 
     /// <summary>Null if the release does not start with this file; `check` names the line.</summary>

@@ -45,6 +45,7 @@ internal static class HostsTarget
         {
             Releases = reading.Releases,
             FurtherFolders = reading.FurtherFolders,
+            IgnoredList = reading.IgnoredList,
             Registries = registries.Count > 0 || !wishes.Agent && wishes.Mirrors.Count == 0 ? registries : [HostsDirectory.Default],
             Hosts =
         [

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
@@ -10,7 +11,14 @@ using Peili.NodeAgent.Protocol;
 namespace Peili.NodeAgent.Control;
 
 /// <summary>What the operator asks and orders, on the peer listener. Nobody else may: not other agents, and nobody at all with --insecure.</summary>
-internal sealed partial class ControlEndpoint(NodeStatus status, WatchedImages images, ClusterOverlay overlay, TimeProvider time, ILogger<ControlEndpoint> logger, HostsKeeper? hosts = null)
+internal sealed partial class ControlEndpoint(
+    NodeStatus status,
+    WatchedImages images,
+    ClusterOverlay overlay,
+    LayerKeeper layers,
+    TimeProvider time,
+    ILogger<ControlEndpoint> logger,
+    HostsKeeper? hosts = null)
 {
     /// <summary>Whether the path is one of these methods.</summary>
     public static bool Has(PathString path) => path.Value is AgentMethods.Status or AgentMethods.Members or AgentMethods.SetNode or AgentMethods.Acquire or AgentMethods.Release or AgentMethods.Watch;
@@ -36,7 +44,7 @@ internal sealed partial class ControlEndpoint(NodeStatus status, WatchedImages i
 
         try
         {
-            await ProtobufBody.WriteAsync(http, Answer(http.Request.Path.Value!, body).ToByteArray(), time);
+            await ProtobufBody.WriteAsync(http, (await AnswerAsync(http.Request.Path.Value!, body)).ToByteArray(), time);
         }
         catch (Exception exception) when (exception is InvalidProtocolBufferException or ArgumentException)
         {
@@ -49,14 +57,14 @@ internal sealed partial class ControlEndpoint(NodeStatus status, WatchedImages i
         }
     }
 
-    private IMessage Answer(string method, byte[] body) => method switch
+    private async Task<IMessage> AnswerAsync(string method, byte[] body) => method switch
     {
         AgentMethods.Status => status.Read(),
         AgentMethods.Members => Members(MembersRequest.Parser.ParseFrom(body)),
         AgentMethods.SetNode => SetNode(SetNodeRequest.Parser.ParseFrom(body)),
         AgentMethods.Acquire => Acquire(),
         AgentMethods.Watch => images.Watch(WatchRequest.Parser.ParseFrom(body)),
-        _ => Release(),
+        _ => await ReleaseAsync(),
     };
 
     private MembersReply Members(MembersRequest request)
@@ -96,10 +104,15 @@ internal sealed partial class ControlEndpoint(NodeStatus status, WatchedImages i
         return new AcquireReply();
     }
 
-    private ReleaseReply Release()
+    private async Task<ReleaseReply> ReleaseAsync()
     {
         var reply = new ReleaseReply();
         reply.Left.AddRange(hosts?.Release() ?? []);
+        if (await layers.ReleaseAllAsync() is { } error)
+        {
+            reply.Left.Add($"the labels that keep layers: {error}");
+        }
+
         return reply;
     }
 

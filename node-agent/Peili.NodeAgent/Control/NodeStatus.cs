@@ -1,10 +1,12 @@
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
+using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
@@ -27,12 +29,14 @@ internal sealed class NodeStatus(
     Leases leases,
     RelayRoles roles,
     WatchedImages images,
+    KeptLayers layers,
     RegistryHealth health,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
 {
     private const int MostBlocked = 10;
+    private const int MostPending = 31;
     private const int MostFetched = 8;
     private const int MostChildren = 16;
 
@@ -59,6 +63,7 @@ internal sealed class NodeStatus(
         status.Overlay.UdpBlocked.AddRange(members.Where(member => member.UdpBlocked).Select(member => member.Name).Take(MostBlocked));
         status.Bytes = new Bytes { FromPeers = transfers.PeerBytes, FromRelay = transfers.RelayBytes, ToPeers = transfers.UploadedBytes, FromLocal = transfers.LocalBytes };
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
+        status.KeptLayerBytes = layers.Bytes;
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {
@@ -98,6 +103,13 @@ internal sealed class NodeStatus(
         }
 
         var state = hosts?.State ?? new HostsState(HostsStep.Pending, null);
+        status.PendingChanges.AddRange(state.Pending.Take(MostPending));
+        if (options is { Inspect: true, Layers.IsOn: true }
+            && checker.Report?.Findings.Any(finding => finding.Reason == Finding.LayersDiscarded) == true)
+        {
+            status.PendingChanges.Add("label manifests to keep their layers");
+        }
+
         status.Registries.AddRange((options.Registries.Count > 0 ? options.Registries : [HostsDirectory.Default]).Select(registry =>
             new RegistryState { Host = registry, State = state.Step.ToString(), Message = state.Reason ?? string.Empty }));
         return status;

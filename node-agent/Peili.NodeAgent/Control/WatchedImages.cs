@@ -1,13 +1,14 @@
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
 
 namespace Peili.NodeAgent.Control;
 
 /// <summary>Reports in the status whether images that the operator names are on this node, so that it notices at once when one comes or goes.</summary>
-internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
+internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, LayerFiller filler)
 {
     private const int DigestLength = 32;
 
@@ -19,6 +20,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
     {
         _request = request;
         kept.Set(request.Kept.Select(NameOf), request.Images.Select(NameOf));
+        filler.SetImages([.. request.Images.Select(NameOf)]);
         return new WatchReply();
     }
 
@@ -35,15 +37,16 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
 
         if (_seen is not { } seen || seen.Snapshot != snapshot || !ReferenceEquals(seen.Request, request))
         {
-            _seen = seen = Look(request, snapshot);
+            _seen = seen = Look(request, snapshot, watcher.ContentStore);
         }
 
         status.Watched = request.Version;
         status.WatchedDigests = seen.Digests;
         status.WatchedSizes.AddRange(seen.Sizes);
+        status.WatchedLayers.AddRange(seen.Incomplete.Select(name => name is null ? LayerState.Complete : filler.StateOf(name)));
     }
 
-    private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot)
+    private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot, ContentStore? store)
     {
         var names = request.Images.Select(NameOf).ToArray();
         var sizes = names.Distinct(StringComparer.Ordinal).ToDictionary(name => name, _ => 0L, StringComparer.Ordinal);
@@ -59,15 +62,20 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
         }
 
         var digests = new byte[names.Length * DigestLength];
+        var incomplete = new string?[names.Length];
         foreach (var (position, name) in names.Index())
         {
             if (snapshot.TryResolve(name, out var digest))
             {
                 digest.CopyTo(digests.AsSpan(position * DigestLength, DigestLength));
+                var isComplete = store is not null
+                    && PlatformContent.FindOwn(store, snapshot, digest).Completeness == ImageCompleteness.Complete;
+                incomplete[position] = isComplete ? null : name;
             }
         }
 
-        return new Seen(request, snapshot, ByteString.CopyFrom(digests), [.. names.Select(name => snapshot.TryResolve(name, out _) ? sizes[name] : 0)]);
+        long[] totals = [.. names.Select(name => snapshot.TryResolve(name, out _) ? sizes[name] : 0)];
+        return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, incomplete);
     }
 
     /// <summary>The name under which the kubelet has containerd keep an image: spelt out, and by digest without a tag.</summary>
@@ -82,5 +90,8 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept)
         return $"{tagged[..tagged.LastIndexOf(':')]}{reference[at..]}";
     }
 
-    private sealed record Seen(WatchRequest Request, ImageStoreSnapshot Snapshot, ByteString Digests, IReadOnlyList<long> Sizes);
+    /// <summary>The lists have the order of the request. Incomplete has the name of each image that lacks layers, otherwise null.</summary>
+    private sealed record Seen(
+        WatchRequest Request, ImageStoreSnapshot Snapshot, ByteString Digests, IReadOnlyList<long> Sizes,
+        IReadOnlyList<string?> Incomplete);
 }

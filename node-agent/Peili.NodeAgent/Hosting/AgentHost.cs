@@ -6,6 +6,7 @@ using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
 using Peili.NodeAgent.NodeSetup;
@@ -144,6 +145,11 @@ internal static class AgentHost
         services.AddSingleton<ImageList>();
         services.AddSingleton<AgentPage>();
         services.AddSingleton<OperationsEndpoint>();
+        services.AddSingleton<KeptLayers>();
+        services.AddSingleton<LayerKeeper>();
+        services.AddSingleton<PulledManifests>();
+        services.AddSingleton<LayerFiller>();
+        services.AddSingleton<LinkProbe>();
         services.AddSingleton<NodeChecker>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<NodeStatus>();
@@ -187,6 +193,8 @@ internal static class AgentHost
 
         services.AddSingleton<UpstreamBytes>();
         services.AddLoop<UpstreamBytes>("upstream bytes", bytes => bytes.RunAsync);
+        services.AddLoop<LayerKeeper>("layer keeper", keeper => keeper.RunAsync);
+        services.AddLoop<LayerFiller>("layer filler", filler => filler.RunAsync);
         services.AddLoop<NodeChecker>("node check", checker => checker.RunAsync);
         services.AddSingleton<ChangeTeller>();
         services.AddLoop<ChangeTeller>("status changes", teller => teller.RunAsync);

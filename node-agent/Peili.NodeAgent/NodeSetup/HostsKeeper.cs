@@ -22,6 +22,9 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     /// <summary>The maximum time that the first write waits for containerd's version, which determines the form of the files.</summary>
     private static readonly TimeSpan VersionTimeout = TimeSpan.FromSeconds(15);
 
+    private static readonly HostsState s_inspected = new(
+        HostsStep.NotWritten, "The agent only inspects the node. To mirror, set spec.mode of the RegistryMirror to Mirror.");
+
     private readonly long _started = time.GetTimestamp();
     private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
@@ -233,7 +236,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             if (_isReadOnly)
             {
-                return ReadOnlyState();
+                return options.Inspect ? s_inspected : ReadOnlyState();
             }
 
             if (IsWaitingForVersion || _isSuspended)
@@ -251,10 +254,22 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             (_settled, _release, _refers, _lookedAt) = (null, release, refers, time.GetTimestamp());
             OwnBackups();
+            if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
+            {
+                Restore();
+            }
+
             var host = new ObservedHost();
             var reading = Read(host, release).On(options.Flavor);
             var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
             var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
+            if (options.Inspect)
+            {
+                _settled = host;
+                var link = edits.Link is null ? [] : new[] { $"link {edits.Link.Location}" };
+                return s_inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link] };
+            }
+
             var revision = HostsRevision.Of(options.HostsDirectory!, settings, edits, HostsTarget.AgentUrl(options.RegistryAddress));
             if (revision is not null && _reverted.Contains(revision))
             {
@@ -284,8 +299,11 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 _revisions.Writer.TryWrite(revision);
             }
 
-            _settled = edits.Files.Count + edits.Authorities.Count == 0 ? host : null;
-            return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped));
+            _settled = edits.IsEmpty ? host : null;
+            return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped))
+            {
+                IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,
+            };
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -17,4 +17,7 @@ internal enum HostsStep
 
     /// <summary>They are as they were found, because containerd did not reach the registry with ours.</summary>
     Reverted,
+
+    /// <summary>They are as they were found, because the agent only inspects the node.</summary>
+    NotWritten,
 }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Grpc.Core;
 using Peili.Containerd.Cri;
+using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Upstream;
 
@@ -46,7 +47,18 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
     /// <summary>Runs one pull. Calls must not overlap.</summary>
     /// <param name="hasMirrors">Whether hosts.toml has hosts besides the agent. Any error but "not found" may then be their outage.</param>
     /// <param name="cancellationToken">Cancels the pull.</param>
-    public async Task<MissResult> RunAsync(bool hasMirrors, CancellationToken cancellationToken)
+    public Task<MissResult> RunAsync(bool hasMirrors, CancellationToken cancellationToken)
+    {
+        _wasResolved = false;
+        return RunAsync(hasMirrors, hostsDirectory: null, cancellationToken);
+    }
+
+    /// <summary>Tests whether containerd reads a hosts directory at all: only a temporary folder in it leads to the listener.</summary>
+    /// <exception cref="IOException">The folder cannot be written.</exception>
+    public Task<MissResult> RunThroughAsync(string hostsDirectory, CancellationToken cancellationToken) =>
+        RunAsync(hasMirrors: false, hostsDirectory, cancellationToken);
+
+    private async Task<MissResult> RunAsync(bool hasMirrors, string? hostsDirectory, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
@@ -58,8 +70,8 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
 
             using var registry = new TcpListener(IPAddress.Loopback, 0);
             registry.Start();
-            _wasResolved = false;
-            var pull = PullAsync(cri, registry.LocalEndpoint, ending.Token);
+            using var folder = hostsDirectory is null ? null : ProbeFolder.Create(hostsDirectory, new($"http://{registry.LocalEndpoint}"));
+            var pull = PullAsync(cri, folder?.Registry ?? $"{registry.LocalEndpoint}", ending.Token);
             var isReached = await AcceptAsync(registry, pull);
             return (isReached, await pull) switch
             {
@@ -101,7 +113,7 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
         }
     }
 
-    private async Task<StatusCode> PullAsync(CriClient cri, EndPoint registry, CancellationToken cancellationToken)
+    private async Task<StatusCode> PullAsync(CriClient cri, string registry, CancellationToken cancellationToken)
     {
         try
         {

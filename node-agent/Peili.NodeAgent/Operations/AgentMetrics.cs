@@ -8,6 +8,7 @@ using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
 using Peili.NodeAgent.NodeSetup;
@@ -41,6 +42,7 @@ internal sealed class AgentMetrics : IDisposable
         Readiness readiness,
         ImageStoreWatcher watcher,
         NodeChecker checker,
+        KeptLayers layers,
         ClusterOverlay overlay,
         IServiceProvider services,
         Refusals? refusals = null,
@@ -50,6 +52,9 @@ internal sealed class AgentMetrics : IDisposable
         TransferMetrics.Add(meters.Agent, transfers, requests);
         RelayMetrics.Add(meters.Agent, relay, leases, admission);
         NodeMetrics.Add(meters.Agent, readiness, watcher, checker, refusals, credentials, hosts);
+        meters.Agent.CreateObservableGauge(
+            "peili.agent.layers.kept", () => layers.Bytes, "By",
+            "Size of the layers that are kept although containerd would discard them.");
         OverlayMetrics.Add(meters.Overlay, overlay);
         _provider = CreateProvider(options, meters);
         _scrapes = new MetricScrapes(_provider, services);

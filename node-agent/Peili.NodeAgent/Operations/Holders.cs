@@ -3,6 +3,7 @@ using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Registry;
 using Peili.Overlay;
 
 namespace Peili.NodeAgent.Operations;
@@ -11,7 +12,8 @@ namespace Peili.NodeAgent.Operations;
 /// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
 /// so that the answer is complete; in large ones those that the directory names.
 /// </summary>
-internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, PeerClient client, ImageStoreWatcher watcher, TimeProvider time)
+internal sealed class Holders(
+    AgentOptions options, ClusterOverlay overlay, PeerClient client, ImageStoreWatcher watcher, LocalTags tags, TimeProvider time)
 {
     /// <summary>Up to so many live members, each of them is asked.</summary>
     private const int MaxAsked = 64;
@@ -22,7 +24,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
     public async Task<LocateReport?> LocateAsync(string reference, CancellationToken cancellationToken)
     {
         var name = ImageName.SpellOut(reference);
-        if (Parse(name) is not { } request)
+        if (ContentRequest.Parse(name) is not { } request)
         {
             return null;
         }
@@ -38,43 +40,51 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         return new LocateReport(
             name,
             isComplete,
-            [.. Self(request), .. answers.Where(holder => holder.Announced || holder.Holds != false).OrderBy(holder => holder.Node, StringComparer.Ordinal)],
+            [
+                .. await SelfAsync(request, cancellationToken),
+                .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
+                    .OrderBy(holder => holder.Node, StringComparer.Ordinal),
+            ],
             node.GetTrackers(AnnouncedKeys.Of(request)));
     }
 
-    private static ContentRequest? Parse(string name)
+    /// <summary>A node holds an image only with all layers for this node's platform. Agents before 0.3.0 do not report them.</summary>
+    private static HolderReport Holding(string node, string address, string zone, bool announced, TagVersion version)
     {
-        if (Digest.TryParse(name, out _))
+        var lacks = version.Completeness switch
         {
-            return RegistryPath.TryParse($"/v2/any/blobs/{name}", out var blob, out _) ? new ContentRequest(blob, null) : null;
-        }
-
-        var slash = name.IndexOf('/');
-        var end = name.LastIndexOf('@') is var at and > 0 ? at : name.LastIndexOf(':');
-        return slash > 0 && end > slash && RegistryName.IsValid(name[..slash])
-            && RegistryPath.TryParse($"/v2/{name[(slash + 1)..end]}/manifests/{name[(end + 1)..]}", out var path, out _)
-            ? new ContentRequest(path, name[..slash])
-            : null;
+            ImageCompleteness.Partial => "layers",
+            ImageCompleteness.OtherPlatform => $"linux/{PlatformContent.NodeArchitecture}",
+            _ => null,
+        };
+        return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks);
     }
 
-    private IEnumerable<HolderReport> Self(ContentRequest request)
+    private async Task<HolderReport[]> SelfAsync(ContentRequest request, CancellationToken cancellationToken)
     {
-        var holds = watcher.Current is { } snapshot
-            && (request.Digest is { } digest ? snapshot.Contains(digest) : snapshot.TryResolve(request.QualifiedName, out _));
-        return holds ? [new HolderReport(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, Announced: true, Holds: true)] : [];
+        if (watcher.Current is not { } snapshot
+            || (request.Digest ?? (snapshot.TryResolve(request.QualifiedName, out var target) ? target : null)) is not { } digest
+            || !snapshot.Contains(digest))
+        {
+            return [];
+        }
+
+        var version = request.Path.Kind == ContentKind.Manifest
+            ? await tags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
+            : TagVersion.Parse(digest, header: null);
+        return [Holding(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, announced: true, version)];
     }
 
     private async Task<HolderReport> AskAsync(ContentRequest request, string name, OverlayPeer peer, bool announced, CancellationToken cancellationToken)
     {
         using var bound = new CancellationTokenSource(AnswerTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(bound.Token, cancellationToken);
-        using var answer = await client.SendAsync(HttpMethod.Head, new Peer(name, peer.Address.ToEndPoint()), request, range: null, either.Token);
-        return new HolderReport(name, peer.Address.ToString(), peer.Zone, announced, answer.Outcome switch
-        {
-            PeerOutcome.Found => true,
-            PeerOutcome.Absent => false,
-            _ => null,
-        });
+        using var answer = await client.SendAsync(
+            HttpMethod.Head, new Peer(name, peer.Address.ToEndPoint()), request, range: null, either.Token,
+            architecture: PlatformContent.NodeArchitecture);
+        return answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest
+            ? Holding(name, peer.Address.ToString(), peer.Zone, announced, TagVersion.Parse(digest, answer.TagVersion))
+            : new HolderReport(name, peer.Address.ToString(), peer.Zone, announced, answer.Outcome == PeerOutcome.Absent ? false : null);
     }
 
     /// <summary>Where a node is.</summary>

@@ -3,6 +3,7 @@ using Peili.Containerd;
 using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
@@ -20,6 +21,7 @@ internal sealed class StatusReport(
     OtherMembers others,
     TransferStatistics statistics,
     Leases leases,
+    KeptLayers layers,
     RelayRoles roles,
     Admission admission,
     RegistryHealth health,
@@ -46,7 +48,8 @@ internal sealed class StatusReport(
         var state = watcher.State;
         var snapshot = watcher.Current;
         return new ContainerdStatus(
-            state.Connected, state.Since, state.Version?.Version, state.ContentRoot, state.LastError, snapshot?.Images ?? 0, snapshot?.Digests.Count ?? 0);
+            state.Connected, state.Since, state.Version?.Version, state.ContentRoot, state.LastError, snapshot?.Images ?? 0,
+            snapshot?.Digests.Count ?? 0, layers.Bytes);
     }
 
     private TransferStatus StatusOf(ActiveTransfer transfer) => new(

@@ -65,7 +65,8 @@ function update(item, image) {
   const [summary, body] = item.firstElementChild.children;
   summary.replaceChildren(
     h('span', { class: 'image-name' }, image.name),
-    h('span', { class: 'muted image-size' }, `${bytes(image.size)}, ${plural(image.blobCount, 'blob')}`));
+    h('span', { class: 'muted image-size' }, `${bytes(image.size)}, ${plural(image.blobCount, 'blob')}`),
+    image.missingLayers ? h('span', { class: 'badge warn' }, `${plural(image.missingLayers, 'layer')} missing`) : '');
   body.replaceChildren(
     h('p', {}, copyable(image.name, image.name, 'the name')),
     h('p', {}, copyable(image.digest, image.digest, 'the digest')),

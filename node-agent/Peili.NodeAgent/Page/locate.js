@@ -1,6 +1,6 @@
 import { byId, h } from './dom.js';
 import { copyable } from './copy.js';
-import { plural } from './format.js';
+import { plural, shortDigest } from './format.js';
 
 const answerBox = byId('locate-answer');
 let asked = 0;
@@ -34,15 +34,17 @@ function draw({ reference, complete, holders }) {
 function table(holders) {
   return h('table', { class: 'rows' },
     h('caption', { class: 'visually-hidden' }, 'Nodes that hold it'),
-    h('thead', {}, h('tr', {}, ...['Node', 'Address', 'Zone', 'Holds it'].map((title) => h('th', { scope: 'col' }, title)))),
+    h('thead', {}, h('tr', {}, ...['Node', 'Address', 'Zone', 'Digest', 'Holds it'].map((title) => h('th', { scope: 'col' }, title)))),
     h('tbody', {}, ...holders.map((holder) => h('tr', {},
       h('th', { scope: 'row', 'data-label': 'Node' }, h('span', {}, holder.node)),
       h('td', { 'data-label': 'Address' }, copyable(holder.address, holder.address, 'the address')),
       h('td', { 'data-label': 'Zone' }, holder.zone || 'none'),
+      h('td', { 'data-label': 'Digest' }, holder.digest ? copyable(holder.digest, shortDigest(holder.digest), 'the digest') : 'none'),
       h('td', { 'data-label': 'Holds it' }, h('span', {}, word(holder)))))));
 }
 
-function word({ holds, announced }) {
+function word({ holds, announced, lacks }) {
+  if (lacks) return h('span', { class: 'badge warn' }, `no, lacks ${lacks}`);
   if (holds) return h('span', { class: 'badge good' }, announced ? 'yes' : 'yes, not announced yet');
   return h('span', { class: 'badge warn' }, holds === false ? 'no more' : 'does not answer');
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry.Lists;
@@ -26,6 +27,8 @@ internal sealed partial class RegistryEndpoint(
     RefusalCheck refusals,
     PullRetries retries,
     Leases leases,
+    PulledManifests pulled,
+    KeptLayers kept,
     TransferStatistics statistics,
     RequestCounters requests,
     ProbeLog probes,
@@ -190,6 +193,7 @@ internal sealed partial class RegistryEndpoint(
         if (request is { Listener: Listener.Peer, IsHead: false, Content.Digest: { } digest })
         {
             leases.SeeAsked(digest);
+            kept.Touch(digest);
             if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
             {
                 return await relayServer.AnswerAsync(request, digest, question);
@@ -204,6 +208,11 @@ internal sealed partial class RegistryEndpoint(
         if (request.Listener == Listener.Registry)
         {
             await refusals.WaitForRefusedAsync(request);
+        }
+
+        if (request is { Listener: Listener.Registry, IsHead: false, IsNamed: false })
+        {
+            await pulled.OnRequestAsync(request.Content);
         }
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
@@ -229,7 +238,7 @@ internal sealed partial class RegistryEndpoint(
     {
         if (found is not null)
         {
-            if (request is { Listener: Listener.Peer, Content.Digest: null }
+            if (request is { Listener: Listener.Peer, Content.Path.Kind: ContentKind.Manifest }
                 && (string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
             {
                 var version = await localTags.DescribeAsync(

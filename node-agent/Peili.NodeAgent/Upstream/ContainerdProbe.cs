@@ -71,7 +71,7 @@ internal sealed partial class ContainerdProbe(
     /// <param name="cancellationToken">Cancels the pull.</param>
     public async Task<HostAnswer?> AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
-        if (options.ContainerdNamespace != CriNamespace)
+        if (options.ContainerdNamespace != CriNamespace || options.Inspect)
         {
             return null;
         }

@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Images;
@@ -17,7 +18,12 @@ internal static class PullPlan
             var name = seen.Images[image].Name;
             var position = image;
             var lacking = seen.Nodes.Where(node => !seen.Has(node, position)).ToList();
-            var missing = seen.Copies - (seen.Nodes.Count - lacking.Count) - lacking.Count(node => isPulling(node, name));
+
+            // A node that lacks layers is no copy, and another pull there fetches none of them: their snapshots exist.
+            // At most as many other nodes replace them, or an image that no node can keep would spread to all.
+            var copies = seen.Nodes.Count(node => seen.LayersOf(node, position) is LayerState.Complete or LayerState.Filling);
+            var holders = seen.Nodes.Count - lacking.Count;
+            var missing = Math.Min(seen.Copies - copies, (2 * seen.Copies) - holders) - lacking.Count(node => isPulling(node, name));
             var able = lacking.Where(node => !isPulling(node, name) && mayPull(node, name));
             foreach (var node in seen.Set.Spec.Copies == 0 ? able : Spread(seen, position, [.. able], name).Take(Math.Max(missing, 0)))
             {
@@ -31,7 +37,7 @@ internal static class PullPlan
     /// <summary>Orders nodes so that each next copy goes to the zone with the fewest. Within a zone the order differs from image to image.</summary>
     private static IEnumerable<Node> Spread(SetObservation seen, int image, List<Node> able, string name)
     {
-        var copies = seen.Nodes.Where(node => seen.Has(node, image)).CountBy(node => node.Zone).ToDictionary(StringComparer.Ordinal);
+        var copies = seen.Nodes.Where(node => seen.IsCopy(node, image)).CountBy(node => node.Zone).ToDictionary(StringComparer.Ordinal);
         var zones = able.GroupBy(node => node.Zone, StringComparer.Ordinal)
             .ToDictionary(zone => zone.Key, zone => new Queue<Node>(zone.OrderBy(node => Rank(name, node.Name))), StringComparer.Ordinal);
         while (zones.Where(zone => zone.Value.Count > 0).Select(zone => zone.Key).OrderBy(zone => copies.GetValueOrDefault(zone)).ThenBy(zone => zone, StringComparer.Ordinal).FirstOrDefault() is { } next)

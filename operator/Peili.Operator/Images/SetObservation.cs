@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Operator.Resources;
 
@@ -33,6 +34,13 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <param name="image">Position of the image.</param>
     public bool Has(Node node, int image) =>
         Watched.DigestOf(node.Name, ImageReferences.Of(Images[image])) is { Length: > 0 } digest && (_wanted[image] is not { } wanted || digest.SequenceEqual(wanted));
+
+    /// <summary>Returns the state of an image's layers on a node; null if the node does not have the image.</summary>
+    public LayerState? LayersOf(Node node, int image) =>
+        Has(node, image) ? Watched.LayersOf(node.Name, ImageReferences.Of(Images[image])) : null;
+
+    /// <summary>Whether a node has an image with all its layers. Only then can other nodes pull it from there.</summary>
+    public bool IsCopy(Node node, int image) => LayersOf(node, image) == LayerState.Complete;
 
     /// <summary>The number of nodes that are to have an image.</summary>
     public int Copies => Set.Spec.Copies == 0 ? Nodes.Count : Math.Min(Set.Spec.Copies, Nodes.Count);

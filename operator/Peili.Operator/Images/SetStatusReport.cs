@@ -36,10 +36,10 @@ internal static class SetStatusReport
     /// <summary>The status as nodes and pulls are.</summary>
     public static ImageSetStatus Of(SetObservation seen, PullFailures failures, int pulling, DateTimeOffset now)
     {
-        var images = seen.Images.Select((image, position) => Of(seen, failures, image, seen.Nodes.Count(node => seen.Has(node, position)))).ToArray();
+        var images = seen.Images.Select((image, position) => Of(seen, failures, image, position)).ToArray();
         var failed = failures.Nodes.Count();
         var ready = seen.Set.Spec.Copies == 0
-            ? seen.Nodes.Count(seen.HasAll)
+            ? seen.Nodes.Count(node => Enumerable.Range(0, images.Length).All(image => seen.IsCopy(node, image)))
             : Math.Min(seen.Copies, images.Length == 0 ? 0 : images.Min(image => image.Nodes));
         var wrong = images.FirstOrDefault(image => image.Reason.Length > 0);
         return new ImageSetStatus
@@ -86,20 +86,29 @@ internal static class SetStatusReport
             : (Ready, "False", wrong is null ? "Pulling" : wrong.Reason, message);
     }
 
-    private static ImageStatus Of(SetObservation seen, PullFailures failures, ImageStatus image, int nodes)
+    private static ImageStatus Of(SetObservation seen, PullFailures failures, ImageStatus image, int position)
     {
+        var nodes = seen.Nodes.Count(node => seen.IsCopy(node, position));
         if (failures.Newest(image.Name) is var (node, reason, message))
         {
             return image with { Nodes = nodes, Reason = reason, Message = $"{node}: {message}" };
         }
 
+        if (nodes < seen.Copies && MissingLayers.Find(seen, position) is var (cause, remedy))
+        {
+            return image with { Nodes = nodes, Reason = cause, Message = remedy };
+        }
+
         // What the last leader knew stands until a pull ends.
-        return nodes >= seen.Copies ? image with { Nodes = nodes, Reason = "", Message = "" } : image with { Nodes = nodes };
+        return nodes >= seen.Copies || MissingLayers.IsReason(image.Reason)
+            ? image with { Nodes = nodes, Reason = "", Message = "" }
+            : image with { Nodes = nodes };
     }
 
     private static string SizeOf(SetObservation seen)
     {
-        double size = seen.Images.Sum(image => seen.Nodes.Select(node => seen.Watched.SizeOf(node.Name, ImageReferences.Of(image))).FirstOrDefault(bytes => bytes > 0));
+        double size = seen.Images.Sum(image => seen.Nodes
+            .Select(node => seen.Watched.SizeOf(node.Name, ImageReferences.Of(image))).DefaultIfEmpty().Max());
         var unit = 0;
         for (; size >= 1000 && unit < s_units.Length - 1; unit++)
         {

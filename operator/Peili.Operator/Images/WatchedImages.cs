@@ -124,6 +124,12 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
     public long SizeOf(string node, string image) =>
         _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position) && position < holdings.Sizes.Count ? holdings.Sizes[position] : 0;
 
+    /// <summary>Returns the state of an image's layers on a node. Agents before 0.3.0 report none, and count as complete.</summary>
+    public LayerState LayersOf(string node, string image) =>
+        _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position)
+            ? holdings.Layers.ElementAtOrDefault(position)
+            : LayerState.Complete;
+
     /// <summary>The names under which pods ask for an image: as in the spec, as admitted, and by digest.</summary>
     private static IEnumerable<string> NamesOf(ImageStatus image) =>
         image.Name.Contains('@', StringComparison.Ordinal) ? [image.Name, ImageReferences.Of(image)] : [image.Name, ImageReferences.Of(image), $"{image.Name}@{image.Digest}"];
@@ -148,12 +154,13 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         {
             if (reports.Of(name) is { IsReachable: true, Reply: { } reply } report && reply.Watched == _watch.Version && reply.Watched != 0)
             {
-                _known[name] = new Holdings(_watch, reply.WatchedDigests, reply.WatchedSizes, report.AskedAt);
+                _known[name] = new Holdings(_watch, reply.WatchedDigests, reply.WatchedSizes, reply.WatchedLayers, report.AskedAt);
             }
         }
     }
 
     private sealed record Watch(ulong Version, IReadOnlyDictionary<string, int> Positions);
 
-    private sealed record Holdings(Watch Watch, ByteString Digests, IReadOnlyList<long> Sizes, DateTimeOffset At);
+    private sealed record Holdings(
+        Watch Watch, ByteString Digests, IReadOnlyList<long> Sizes, IReadOnlyList<LayerState> Layers, DateTimeOffset At);
 }

@@ -85,6 +85,28 @@ internal static class AgentArguments
             yield return string.Create(CultureInfo.InvariantCulture, $"--uploads={spec.Uploads.Concurrent}");
         }
 
+        // Only values that differ from the defaults: spec.agent.image may name an agent that does not know these options.
+        var defaults = new KeepLayersSpec();
+        if (spec.KeepLayers.Mode != defaults.Mode)
+        {
+            yield return "--keep-layers=off";
+        }
+
+        if (spec.KeepLayers.MaxPercent != defaults.MaxPercent)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"--keep-layers-max-percent={spec.KeepLayers.MaxPercent}");
+        }
+
+        if (spec.KeepLayers.ReleasePercent != defaults.ReleasePercent)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"--keep-layers-release-percent={spec.KeepLayers.ReleasePercent}");
+        }
+
+        if (spec.Mode == MirrorMode.Inspect)
+        {
+            yield return "--inspect";
+        }
+
         if (spec.ExistingHosts == ExistingHosts.Replace)
         {
             yield return "--replace-existing";

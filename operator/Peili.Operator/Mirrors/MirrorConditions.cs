@@ -59,6 +59,14 @@ internal static class MirrorConditions
             return NotYet("RollingOut", "The agents are being rolled out. See the condition Progressing.");
         }
 
+        if (seen.Mirror.Spec.Mode == MirrorMode.Inspect)
+        {
+            var waiting = able.Count(node => node.Status is null or { Verdict: Verdict.Unknown });
+            return !wasRolledOut && waiting > Rollout.Tolerated(able.Length, able.Count(node => node.Node.IsUnreachable))
+                ? NotYet("NodesNotReady", $"{waiting} of {able.Length} nodes have no verdict yet.")
+                : Make(Ready, "True", "Inspecting", "Nothing is mirrored. See kubectl get nodemirrorstatus, then set spec.mode to Mirror.");
+        }
+
         // Whoever waits for it the first time wants nodes that mirror, as far as they can without being configured.
         var unsettled = able.Where(node => !IsReady(node.Status) && node.Status?.Verdict != Verdict.NeedsConfiguration).Select(node => node.Node.Name).ToArray();
         if (!wasRolledOut && unsettled.Length > Rollout.Tolerated(able.Length, able.Count(node => node.Node.IsUnreachable)))

@@ -37,7 +37,8 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
         RegistryMirror mirror, IReadOnlyList<(Node Node, Flavor Flavor, NodeMirrorStatusStatus? Status)> nodes, string image, CancellationToken cancellationToken)
     {
         var pods = cache.Pods.Items.Values.Where(pod => pod.Metadata.Annotations?.ContainsKey(NodeAnnotation) == true && pod.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror.Metadata.Name).ToArray();
-        var isWanted = mirror.Spec.Containerd.Remediation == RemediationMode.Restart && mirror.Metadata.DeletionTimestamp is null;
+        var isWanted = mirror.Spec is { Containerd.Remediation: RemediationMode.Restart, Mode: MirrorMode.Mirror }
+            && mirror.Metadata.DeletionTimestamp is null;
         foreach (var pod in pods)
         {
             var status = nodes.FirstOrDefault(node => node.Node.Name == NodeOf(pod)).Status;

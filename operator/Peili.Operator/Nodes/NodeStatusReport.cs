@@ -24,6 +24,9 @@ internal static class NodeStatusReport
             ContainerdVersion = reply?.Check?.ContainerdVersion is { Length: > 0 } version ? version : VersionOf(seen.Node.Status?.NodeInfo?.ContainerRuntimeVersion),
             Verdict = verdict,
             Findings = findings,
+            RestartRequired = verdict is Verdict.Unknown or Verdict.Unsupported ? null : findings.Any(RequiresRestart),
+            PendingChanges = reply is null ? before?.PendingChanges ?? [] : [.. reply.PendingChanges],
+            KeptLayerBytes = reply is null ? before?.KeptLayerBytes ?? 0 : Rounded(reply.KeptLayerBytes),
             Registries = reply is null ? before?.Registries ?? [] : [.. reply.Registries.Select(RegistryOf)],
             Upstreams = seen.Report is { IsReachable: true } ? [.. reply!.Upstreams.Select(UpstreamOf)] : [],
             PodSecurity = new NodePodSecurityStatus { Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
@@ -45,7 +48,7 @@ internal static class NodeStatusReport
 
     /// <summary>The same without counters and upstream registries, which are written less often.</summary>
     public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) =>
-        status with { Bytes = null, LastMirroredAt = null, Overlay = null, Upstreams = [] };
+        status with { Bytes = null, KeptLayerBytes = 0, LastMirroredAt = null, Overlay = null, Upstreams = [] };
 
     /// <summary>A registry as the status has it.</summary>
     public static UpstreamStatus UpstreamOf(UpstreamRegistry registry) => new()
@@ -62,6 +65,10 @@ internal static class NodeStatusReport
         : Enum.TryParse<Verdict>(reply?.Check?.Verdict, out var verdict) ? verdict
         : reply is null && before?.Flavor == seen.Assignment.Flavor.Name ? before.Verdict
         : Verdict.Unknown;
+
+    private static bool RequiresRestart(NodeFinding finding) =>
+        finding.Severity != FindingSeverity.Information && Enum.TryParse<Finding>(finding.Reason, out var reason)
+            && reason.RequiresRestart();
 
     private static NodeFinding[] Unsupported(Flavor flavor) =>
         [.. flavor.Steps.Take(1).Select(step => new NodeFinding { Reason = step.Finding.ToString(), Severity = FindingSeverity.Error, Message = flavor.Why, Remedy = step.Text })];

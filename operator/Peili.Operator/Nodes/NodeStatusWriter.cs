@@ -100,7 +100,7 @@ internal sealed class NodeStatusWriter(
         var isSmall = reports.Count <= AgentPoller.SmallCluster;
         return !Same(NodeStatusReport.WithoutCounters(before), NodeStatusReport.WithoutCounters(status))
             || (isSmall && before.Overlay?.Alive != status.Overlay?.Alive)
-            || (isSmall && age >= s_overlayPeriod && before.Overlay != status.Overlay)
+            || (isSmall && age >= s_overlayPeriod && (before.Overlay != status.Overlay || before.KeptLayerBytes != status.KeptLayerBytes))
             || age >= s_counterPeriod;
     }
 

@@ -19,7 +19,8 @@ internal static class ContainerdConfiguration
              [plugins."io.containerd.metadata.v1.bolt"]
                content_sharing_policy = "{(settings.IsolatedContent ? "isolated" : "shared")}"
              """;
-        var images = release == ContainerdRelease.V2_1 ? Version3(settings, paths.Hosts) : Version2(settings, paths.Hosts);
+        var configPath = settings.ConfigPathIsList ? $"{paths.Hosts}:/etc/docker/certs.d" : paths.Hosts;
+        var images = release == ContainerdRelease.V2_1 ? Version3(settings, configPath) : Version2(settings, configPath);
         return $"""
                 version = {(release == ContainerdRelease.V2_1 ? 3 : 2)}
                 {common}

@@ -13,6 +13,11 @@ public sealed record ContainerdSettings
     public bool DiscardUnpackedLayers { get; init; }
 
     /// <summary>
+    /// Whether config_path is a list that continues with /etc/docker/certs.d, as on EKS and by default from containerd 2.2 on.
+    /// </summary>
+    public bool ConfigPathIsList { get; init; }
+
+    /// <summary>
     /// From 512 bytes on, a layer is fetched in chunks of this size over parallel connections (concurrent_layer_fetch_buffer).
     /// Containerd 2.1 alone knows it.
     /// </summary>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Peili.LocalCluster.Network;
 
 /// <summary>A port of this process' own loopback; what connects there is connected to a listener as a machine of the cluster sees it.</summary>
-internal sealed class PortForward : IAsyncDisposable
+public sealed class PortForward : IAsyncDisposable
 {
     private readonly Machine _machine;
     private readonly IPEndPoint _target;
@@ -12,7 +12,8 @@ internal sealed class PortForward : IAsyncDisposable
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _accepting;
 
-    internal PortForward(Machine machine, IPEndPoint target)
+    /// <summary>Starts to forward connections to a listener of a machine.</summary>
+    public PortForward(Machine machine, IPEndPoint target)
     {
         _machine = machine;
         _target = target;
@@ -21,8 +22,10 @@ internal sealed class PortForward : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    internal IPEndPoint EndPoint => (IPEndPoint)_listener.LocalEndPoint!;
+    /// <summary>The address to connect to.</summary>
+    public IPEndPoint EndPoint => (IPEndPoint)_listener.LocalEndPoint!;
 
+    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ending.CancelAsync();

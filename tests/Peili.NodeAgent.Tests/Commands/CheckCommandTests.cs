@@ -71,6 +71,7 @@ public sealed class CheckCommandTests : IDisposable
     {
         Write("/var/lib/kubelet/kubeadm-flags.env", "--container-runtime-endpoint=unix:///run/containerd/containerd.sock");
         Write(Root, "version = 3\n\n[plugins.'io.containerd.cri.v1.images'.registry]\n  config_path = '/etc/containerd/certs.d:/etc/docker/certs.d'\n");
+        Write("/etc/containerd/certs.d/docker.io/hosts.toml", "[host.\"https://mirror.example\"]\n");
 
         var (_, report, _) = await CheckAsync("--containerd-version", "2.2.4");
 

@@ -107,7 +107,9 @@ public sealed class ConfigureHostTests : IDisposable
         Write(file, text);
         var before = Snapshot();
 
-        (await RunAsync("configure", s_airGap)).Output.ShouldBe("wrote /srv/certs.d/registry.k8s.io/hosts.toml\nwrote /srv/certs.d/quay.io/hosts.toml\n");
+        var link = text.Contains(':', StringComparison.Ordinal) ? "wrote /srv/certs.d:/etc/docker/certs.d (a link to /srv/certs.d)\n" : "";
+        (await RunAsync("configure", s_airGap)).Output
+            .ShouldBe($"wrote /srv/certs.d/registry.k8s.io/hosts.toml\nwrote /srv/certs.d/quay.io/hosts.toml\n{link}");
 
         Read(file).ShouldBe(text);
         (await RunAsync("cleanup")).Status.ShouldBe(0);

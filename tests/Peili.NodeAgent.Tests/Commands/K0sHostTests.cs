@@ -71,6 +71,9 @@ public sealed class K0sHostTests : IDisposable
         var plugin = status == 0 ? "io.containerd.grpc.v1.cri" : "io.containerd.cri.v1.images";
         Write($"{Folder}/zz.toml", $"version = {status + 2}\n[plugins.\"{plugin}\".registry]\nconfig_path = \"/etc/containerd/certs.d:/etc/docker/certs.d\"\n");
 
+        // A file of somebody else rules out the link that would make the list work.
+        Write("/etc/containerd/certs.d/other.example/hosts.toml", "server = \"https://mirror.example\"\n");
+
         var result = await RunAsync("configure", [.. s_airGap, "--containerd-version", containerd]);
 
         result.Status.ShouldBe(status, result.Errors);

@@ -40,6 +40,8 @@ internal sealed class GoldenHost : IDisposable
 
     public ReleaseNumber? Release { get; init; }
 
+    public bool KeepsLayers { get; init; } = true;
+
     public string ExpectedFlavor => Text("flavor")!;
 
     public FlavorVerdict ExpectedVerdict => Enum.Parse<FlavorVerdict>(Text("verdict")!);
@@ -51,15 +53,16 @@ internal sealed class GoldenHost : IDisposable
 
     public string StatePath => Path.Combine(_folder.FullName, "state");
 
-    public CheckReport Check(DaemonStartup? startup = null, DaemonAnswers? daemon = null) => NodeCheck.Run(new NodeUnderCheck
+    public CheckReport Check(DaemonStartup? startup = null, DaemonAnswers? daemon = null, string? hosts = null) => NodeCheck.Run(new()
     {
         Host = Root,
         Flavor = Flavor,
         Release = Release,
+        KeepsLayers = KeepsLayers,
         Startup = startup,
         Daemon = daemon,
         SocketPath = Flavor.Paths.Socket ?? "",
-        HostsDirectory = Flavor.Paths.Hosts ?? "",
+        HostsDirectory = hosts ?? Flavor.Paths.Hosts ?? "",
         Agent = new Uri("http://127.0.0.1:29950"),
     });
 

@@ -16,6 +16,8 @@ public sealed class GoldenHostTests
         return host.ExpectedVerdict == FlavorVerdict.NeedsConfiguration;
     })];
 
+    public static TheoryData<string> Discarding => ["eks-al2", "eks-al2023", "eks-al2023-1.29", "kind", "minikube"];
+
     [Fact]
     public void Every_flavor_has_a_host() => GoldenHost.Names
         .Select(name =>
@@ -69,7 +71,34 @@ public sealed class GoldenHostTests
         var report = host.Check();
 
         report.Verdict.ShouldBe(FlavorVerdict.Compatible, Words(report));
-        Planner(host).Make().Wish.IsFulfilled.ShouldBeTrue();
+        Planner(host).Make().Edits.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [MemberData(nameof(Discarding))]
+    [InlineData("talos")]
+    public void Without_kept_layers_a_discarding_host_needs_a_remedy_that_works(string name)
+    {
+        using var host = new GoldenHost(name) { KeepsLayers = false };
+        Reasons(host.Check()).ShouldContain(nameof(Finding.LayersDiscarded));
+
+        if (name == "talos")
+        {
+            PlatformStandIns.Apply(host, host.Check());
+        }
+
+        Remediate(host);
+
+        host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible, Words(host.Check()));
+    }
+
+    [Fact]
+    public void The_default_list_works_on_k0s_with_the_hosts_directory_that_the_remedy_names()
+    {
+        using var host = new GoldenHost("k0s-1.36");
+        host.Check().Findings[0].Remedy.ShouldNotBeNull().ShouldContain("hostsPath to /etc/containerd/certs.d");
+
+        host.Check(hosts: "/etc/containerd/certs.d").Verdict.ShouldBe(FlavorVerdict.Compatible);
     }
 
     [Theory]
@@ -77,7 +106,7 @@ public sealed class GoldenHostTests
     [InlineData("eks-al2023-1.29")]
     public void What_is_left_for_the_next_boot_makes_what_nodeadm_renders_compatible(string name)
     {
-        using var host = new GoldenHost(name);
+        using var host = new GoldenHost(name) { KeepsLayers = false };
         var pristine = host.Read("/etc/containerd/config.toml");
         Remediate(host);
         host.Write("/etc/containerd/config.toml", pristine);
@@ -92,7 +121,7 @@ public sealed class GoldenHostTests
     [InlineData("eks-al2023-1.29")]
     public void What_check_prints_for_nodeadm_can_be_pasted(string name)
     {
-        using var host = new GoldenHost(name);
+        using var host = new GoldenHost(name) { KeepsLayers = false };
         PlatformStandIns.RenderByNodeadm(host, SnippetOf(host, Finding.LayersDiscarded));
         host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
     }
@@ -100,7 +129,7 @@ public sealed class GoldenHostTests
     [Fact]
     public void What_check_prints_for_kind_can_be_pasted()
     {
-        using var host = new GoldenHost("kind");
+        using var host = new GoldenHost("kind") { KeepsLayers = false };
         PlatformStandIns.PatchByKind(host, SnippetOf(host, Finding.LayersDiscarded));
         host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
     }
@@ -118,9 +147,11 @@ public sealed class GoldenHostTests
     /// <summary>A change of anything else would show here.</summary>
     [Theory]
     [MemberData(nameof(Wanting))]
+    [MemberData(nameof(Discarding))]
+    [InlineData("kubeadm-2.2")]
     public void Remediate_changes_no_line_but_those_of_its_settings(string name)
     {
-        using var host = new GoldenHost(name);
+        using var host = new GoldenHost(name) { KeepsLayers = false };
         foreach (var edit in Planner(host).Make().Edits.Where(edit => edit.Before is not null))
         {
             var before = Encoding.UTF8.GetString(edit.Before!).Split('\n');

@@ -17,7 +17,11 @@ internal static class PlatformStandIns
         switch (report.Flavor)
         {
             case "talos":
-                WriteMachineConfiguration(host, Snippet(report, Finding.LayersDiscarded));
+                if (!host.KeepsLayers)
+                {
+                    WriteMachineConfiguration(host, Snippet(report, Finding.LayersDiscarded));
+                }
+
                 WriteMachineConfiguration(host, Snippet(report, Finding.HostsDirectoryOwned));
                 break;
             case "eks-bottlerocket":

@@ -1,26 +1,36 @@
 using System.Text.Json.Nodes;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 
 namespace Peili.Operator.Tests.RealNodes;
 
-/// <summary>Nodes whose containerd discards what it has unpacked, each under a systemd of its own, are remedied by the operator.</summary>
+/// <summary>
+/// Nodes with the containerd settings of EKS, each under a systemd of its own: inspected, mirrored as they are, and remediated.
+/// </summary>
 public sealed class RemediationTests(ITestOutputHelper output)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Three_nodes_that_discard_layers_become_compatible_one_after_the_other_and_one_that_fails_keeps_none_waiting()
+    public async Task Discarding_nodes_mirror_without_a_restart_or_are_remediated_one_at_a_time_past_a_failure()
     {
-        await using var cluster = await RealCluster.StartAsync(new KubernetesNodeOptions { Systemd = true, Settings = new ContainerdSettings { DiscardUnpackedLayers = true } });
+        var settings = new ContainerdSettings { DiscardUnpackedLayers = true, ConfigPathIsList = true };
+        await using var cluster = await RealCluster.StartAsync(new KubernetesNodeOptions { Systemd = true, Settings = settings });
         await cluster.InstallAsync();
-        await cluster.ApplyMirrorAsync("default");
+        var daemons = await DaemonsAsync(cluster);
+        await InspectAsync(cluster);
+        await MirrorAsync(cluster);
+        (await DaemonsAsync(cluster)).ShouldBe(daemons);
+
+        await cluster.ApplyMirrorAsync("default", Spec("""{"keepLayers": {"mode": "Disabled"}}"""));
         await IsTrueAsync(cluster, async () => await NodesAsync(cluster, "needsConfiguration") == "3", "the operator sees that they need configuration");
+        (await StatusesAsync(cluster, "restartRequired")).ShouldBe("true true true");
 
         // The second one's configuration cannot be written, as on a system whose /etc is an image.
         var second = cluster.Nodes[1];
         await RemountAsync(second, "ro");
-        await cluster.ApplyMirrorAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
+        await cluster.ApplyMirrorAsync("default", Spec("""{"keepLayers": {"mode": "Disabled"}, "containerd": {"remediation": "Restart"}}"""));
         var most = 0;
         await BecomeCompatibleAsync(2);
         var degraded = await DegradedAsync(cluster);
@@ -45,6 +55,50 @@ public sealed class RemediationTests(ITestOutputHelper output)
                 return await NodesAsync(cluster, "compatible") == $"{nodes}";
             },
             $"{nodes} are compatible");
+    }
+
+    private static JsonObject Spec(string json) => JsonNode.Parse(json)!.AsObject();
+
+    private static Task<string> StatusesAsync(RealCluster cluster, string field) =>
+        cluster.KubectlAsync("get", "nodemirrorstatus", "-o", $"jsonpath={{.items[*].status.{field}}}");
+
+    private static Task<string[]> DaemonsAsync(RealCluster cluster) => Task.WhenAll(cluster.Nodes.Select(async node =>
+        (await node.Machine.RunAsync("pidof", ["containerd"], Cancellation)).OutputOrThrow("pidof")));
+
+    private async Task InspectAsync(RealCluster cluster)
+    {
+        var before = cluster.ReadHosts();
+        await cluster.ApplyMirrorAsync("default", Spec("""{"mode": "Inspect", "containerd": {"remediation": "Restart"}}"""));
+        await cluster.WaitUntilReadyAsync();
+
+        var table = await cluster.KubectlAsync("get", "nodemirrorstatus");
+        output.WriteLine(table);
+        table.Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..].ShouldAllBe(row =>
+            row.Contains("Compatible", StringComparison.Ordinal) && row.Contains(" false ", StringComparison.Ordinal)
+            && row.Contains("write /etc/containerd/certs.d/_default/hosts.toml", StringComparison.Ordinal)
+            && row.Contains("label manifests", StringComparison.Ordinal));
+        cluster.ReadHosts().ShouldBe(before);
+    }
+
+    private async Task MirrorAsync(RealCluster cluster)
+    {
+        await cluster.ApplyMirrorAsync("default");
+        await IsTrueAsync(
+            cluster, async () => await StatusesAsync(cluster, """conditions[?(@.type=="Ready")].status""") == "True True True",
+                "all mirror");
+
+        var recipe = ImageRecipe.OneLayer(seed: 37, 3_000_000) with
+        {
+            Files = [new ImageFile("bin/app/busybox", KubernetesCluster.Busybox)],
+            Command = ["/bin/app/busybox", "sleep", "600"],
+        };
+        var image = await cluster.Machines.PublishAsync(recipe, "team/app", "v1", Cancellation);
+        await cluster.PullAsync(0, image.ByTag);
+        await cluster.Machines.Upstream.StopAsync();
+        var placement = $$$"""--overrides={"apiVersion": "v1", "spec": {"nodeName": "{{{cluster.Nodes[1].Name}}}"}}""";
+        await cluster.KubectlAsync("run", "app", $"--image={image.ByTag}", placement);
+        await cluster.KubectlAsync("wait", "pod/app", "--for=condition=Ready", "--timeout=180s");
+        await cluster.Machines.Upstream.StartAsync(Cancellation);
     }
 
     private static IEnumerable<string> EditedOn(RealCluster cluster) =>

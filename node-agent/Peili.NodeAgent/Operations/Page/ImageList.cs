@@ -28,7 +28,7 @@ internal sealed class ImageList(ImageStoreWatcher watcher)
         return new ImagesReport(
             images.Length,
             matching.Length,
-            [.. page.Take(PageSize).Select(image => Report(image.Target, image.Names, blobs))],
+            [.. page.Take(PageSize).Select(image => Report(snapshot, image.Target, image.Names, blobs))],
             page.Length > PageSize ? page[PageSize - 1].Names[0] : null);
     }
 
@@ -62,9 +62,12 @@ internal sealed class ImageList(ImageStoreWatcher watcher)
         || names.Any(name => name.Contains(filter, StringComparison.OrdinalIgnoreCase)
             || blobs.GetValueOrDefault(name)?.Exists(blob => blob.Digest.Contains(filter, StringComparison.OrdinalIgnoreCase)) == true);
 
-    private static ImageReport Report(Digest target, string[] names, Dictionary<string, List<BlobReport>> blobs)
+    private ImageReport Report(ImageStoreSnapshot snapshot, Digest target, string[] names, Dictionary<string, List<BlobReport>> blobs)
     {
         var parts = names.SelectMany(name => blobs.GetValueOrDefault(name) ?? []).Distinct().OrderByDescending(blob => blob.Size).ToArray();
-        return new ImageReport(names[0], names[1..], target.ToString(), parts.Sum(blob => blob.Size), parts.Length, [.. parts.Take(MostBlobs)]);
+        var layers = watcher.ContentStore is { } store ? PlatformContent.FindOwn(store, snapshot, target).Layers : [];
+        return new ImageReport(
+            names[0], names[1..], target.ToString(), parts.Sum(blob => blob.Size), parts.Length, [.. parts.Take(MostBlobs)],
+            layers.Count(layer => !snapshot.Contains(layer.Digest)));
     }
 }

@@ -7,4 +7,7 @@ namespace Peili.NodeAgent.Operations.Page;
 /// <param name="Size">Of what of it is here, in bytes, as it is stored: compressed.</param>
 /// <param name="BlobCount">How many blobs of it are here.</param>
 /// <param name="Blobs">These, the largest first; the hundred largest at most.</param>
-internal sealed record ImageReport(string Name, IReadOnlyList<string> OtherNames, string Digest, long Size, int BlobCount, IReadOnlyList<BlobReport> Blobs);
+/// <param name="MissingLayers">The number of its layers that are not here.</param>
+internal sealed record ImageReport(
+    string Name, IReadOnlyList<string> OtherNames, string Digest, long Size, int BlobCount, IReadOnlyList<BlobReport> Blobs,
+    int MissingLayers);

@@ -1,5 +1,4 @@
 flavor: eks-al2023
 containerd: 1.7.34
-verdict: NeedsConfiguration
-findings: [LayersDiscarded]
-remedy: /etc/eks/nodeadm.d
+verdict: Compatible
+findings: []

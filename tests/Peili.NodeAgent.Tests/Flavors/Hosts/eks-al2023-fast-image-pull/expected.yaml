@@ -1,5 +1,5 @@
 flavor: eks-al2023
 containerd: 2.2.4
 verdict: NeedsConfiguration
-findings: [ConfigPathList, LayersDiscarded, LazySnapshotter]
+findings: [LazySnapshotter]
 remedy: Disable the feature gate FastImagePull

@@ -1,5 +1,4 @@
 flavor: kind
 containerd: 2.3.4
-verdict: NeedsConfiguration
-findings: [ConfigPathList, LayersDiscarded]
-remedy: to the configuration of a new cluster
+verdict: Compatible
+findings: []

@@ -1,0 +1,274 @@
+using Grpc.Core;
+using Peili.Containerd;
+using Peili.Containerd.Layers;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.NodeAgent.Layers;
+
+/// <summary>
+/// Keeps the layers of shared images that containerd would discard, within a disk budget. A manifest's own labels show whether
+/// containerd discards, so its configuration is not needed. Failures are logged and retried after the next list of the content store.
+/// </summary>
+internal sealed partial class LayerKeeper(
+    AgentOptions options,
+    ContainerdClient containerd,
+    ImageStoreWatcher watcher,
+    RegistryPolicy policy,
+    KeptLayers kept,
+    TimeProvider time,
+    ILogger<LayerKeeper> logger) : IDisposable
+{
+    /// <summary>Other programs fill the disk too. The kubelet measures it every 10 s for evictions.</summary>
+    private static readonly TimeSpan s_diskPeriod = TimeSpan.FromSeconds(2);
+
+    private readonly LayerLabels _labels = new(containerd);
+
+    /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
+    private readonly SemaphoreSlim _gate = new(1);
+    private volatile IReadOnlySet<Digest> _preferred = new HashSet<Digest>();
+    private volatile string? _fault;
+    private bool _isCollectionDue;
+
+    private enum Goal
+    {
+        /// <summary>Label every layer that fits.</summary>
+        Keep,
+
+        /// <summary>The same, unless the labels are as recorded: layers that the budget has released stay released.</summary>
+        Reconcile,
+
+        /// <summary>Remove the labels.</summary>
+        Release,
+    }
+
+    /// <summary>Whether the agent may change containerd's content store.</summary>
+    public bool MayWrite => !options.Inspect && !HostsTarget.IsReleased(options.StatePath);
+
+    /// <summary>The error of the last attempt; null if it succeeded, or if containerd was only unavailable.</summary>
+    public string? Fault => _fault;
+
+    private bool IsOn => options.Layers.IsOn && MayWrite;
+
+    /// <summary>Follows the content store and the disk until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var change = watcher.Changes.WaitToReadAsync(cancellationToken).AsTask();
+            while ((kept.Bytes > 0 || _isCollectionDue)
+                && await Task.WhenAny(change, Task.Delay(s_diskPeriod, time, cancellationToken)) != change)
+            {
+                await TryAsync(() => EnforceBudgetAsync(cancellationToken));
+            }
+
+            await change;
+            while (watcher.Changes.TryRead(out var changes))
+            {
+                await ApplyAsync(changes, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>Labels a manifest of a shared image, if containerd would discard its layers.</summary>
+    /// <returns>Its labels afterwards; null if containerd has not labelled it yet, or on failure.</returns>
+    public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
+        SyncAsync(manifest, Goal.Keep, cancellationToken);
+
+    /// <summary>Sets the layers of ImageSets, which are released last.</summary>
+    public void Prefer(IReadOnlySet<Digest> layers) => _preferred = layers;
+
+    /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
+    /// <exception cref="IOException">The file system cannot be measured.</exception>
+    public async Task<bool> TryReserveAsync(Digest manifest, IEnumerable<Descriptor> layers, CancellationToken cancellationToken)
+    {
+        if (!MayWrite || await KeepAsync(manifest, cancellationToken) is not { } labels)
+        {
+            return false;
+        }
+
+        // Preferred layers must not displace each other, or they would be fetched and released in turn.
+        var discarded = layers.Where(layer => !labels.Others.Contains(layer.Digest)).ToList();
+        return discarded.Count == 0
+            || (discarded.TrueForAll(layer => labels.Ours.Contains(layer.Digest))
+                && kept.BytesOf(_preferred) + discarded.Sum(layer => layer.Size) <= ReadAllowance());
+    }
+
+    /// <summary>Removes all labels, after the node was released.</summary>
+    /// <returns>The error; null if all are removed.</returns>
+    public Task<string?> ReleaseAllAsync() => TryAsync(() => LockedAsync(RemoveAllAsync, CancellationToken.None));
+
+    public void Dispose() => _gate.Dispose();
+
+    private async Task RemoveAllAsync()
+    {
+        if (LabelRecord.Read(options.StatePath) is not null)
+        {
+            await _labels.RemoveAllAsync(CancellationToken.None);
+            Array.ForEach(kept.ListBlobs(), blob => kept.SetSize(blob, null));
+            LabelRecord.Delete(options.StatePath);
+        }
+    }
+
+    private async Task ApplyAsync(ContentChanges changes, CancellationToken cancellationToken)
+    {
+        await LockedAsync(
+            () =>
+            {
+                RecordSizes(changes.Blobs ?? kept.ListBlobs());
+                return Task.CompletedTask;
+            },
+            cancellationToken);
+        if (watcher is not { Current: { } snapshot, ContentStore: { } store })
+        {
+            return;
+        }
+
+        // Until a pull ends, the names of its manifest do not show whether the image is shared.
+        var isOn = IsOn;
+        var due = changes.Discarding.Where(found => IsWanted(found.Key)
+            ? kept.CountLabels(found.Key) != found.Value
+            : found.Value > 0 && (!isOn || snapshot.ImagesOf(found.Key).Count > 0));
+
+        // After a start, the order of the pulls stands in for the order of serving.
+        foreach (var manifest in due.Select(found => found.Key).OrderBy(manifest => store.GetWriteTime(manifest).Ticks))
+        {
+            await SyncAsync(manifest, IsWanted(manifest) ? Goal.Reconcile : Goal.Release, cancellationToken);
+        }
+
+        await TryAsync(() => EnforceBudgetAsync(cancellationToken));
+
+        bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
+    }
+
+    private async Task<ManifestLabels?> SyncAsync(Digest manifest, Goal goal, CancellationToken cancellationToken)
+    {
+        ManifestLabels? result = null;
+        await TryAsync(() => LockedAsync(async () => result = await LabelAsync(manifest, goal, cancellationToken), cancellationToken));
+        return result;
+    }
+
+    private async Task<ManifestLabels?> LabelAsync(Digest manifest, Goal goal, CancellationToken cancellationToken)
+    {
+        if (await _labels.ReadAsync(manifest, cancellationToken) is not { } labels
+            || (goal == Goal.Reconcile && kept.CountLabels(manifest) == labels.Ours.Count))
+        {
+            return null;
+        }
+
+        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels) : [];
+        if (wanted.Count > 0)
+        {
+            new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
+        }
+
+        Digest[] unwanted = [.. labels.Ours.Where(layer => !wanted.Contains(layer))];
+        if (!await _labels.UpdateAsync(manifest, wanted.Where(layer => !labels.Ours.Contains(layer)), unwanted, cancellationToken))
+        {
+            return null;
+        }
+
+        _fault = null;
+        _isCollectionDue |= unwanted.Length > 0;
+        kept.SetLabels(manifest, wanted);
+        RecordSizes(wanted);
+        return labels with { Ours = wanted };
+    }
+
+    /// <summary>
+    /// Absent layers are labelled too: another image may bring them. A layer that can never fit must not displace the others.
+    /// </summary>
+    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels)
+    {
+        var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
+            .Where(child => !labels.Others.Contains(child.Digest)).ToList();
+        var allowance = discarded.Count > 0 ? ReadAllowance() : 0;
+        return [.. discarded.Where(layer => layer.Size <= allowance || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
+    }
+
+    private async Task EnforceBudgetAsync(CancellationToken cancellationToken)
+    {
+        if (kept.Bytes > 0 && ReadAllowance() is var allowance && kept.Bytes > allowance)
+        {
+            var before = kept.Bytes;
+            _isCollectionDue = true;
+            foreach (var (manifest, layers) in kept.SelectExcess(allowance, _preferred))
+            {
+                await LockedAsync(
+                    async () =>
+                    {
+                        await _labels.UpdateAsync(manifest, [], layers, cancellationToken);
+                        layers.ForEach(layer => kept.RemoveLabel(manifest, layer));
+                    },
+                    cancellationToken);
+            }
+
+            _fault = null;
+            LogReleased(before - kept.Bytes, allowance);
+        }
+
+        if (_isCollectionDue)
+        {
+            await containerd.CollectGarbageAsync(cancellationToken);
+            _isCollectionDue = false;
+        }
+    }
+
+    private long ReadAllowance() => DiskSpace.Read(watcher.ContentStore!.Root).Allowance(options.Layers, kept.Bytes);
+
+    private void RecordSizes(IEnumerable<Digest> blobs)
+    {
+        var snapshot = watcher.Current;
+        foreach (var blob in blobs)
+        {
+            kept.SetSize(blob, snapshot is not null && snapshot.TryGetSize(blob, out var size) ? size : null);
+        }
+    }
+
+    private async Task LockedAsync(Func<Task> action, CancellationToken cancellationToken)
+    {
+        await _gate.WaitAsync(cancellationToken);
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    /// <summary>Returns the error; null on success.</summary>
+    private async Task<string?> TryAsync(Func<Task> action)
+    {
+        try
+        {
+            await action();
+            return null;
+        }
+        catch (RpcException away) when (away.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled)
+        {
+            LogPostponed(away.Message);
+            return away.Message;
+        }
+        catch (Exception exception) when (exception is RpcException or IOException or UnauthorizedAccessException)
+        {
+            if (_fault is null)
+            {
+                LogFailed(exception.Message);
+            }
+
+            return _fault = exception.Message;
+        }
+    }
+
+    [LoggerMessage(EventId = 1200, Level = LogLevel.Information,
+        Message = "Released {Bytes} bytes of kept layers, to stay within {Allowance}")]
+    private partial void LogReleased(long bytes, long allowance);
+
+    [LoggerMessage(EventId = 1201, Level = LogLevel.Warning, Message = "Cannot update the labels that keep layers, retrying: {Reason}")]
+    private partial void LogFailed(string reason);
+
+    [LoggerMessage(EventId = 1202, Level = LogLevel.Debug, Message = "Postponed an update of the labels that keep layers: {Reason}")]
+    private partial void LogPostponed(string reason);
+}

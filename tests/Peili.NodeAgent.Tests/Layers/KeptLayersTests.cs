@@ -1,0 +1,76 @@
+using System.Security.Cryptography;
+using Peili.Containerd;
+using Peili.NodeAgent.Layers;
+
+namespace Peili.NodeAgent.Tests.Layers;
+
+public sealed class KeptLayersTests
+{
+    private static readonly Digest s_first = Of(1), s_second = Of(2), s_base = Of(3), s_one = Of(4), s_two = Of(5);
+
+    private readonly KeptLayers _kept = new();
+
+    public KeptLayersTests()
+    {
+        _kept.SetLabels(s_first, [s_base, s_one]);
+        _kept.SetLabels(s_second, [s_base, s_two]);
+        _kept.SetSize(s_base, 100);
+        _kept.SetSize(s_one, 10);
+        _kept.SetSize(s_two, 1);
+    }
+
+    [Fact]
+    public void A_shared_layer_counts_once_and_until_its_last_manifest_is_gone()
+    {
+        _kept.SetSize(Of(9), 1000);
+        _kept.Bytes.ShouldBe(111);
+
+        _kept.SetSize(s_first, null);
+        _kept.Bytes.ShouldBe(101);
+
+        _kept.SetLabels(s_second, [s_two]);
+        _kept.Bytes.ShouldBe(1);
+        _kept.ListBlobs().ShouldBe([s_second, s_two]);
+    }
+
+    [Fact]
+    public void A_shared_layer_is_released_from_every_manifest()
+    {
+        var excess = _kept.SelectExcess(110, new HashSet<Digest>());
+
+        excess.Keys.ShouldBe([s_first, s_second], ignoreOrder: true);
+        excess.Values.ShouldAllBe(layers => layers.Single() == s_base);
+    }
+
+    [Fact]
+    public void Served_layers_are_released_later_and_those_of_ImageSets_last()
+    {
+        _kept.Touch(s_base);
+
+        Released(110).ShouldBe([s_one]);
+        Released(110, preferred: s_one).ShouldBe([s_two]);
+        Released(10, preferred: s_one).ShouldBe([s_two, s_base], ignoreOrder: true);
+        Released(9, preferred: s_one).Count.ShouldBe(3);
+        Released(111).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(900, 0, 100)]
+    [InlineData(350, 0, 50)]
+    [InlineData(250, 80, 30)]
+    [InlineData(100, 80, 0)]
+    public void The_allowance_is_a_tenth_of_the_disk_or_the_room_below_70_percent(long available, long kept, long allowance) =>
+        new DiskSpace(1000, 1000 - available, available).Allowance(new(), kept).ShouldBe(allowance);
+
+    [Theory]
+    [InlineData(100, 300, 40)]
+    [InlineData(190, 210, 10)]
+    [InlineData(250, 150, 0)]
+    public void Reserved_blocks_count_only_as_the_kubelet_nears_its_threshold(long used, long available, long allowance) =>
+        new DiskSpace(1000, used, available).Allowance(new(), 0).ShouldBe(allowance);
+
+    private static Digest Of(byte number) => Digest.Of(SHA256.HashData([number]));
+
+    private HashSet<Digest> Released(long allowance, Digest preferred = default) =>
+        [.. _kept.SelectExcess(allowance, new HashSet<Digest> { preferred }).Values.SelectMany(layers => layers)];
+}
