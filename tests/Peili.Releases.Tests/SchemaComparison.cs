@@ -39,10 +39,15 @@ internal sealed class SchemaComparison
             && old.Children.Keys.All(name => Text(now, $"{name}") == Text(old, $"{name}"))
             && now.Children.Keys.Except(old.Children.Keys).All(name => !fields.Children.ContainsKey(name)));
 
+    /// <summary>A correction: without a status, kstatus called a new object Current before the operator had seen it.</summary>
+    private static bool IsUnreconciledStatus(YamlMappingNode before, YamlMappingNode today, string path) =>
+        path == ".status" && Below(before, "default") is null
+        && Below(today, "default") is { Children.Count: 1 } status && Text(status, "observedGeneration") == "-1";
+
     private void Compare(YamlMappingNode before, YamlMappingNode today, string path)
     {
         Expect(Text(today, "type") is not { } type || type == Text(before, "type"), path, "is of another type");
-        Expect(HasSameDefault(before, today), path, "has another default");
+        Expect(HasSameDefault(before, today) || IsUnreconciledStatus(before, today, path), path, "has another default");
         Expect(List(today, "required")?.Except(List(before, "required") ?? []).Any() != true, path, "has one more required field");
         Expect(List(today, "enum") is not { } words || (List(before, "enum") is { } all && !all.Except(words).Any()), path, "takes fewer words");
         foreach (var (bound, sign) in s_upperBounds.Select(bound => (bound, 1)).Concat(s_lowerBounds.Select(bound => (bound, -1))))

@@ -103,8 +103,8 @@ public sealed class PluginTests : IClassFixture<Scene>
         var located = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "locate", "redis:7");
         located.ExitCode.ShouldBe(0, located.Error);
         agent.Questions.ShouldBe(["/locate?ref=redis%3A7"]);
-        located.Output.ShouldMatch(@"node-a +10\.0\.0\.1:29951 +yes");
-        located.Output.ShouldMatch(@"node-b +10\.0\.0\.2:29951 +a +does not answer");
+        located.Output.ShouldMatch(@"node-a +10\.0\.0\.1:29951 +- +yes");
+        located.Output.ShouldMatch(@"node-b +10\.0\.0\.2:29951 +a +- +does not answer");
     }
 
     [Fact]
