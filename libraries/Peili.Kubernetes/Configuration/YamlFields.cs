@@ -42,9 +42,7 @@ internal sealed class YamlFields
     /// <param name="names">The fields. Empty ones are left out.</param>
     public K8SConfiguration Load(string kind, params string[] names)
     {
-        var fields = names.Where(name => Find(name) is { } node && (node is not YamlScalarNode || Optional(name) is not null))
-            .Select(name => KeyValuePair.Create((YamlNode)name, Find(name)!));
-        var entry = new YamlMappingNode { { "name", kind }, { kind, new YamlMappingNode(fields) } };
+        var entry = new YamlMappingNode { { "name", kind }, { kind, Select(names) } };
         using var text = new StringWriter();
         new YamlStream(new YamlDocument(new YamlMappingNode { { $"{kind}s", new YamlSequenceNode(entry) } }))
             .Save(text, assignAnchors: false);
@@ -100,6 +98,16 @@ internal sealed class YamlFields
     private string PlaceOf(string path, YamlNode node) => $"{_file}:{node.Start.Line}:{(path.Length > 0 ? " " : "")}{path}";
 
     private string At(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
+
+    /// <summary>Returns these fields, at every depth without the empty and the unknown ones, which kubectl ignores.</summary>
+    private YamlMappingNode Select(params string[] names) => new(names
+        .Where(name => Find(name) is { } node && (node is not YamlScalarNode || Optional(name) is not null))
+        .Select(name => KeyValuePair.Create<YamlNode, YamlNode>(name, (name, Find(name)!) switch
+        {
+            ("exec", YamlMappingNode) => Child(name)!.Select("apiVersion", "command", "args", "env", "installHint", "provideClusterInfo"),
+            ("env", YamlSequenceNode) => new YamlSequenceNode(Children(name).Select(variable => variable.Select("name", "value"))),
+            (_, var node) => node,
+        })));
 
     private YamlNode? Find(string name) =>
         Mapping is { } mapping && mapping.Children.TryGetValue(new YamlScalarNode(name), out var node) ? node : null;

@@ -153,6 +153,16 @@ public sealed class SavedKubeConfigTests : IAsyncLifetime
                 To learn more, please go to https://aka.ms/aks/kubelogin
               provideClusterInfo: false
         """)]
+    [InlineData(
+        "tolerant",
+        """[ "$A" = b ] """,
+        """
+              apiVersion: client.authentication.k8s.io/v1beta1
+              <<: {installHint: merged}
+              command: tolerant
+              env: [{name: A, value: b, valueFrom: {file: c}}]
+              provideClusterInfo:
+        """)]
     public async Task The_plugins_of_clouds_are_run_as_their_kubeconfigs_say(string plugin, string expects, string exec)
     {
         var user = Plain.IndexOf("    client-certificate:", StringComparison.Ordinal);
