@@ -100,6 +100,10 @@ internal static class ConfigurationChecks
         {
             { KeepsLayers: false } => (FindingSeverity.Warning, "keeping layers is disabled, so the node has none to share"),
             { LayersFault: { } fault } => (FindingSeverity.Warning, $"the agent fails to keep layers: {fault}"),
+
+            // No warning: remediation would then have containerd keep every layer on that disk.
+            { IsLayerDiskFull: true } => (FindingSeverity.Information,
+                "the agent keeps no layers now, because the disk is above --keep-layers-release-percent. Free disk space to share images"),
             _ => (FindingSeverity.Information, "the agent keeps the layers of new pulls within its disk budget, which needs no restart"),
         };
         return new NodeFinding(Finding.LayersDiscarded, severity, $"discard_unpacked_layers is true, and {effect}", Evidence(source));

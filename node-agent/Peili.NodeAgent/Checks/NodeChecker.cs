@@ -66,6 +66,7 @@ internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, Link
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),
             KeepsLayers = options.Layers.IsOn,
             LayersFault = layers.Fault,
+            IsLayerDiskFull = layers.IsDiskFull,
         };
         node = await node.AskedAsync(cancellationToken);
         return node with { LinkFault = await link.FindFaultAsync(node.Daemon?.Started, cancellationToken) };

@@ -66,6 +66,9 @@ internal sealed record NodeUnderCheck
     /// <summary>The error with which the running agent fails to keep them; otherwise null.</summary>
     public string? LayersFault { get; init; }
 
+    /// <summary>True if the disk budget leaves no room for kept layers.</summary>
+    public bool IsLayerDiskFull { get; init; }
+
     /// <summary>The reason why the running agent's link at <c>config_path</c> does not work; otherwise null.</summary>
     public string? LinkFault { get; init; }
 

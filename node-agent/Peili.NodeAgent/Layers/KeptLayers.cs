@@ -97,15 +97,21 @@ internal sealed class KeptLayers
         }
     }
 
-    /// <summary>Records that a blob was served.</summary>
+    /// <summary>
+    /// Records that a blob was served or pulled. A manifest counts for all its layers: nodes that have a base layer do not ask for it
+    /// again, and every image on it is incomplete without it.
+    /// </summary>
     public void Touch(Digest blob)
     {
         lock (_lock)
         {
-            if (_layers.TryGetValue(blob, out var node) && node.List is not null)
+            foreach (var layer in _manifests.GetValueOrDefault(blob) ?? [blob])
             {
-                _order.Remove(node);
-                _order.AddLast(node);
+                if (_layers.TryGetValue(layer, out var node) && node.List is not null)
+                {
+                    _order.Remove(node);
+                    _order.AddLast(node);
+                }
             }
         }
     }

@@ -48,6 +48,9 @@ internal sealed partial class LayerKeeper(
     /// <summary>The error of the last attempt; null if it succeeded, or if containerd was only unavailable.</summary>
     public string? Fault => _fault;
 
+    /// <summary>True if the file system is so full that no layer is kept.</summary>
+    public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root) && ReadAllowance() == 0;
+
     private bool IsOn => options.Layers.IsOn && MayWrite;
 
     /// <summary>Follows the content store and the disk until <paramref name="cancellationToken"/> fires.</summary>
@@ -172,18 +175,19 @@ internal sealed partial class LayerKeeper(
         _isCollectionDue |= unwanted.Length > 0;
         kept.SetLabels(manifest, wanted);
         RecordSizes(wanted);
+        kept.Touch(manifest);
         return labels with { Ours = wanted };
     }
 
     /// <summary>
-    /// Absent layers are labelled too: another image may bring them. A layer that can never fit must not displace the others.
+    /// Absent layers are labelled too: another image may bring them. An image that can never fit must not displace the others.
     /// </summary>
     private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels)
     {
         var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
-            .Where(child => !labels.Others.Contains(child.Digest)).ToList();
-        var allowance = discarded.Count > 0 ? ReadAllowance() : 0;
-        return [.. discarded.Where(layer => layer.Size <= allowance || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
+            .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
+        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance();
+        return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }
 
     private async Task EnforceBudgetAsync(CancellationToken cancellationToken)

@@ -54,6 +54,14 @@ public sealed class KeptLayersTests
         Released(111).ShouldBeEmpty();
     }
 
+    [Fact]
+    public void A_base_layer_is_as_recent_as_the_last_image_that_was_pulled_or_served_on_it()
+    {
+        _kept.Touch(s_second);
+
+        Released(110).ShouldBe([s_one]);
+    }
+
     [Theory]
     [InlineData(900, 0, 100)]
     [InlineData(350, 0, 50)]

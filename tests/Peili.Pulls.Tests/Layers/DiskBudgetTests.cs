@@ -29,8 +29,10 @@ public sealed class DiskBudgetTests(DiskBudgetTests.SmallDisk nodes) : ClusterTe
         await PullAsync(Node, d.ByTag);
         await KeepsOnlyAsync(a, c, d);
 
-        // A layer that can never fit displaces nothing.
-        await PullLayerAsync(11);
+        // An image that can never fit displaces nothing, although each of its layers would fit.
+        LayerRecipe[] layers = [.. Enumerable.Repeat(new LayerRecipe(4 * Megabyte), 3)];
+        var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = layers };
+        await PullAsync(Node, (await Nodes.PublishAsync(recipe, Cancelled)).ByTag);
         await KeepsOnlyAsync(a, c, d);
 
         await ShellAsync($"head -c {65 * Megabyte} /dev/zero > $0/logs");
