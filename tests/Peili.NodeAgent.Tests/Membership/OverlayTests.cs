@@ -18,9 +18,9 @@ public sealed class OverlayTests(Nodes nodes)
                 && member.Address == $"{first.Peer}",
             "the first is met");
 
-        var holder = new HolderReport("first", $"{first.Peer}", "eu-1", Announced: true, Holds: true);
-        foreach (var reference in new[] { $"{nodes.Layer}", "registry.test/team/app:1" })
+        foreach (var (reference, digest) in new[] { ($"{nodes.Layer}", nodes.Layer), ("registry.test/team/app:1", nodes.Image.Target) })
         {
+            var holder = new HolderReport("first", $"{first.Peer}", "eu-1", Announced: true, Holds: true, $"{digest}");
             await Eventually.IsTrueAsync(
                 async () => await second.LocateAsync(reference) is { Complete: true, Holders: [var found] } && found == holder, $"{reference} is announced");
         }
