@@ -8,4 +8,9 @@ public sealed record LookupResult(LookupOutcome Outcome, IReadOnlyList<LookupCan
     internal static readonly LookupResult NotFound = new(LookupOutcome.NotFound, []);
 
     internal static readonly LookupResult Unsure = new(LookupOutcome.Unsure, []);
+
+    internal static readonly LookupResult TimedOut = Unsure with { HasTimedOut = true };
+
+    /// <summary>True if the outcome is unsure because members did not respond in time.</summary>
+    public bool HasTimedOut { get; init; }
 }

@@ -5,7 +5,7 @@ namespace Peili.Overlay;
 
 /// <summary>
 /// One node of the overlay: knows the live members, tells them what this node has, and finds who has what. Thread-safe; nothing waits
-/// but a lookup, and that at most some 20 ms.
+/// but a lookup, and that for a few round trips.
 /// </summary>
 public sealed class OverlayNode : IOverlayReceiver, IDisposable
 {
@@ -119,13 +119,20 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    /// <summary>Finds up to three holders other than this node; ends within some 20 ms.</summary>
+    /// <summary>Finds up to three holders other than this node; takes one round trip, or a few if members are silent.</summary>
     /// <param name="key">A digest or a name's hash.</param>
     /// <param name="cancellation">Ends the wait, not the lookup.</param>
-    public ValueTask<LookupResult> LookupAsync(DirectoryKey key, CancellationToken cancellation)
+    public ValueTask<LookupResult> LookupAsync(DirectoryKey key, CancellationToken cancellation) =>
+        LookupAsync(key, isThorough: false, cancellation);
+
+    /// <summary>Finds up to three holders other than this node.</summary>
+    /// <param name="key">A digest or a name's hash.</param>
+    /// <param name="isThorough">Also returns avoided members, and asks members directly before it reports a miss.</param>
+    /// <param name="cancellation">Ends the wait, not the lookup.</param>
+    public ValueTask<LookupResult> LookupAsync(DirectoryKey key, bool isThorough, CancellationToken cancellation)
     {
         var ended = new TaskCompletionSource<LookupResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Lookup(key, ended.SetResult);
+        Lookup(key, ended.SetResult, isThorough);
         return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
     }
 
@@ -158,6 +165,10 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         Reach(name, patience, ended.SetResult);
         return ended.Task;
     }
+
+    /// <summary>Returns the measured round trip to a member, or to all members together if it has no sample yet.</summary>
+    /// <param name="name">Its node name.</param>
+    public RoundTripTime GetRoundTrip(string name) => Read(core => core.View.RoundTripOf(core.View.FindLive(name)));
 
     /// <summary>
     /// Asks for this node's part in the fetch of a blob that its containerd has begun. Ends within the patience; with nothing when no tracker
@@ -248,6 +259,17 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
+    /// <summary>Advertises another address, and joins again from there.</summary>
+    /// <param name="address">The address at which peers now reach this node.</param>
+    public void MoveTo(PeerAddress address)
+    {
+        using (Enter())
+        {
+            Core.Local.MoveTo(address);
+            Core.Joiner.Rejoin();
+        }
+    }
+
     /// <inheritdoc/>
     public void Received(ReadOnlySpan<byte> datagram, in PeerAddress from)
     {
@@ -314,11 +336,11 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    internal void Lookup(DirectoryKey key, Action<LookupResult> done)
+    internal void Lookup(DirectoryKey key, Action<LookupResult> done, bool isThorough = false)
     {
         using (Enter())
         {
-            Core.Lookups.Begin(key, done);
+            Core.Lookups.Begin(key, isThorough, done);
         }
     }
 

@@ -26,6 +26,11 @@ internal static class SettledCluster
         core.Local.HasJoined = true;
         core.View.Self = core.View.FindName(name);
         core.View.Set(core.View.Self, 1, MemberState.Alive, MemberStatus.Ready, core.Now);
+        for (var member = 0; member < core.View.End; member++)
+        {
+            core.View[member].ArrivedAt = core.Now - Timing.Settling.Ticks;
+        }
+
         core.Exit();
         core.Transfer.WarmUpAll(isAlone: false);
     }

@@ -46,7 +46,7 @@ internal sealed class SimulatedNode : IOverlayTransport
 
     public ClusterKeys Keys { get; set; }
 
-    public PeerAddress Address { get; }
+    public PeerAddress Address { get; set; }
 
     public TimeSpan ClockSkew { get; set; }
 

@@ -240,6 +240,7 @@ public sealed class DirectoryTests
         }
 
         var asker = simulation.Nodes.First(node => node.IsUp);
+        asker.TimeLookup(simulation, key); // finds out that the trackers are silent
         var before = asker.Node!.Counters.DatagramsSent;
         for (var count = 0; count < 80; count++)
         {

@@ -27,6 +27,21 @@ internal static class FactFromSimulation
         return found.ShouldNotBeNull("a lookup ends within 20 ms");
     }
 
+    /// <summary>Runs a lookup to its end, however long it takes.</summary>
+    public static (LookupResult Result, TimeSpan Duration) TimeLookup(
+        this SimulatedNode asker, Simulation.Simulation simulation, DirectoryKey key)
+    {
+        LookupResult? found = null;
+        var (start, end) = (simulation.Now, 0L);
+        asker.Node!.Lookup(key, result => (found, end) = (result, simulation.Now));
+        for (var step = 0; found is null && step < 2000; step++)
+        {
+            simulation.RunFor(TimeSpan.FromMilliseconds(5));
+        }
+
+        return (found.ShouldNotBeNull("a lookup ends"), TimeSpan.FromTicks(end - start));
+    }
+
     public static string[] NamesFound(this SimulatedNode asker, Simulation.Simulation simulation, DirectoryKey key) =>
         [.. asker.Find(simulation, key).Candidates.Select(candidate => candidate.Name).Order(StringComparer.Ordinal)];
 

@@ -14,7 +14,9 @@ internal static class AdvertisedAddress
     /// The listener's own address; where that is a wildcard the address of the default route, or else the first of a network
     /// interface that is up, or else loopback.
     /// </summary>
-    public static IPAddress Find(IPAddress listener)
+    /// <param name="listener">The address of the peer listener.</param>
+    /// <param name="current">The last result. If it is still an IPv4 address of this host, the interfaces are not listed again.</param>
+    public static IPAddress Find(IPAddress listener, IPAddress? current = null)
     {
         if (!listener.Equals(IPAddress.Any) && !listener.Equals(IPAddress.IPv6Any))
         {
@@ -22,10 +24,17 @@ internal static class AdvertisedAddress
         }
 
         var families = listener.AddressFamily == AddressFamily.InterNetwork ? Elsewhere[..1] : Elsewhere;
+        var mayStay = current is { AddressFamily: AddressFamily.InterNetwork } && !IPAddress.IsLoopback(current);
         return families.Select(OfRouteTo).OfType<IPAddress>().FirstOrDefault()
+            ?? (mayStay && IsLocal(current!) ? current : null)
             ?? OfInterfaces().FirstOrDefault(address => families.Any(family => family.AddressFamily == address.AddressFamily))
             ?? IPAddress.Loopback;
     }
+
+    /// <summary>Returns true if this host has the address.</summary>
+    public static bool IsLocal(IPAddress address) => address.Equals(OfRouteTo(new IPEndPoint(address, 9)))
+        || IPAddress.IsLoopback(address)
+        || OfInterfaces().Contains(address);
 
     /// <summary>The address that the kernel would send from; connecting a datagram socket only looks up the route.</summary>
     private static IPAddress? OfRouteTo(IPEndPoint destination)

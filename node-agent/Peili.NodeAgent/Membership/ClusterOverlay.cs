@@ -66,8 +66,11 @@ internal sealed partial class ClusterOverlay(
     {
         await ListenersStandAsync(cancellationToken);
         var listen = new IPEndPoint(options.PeerAddress.Address, PeerPort());
-        AdvertisedAddress = options.AdvertiseAddress is { Port: > 0 } said ? said : new IPEndPoint(
-            options.AdvertiseAddress?.Address ?? Membership.AdvertisedAddress.Find(listen.Address), listen.Port);
+        var addresses = new AddressWatch(
+            options.AdvertiseAddress?.Address,
+            Membership.AdvertisedAddress.IsLocal,
+            current => Membership.AdvertisedAddress.Find(listen.Address, current));
+        AdvertisedAddress = new IPEndPoint(addresses.Refresh(), options.AdvertiseAddress is { Port: > 0 } said ? said.Port : listen.Port);
         await using var transport = Bind(listen);
         using var node = Create(transport);
         transport.Start(node);
@@ -77,7 +80,7 @@ internal sealed partial class ClusterOverlay(
         Save(node);
         try
         {
-            await FollowAsync(node, cancellationToken);
+            await FollowAsync(node, addresses, cancellationToken);
         }
         finally
         {
@@ -92,7 +95,7 @@ internal sealed partial class ClusterOverlay(
         await standing.Task.WaitAsync(cancellationToken);
     }
 
-    private async Task FollowAsync(OverlayNode node, CancellationToken cancellationToken)
+    private async Task FollowAsync(OverlayNode node, AddressWatch addresses, CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(WatchedFiles.Period, time);
         for (var period = 1; await timer.WaitForNextTickAsync(cancellationToken); period++)
@@ -100,6 +103,13 @@ internal sealed partial class ClusterOverlay(
             if (keys.Refresh())
             {
                 node.UpdateKeys(keys.Current);
+            }
+
+            if (addresses.Refresh() is var address && !address.Equals(AdvertisedAddress!.Address))
+            {
+                AdvertisedAddress = new IPEndPoint(address, AdvertisedAddress.Port);
+                node.MoveTo(PeerAddress.From(AdvertisedAddress));
+                LogAddressChanged(AdvertisedAddress);
             }
 
             ReportDropped(node.Counters);
@@ -189,6 +199,9 @@ internal sealed partial class ClusterOverlay(
 
     [LoggerMessage(EventId = 733, Level = LogLevel.Information, Message = "Moved to zone \"{Zone}\"")]
     private partial void LogMoved(string zone);
+
+    [LoggerMessage(EventId = 735, Level = LogLevel.Information, Message = "The node's address changed. Rejoining the overlay as {Address}")]
+    private partial void LogAddressChanged(IPEndPoint address);
 
     [LoggerMessage(EventId = 731, Level = LogLevel.Information, Message = "The UDP receive buffer is {Granted} KiB instead of {Wanted} KiB. In clusters with 1000 or more nodes, increase net.core.rmem_max")]
     private partial void LogSmallBuffer(int granted, int wanted);

@@ -33,8 +33,12 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
         {
             var start = time.GetTimestamp();
             var key = AnnouncedKeys.Of(request);
+            var registry = request.Registry;
             var result = await PatientLookup.FindAsync(
-                () => node.LookupAsync(key, cancellationToken), () => request.Registry is { } registry && upstream.MayBeDown(registry), time, cancellationToken);
+                () => node.LookupAsync(key, isThorough: registry is not null && upstream.IsDown(registry), cancellationToken),
+                () => registry is not null && upstream.MayBeDown(registry),
+                time,
+                cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);
             return [.. result.Candidates.Select(candidate => new Peer(candidate.Name, candidate.Address.ToEndPoint()))];
         }

@@ -3,14 +3,22 @@ using Peili.Overlay.Directory;
 namespace Peili.Overlay.Core;
 
 /// <summary>One lookup on its way.</summary>
-internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, long start, Action<LookupResult> done)
+internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, bool isThorough, long start, Action<LookupResult> done)
 {
     public DirectoryKey Key { get; } = key;
 
     /// <summary>In the order of asking: live ones that UDP reaches first.</summary>
     public Trackers Trackers { get; } = trackers;
 
+    /// <summary>Members are asked directly even if the trackers are sure, and avoided members count.</summary>
+    public bool IsThorough { get; } = isThorough;
+
     public long Start { get; } = start;
+
+    /// <summary>The end of the current step, in ticks. An earlier timer belongs to a step that is over.</summary>
+    public long NextAt { get; set; }
+
+    public uint Number { get; init; }
 
     public Action<LookupResult> Done { get; } = done;
 
@@ -25,10 +33,19 @@ internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, long 
     /// <summary>Trackers that were sure that nobody has it.</summary>
     public int Sure { get; set; }
 
+    /// <summary>True if two trackers, or the only one, are sure that nobody has the key.</summary>
+    public bool IsAbsent => Sure > 0 && Sure >= Math.Min(2, Trackers.Count);
+
     /// <summary>Silent trackers were asked a second time.</summary>
     public bool IsRepeated { get; set; }
 
-    public bool IsDirect { get; set; }
+    /// <summary>How often members were asked directly.</summary>
+    public int DirectRounds { get; set; }
+
+    public bool IsDirect => DirectRounds > 0;
+
+    /// <summary>True once a tracker other than this member has responded.</summary>
+    public bool HasResponse { get; set; }
 
     /// <summary>Members asked directly that have not answered.</summary>
     public HashSet<int> DirectOpen { get; set; } = [];

@@ -326,7 +326,7 @@ internal sealed class MemberCore
                 Transfer.CopyColdSlots();
                 break;
             case TimerKind.Join:
-                Joiner.Join();
+                Joiner.Retry(timer.Due);
                 break;
             case TimerKind.Twin:
                 Local.CheckTwin();

@@ -1,6 +1,9 @@
 namespace Peili.Overlay.Core;
 
-/// <summary>The overlay's durations. Those that a simulation decided say so; docs/design/overlay.md has the figures.</summary>
+/// <summary>
+/// The overlay's durations; docs/design/overlay.md has the figures. A wait for a member's response is a minimum, and grows with the
+/// measured round trip (<see cref="Membership.MemberView.TimeoutOf"/>).
+/// </summary>
 internal static class Timing
 {
     /// <summary>One member is probed each period (times the local health multiplier).</summary>
@@ -75,13 +78,25 @@ internal static class Timing
     /// <summary>After this the trackers have had their chance.</summary>
     public static readonly TimeSpan LookupTrackers = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Asking directly ends a lookup within 18 ms: a miss may cost 20.</summary>
-    public static readonly TimeSpan LookupDirect = TimeSpan.FromMilliseconds(8);
+    /// <summary>Members that are asked directly get this long, twice. In one rack a lookup thus ends within 18 ms.</summary>
+    public static readonly TimeSpan LookupDirect = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>
+    /// The wait for trackers of which none has responded. The network may be slower than measured: this covers a round trip between
+    /// continents.
+    /// </summary>
+    public static readonly TimeSpan LookupSilence = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A member that joined or returned has reached all its trackers after this: views converge, then it announces.</summary>
+    public static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
 
     /// <summary>First retry of an announcement; each later one waits four times as long.</summary>
     public static readonly TimeSpan AnnounceRetry = TimeSpan.FromMilliseconds(4);
 
-    public const int AnnounceAttempts = 7;
+    /// <summary>The longest pause between two retries: a tracker that was cut off catches up within this time.</summary>
+    public static readonly TimeSpan AnnounceLongestRetry = TimeSpan.FromSeconds(2);
+
+    public const int AnnounceAttempts = 14;
 
     /// <summary>New trackers are told within this time while two old ones live, else within the next one.</summary>
     public static readonly TimeSpan Spread = TimeSpan.FromSeconds(5);

@@ -8,12 +8,12 @@ namespace Peili.Overlay.Directory;
 /// <summary>Turns the members that trackers name into candidates for this node: live, other than itself, and not avoided.</summary>
 internal sealed class CandidateList(MemberView view, SharedMemory memory)
 {
-    public List<LookupCandidate> Read(RepeatedField<ulong> sessions, RepeatedField<ByteString> records)
+    public List<LookupCandidate> Read(RepeatedField<ulong> sessions, RepeatedField<ByteString> records, bool includeAvoided = false)
     {
         var candidates = new List<LookupCandidate>(Wire.Limits.Candidates);
         foreach (var session in sessions)
         {
-            Add(candidates, view.FindSession(session));
+            Add(candidates, view.FindSession(session), includeAvoided);
         }
 
         foreach (var encoded in candidates.Count < sessions.Count ? records : [])
@@ -28,9 +28,10 @@ internal sealed class CandidateList(MemberView view, SharedMemory memory)
         return candidates;
     }
 
-    public void Add(List<LookupCandidate> candidates, int member)
+    public void Add(List<LookupCandidate> candidates, int member, bool includeAvoided)
     {
-        if (member >= 0 && member != view.Self && view[member].IsLive && !view[member].Flags.HasFlag(MemberFlags.Avoided))
+        if (member >= 0 && member != view.Self && view[member].IsLive
+            && (includeAvoided || !view[member].Flags.HasFlag(MemberFlags.Avoided)))
         {
             candidates.Add(Of(view[member].Record));
         }

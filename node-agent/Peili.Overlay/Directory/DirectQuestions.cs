@@ -24,22 +24,62 @@ internal sealed class DirectQuestions(TimerQueue timers, Choice choice, MemberVi
     private long filledAt;
 
     /// <summary>Asks as many members as the budget permits; returns them.</summary>
-    public HashSet<int> Ask(uint number, DirectoryKey key)
+    public HashSet<int> Ask(uint number, DirectoryKey key) => Send(number, key, Choose(Available(reserve: 0)));
+
+    /// <summary>
+    /// Asks the members whose announcements the trackers may lack; returns them. These are the members that are settling, or all members
+    /// if a tracker is settling. Half of the budget stays reserved for lookups without a sure tracker.
+    /// </summary>
+    public HashSet<int> AskSettling(uint number, DirectoryKey key, Trackers trackers)
     {
-        budget = Math.Min(MostQuestions, budget + ((double)(timers.Now - filledAt) / TimeSpan.TicksPerSecond * QuestionsPerSecond));
-        filledAt = timers.Now;
-        var asked = Choose((int)Math.Min(MostMembers, budget));
-        budget -= asked.Count;
-        if (asked.Count > 0)
+        var most = Available(reserve: MostQuestions / 2);
+        var settling = new HashSet<int>();
+        for (var member = 0; member < view.End; member++)
         {
-            var message = new Datagram { Ask = new Ask { Number = number, Key = KeyBytes.Of(key) } };
-            foreach (var member in asked)
+            if (!view.IsSettling(member, timers.Now))
             {
-                messenger.Send(member, message);
+                continue;
+            }
+
+            if (trackers.Contains(member))
+            {
+                return Send(number, key, Choose(most));
+            }
+
+            if (settling.Count < most)
+            {
+                settling.Add(member);
             }
         }
 
-        return asked;
+        return Send(number, key, settling);
+    }
+
+    /// <summary>Repeats a question to the members that have not responded, if the budget permits.</summary>
+    public void Repeat(uint number, DirectoryKey key, HashSet<int> members)
+    {
+        if (members.Count <= Available(reserve: 0))
+        {
+            Send(number, key, members);
+        }
+    }
+
+    private int Available(int reserve)
+    {
+        budget = Math.Min(MostQuestions, budget + ((double)(timers.Now - filledAt) / TimeSpan.TicksPerSecond * QuestionsPerSecond));
+        filledAt = timers.Now;
+        return (int)Math.Clamp(budget - reserve, 0, MostMembers);
+    }
+
+    private HashSet<int> Send(uint number, DirectoryKey key, HashSet<int> members)
+    {
+        budget -= members.Count;
+        foreach (var member in members)
+        {
+            messenger.Send(member, new Datagram { Ask = new Ask { Number = number, Key = KeyBytes.Of(key) } });
+        }
+
+        return members;
     }
 
     public void NoteHolders(IReadOnlyList<LookupCandidate> holders)

@@ -6,8 +6,8 @@ using Peili.Overlay.Wire;
 namespace Peili.Overlay.Directory;
 
 /// <summary>
-/// Lookups: one round trip to the first tracker, hedged to the second. "Nobody" takes two trackers that are sure; without them members are asked
-/// directly.
+/// Lookups: one round trip to the first tracker, hedged to the second. "Nobody" takes two trackers that are sure; without them members
+/// are asked directly. So are members that may not have announced yet. Each wait follows the measured round trip.
 /// </summary>
 internal sealed class Lookups(
     TimerQueue timers,
@@ -24,17 +24,13 @@ internal sealed class Lookups(
     OverlayCounters counters)
 {
     private const int MostLookups = 1024;
-    private const int SureAnswersWanted = 2;
 
     private readonly Dictionary<uint, LookupOperation> lookups = [];
 
     /// <summary>Answers name the question: a member that was not asked cannot guess it.</summary>
     public NumberSource Numbers { get; } = new((uint)choice.Below(int.MaxValue));
 
-    /// <summary>Smoothed round trip to trackers, in ticks (RFC 6298, 2.3, without the variance).</summary>
-    private long smoothedRoundTrip = TimeSpan.TicksPerMillisecond;
-
-    public void Begin(DirectoryKey key, Action<LookupResult> done)
+    public void Begin(DirectoryKey key, bool isThorough, Action<LookupResult> done)
     {
         counters.Lookups++;
         if (!local.IsActive || lookups.Count >= MostLookups)
@@ -44,7 +40,8 @@ internal sealed class Lookups(
         }
 
         var number = Numbers.Next();
-        var operation = new LookupOperation(key, order.ForLookup(placement.Of(key.Slot)), timers.Now, done);
+        var trackers = order.ForLookup(placement.Of(key.Slot));
+        var operation = new LookupOperation(key, trackers, isThorough, timers.Now, done) { Number = number };
         lookups[number] = operation;
         AskNext(number, operation);
     }
@@ -71,15 +68,29 @@ internal sealed class Lookups(
 
         Send(number, operation, operation.Trackers[place]);
 
-        // Three round trips, but not so soon that jitter doubles the traffic, and never later than a miss can bear.
-        var hedge = Math.Clamp(3 * smoothedRoundTrip, Timing.ShortestHedge.Ticks, Timing.LongestHedge.Ticks);
-        timers.Add(timers.Now + hedge, TimerKind.Lookup, number);
+        // Three round trips, but not so soon that jitter doubles the traffic. Distant trackers are all asked at once.
+        var hedge = Math.Clamp(3 * view.RoundTrip.Smoothed.Ticks, Timing.ShortestHedge.Ticks, Timing.LongestHedge.Ticks);
+        Schedule(operation, operation.Asked < operation.Trackers.Count ? hedge : Math.Max(hedge, TimeoutOfTrackers(operation)));
     }
+
+    private void Schedule(LookupOperation operation, long delay)
+    {
+        operation.NextAt = timers.Now + delay;
+        timers.Add(operation.NextAt, TimerKind.Lookup, operation.Number);
+    }
+
+    private long TimeoutOfTrackers(LookupOperation operation) => Enumerable.Range(0, operation.Trackers.Count)
+        .Select(place => operation.Trackers[place])
+        .Max(member => member == view.Self ? 0 : view.TimeoutOf(member, TimeSpan.Zero));
 
     private void Send(uint number, LookupOperation operation, int to)
     {
         var message = new Lookup { Number = number, Key = KeyBytes.Of(operation.Key) };
-        avoided.AddTo(message.Avoid);
+        if (!operation.IsThorough)
+        {
+            avoided.AddTo(message.Avoid);
+        }
+
         messenger.Send(to, new Datagram { Lookup = message });
     }
 
@@ -90,6 +101,12 @@ internal sealed class Lookups(
     private void AskAgain(uint number, LookupOperation operation)
     {
         operation.IsRepeated = true;
+        SendToAsked(number, operation);
+        Schedule(operation, Math.Max(TimeoutOfTrackers(operation) + 1, operation.Start + Timing.LookupTrackers.Ticks - timers.Now));
+    }
+
+    private void SendToAsked(uint number, LookupOperation operation)
+    {
         for (var place = 0; place < operation.Asked; place++)
         {
             if (operation.Trackers[place] != view.Self)
@@ -97,8 +114,6 @@ internal sealed class Lookups(
                 Send(number, operation, operation.Trackers[place]);
             }
         }
-
-        timers.Add(Math.Max(timers.Now + 1, operation.Start + Timing.LookupTrackers.Ticks), TimerKind.Lookup, number);
     }
 
     private void AnswerMyself(uint number, LookupOperation operation, int place)
@@ -108,7 +123,7 @@ internal sealed class Lookups(
         var found = new List<LookupCandidate>(Limits.Candidates);
         foreach (var holder in holders)
         {
-            candidates.Add(found, holder);
+            candidates.Add(found, holder, operation.IsThorough);
         }
 
         TakeAnswer(number, operation, place, found, found.Count > 0 || tracker.IsSureOf(operation.Key));
@@ -117,17 +132,24 @@ internal sealed class Lookups(
     /// <summary>The time of a lookup's current step is over.</summary>
     public void Advance(uint number)
     {
-        if (!lookups.TryGetValue(number, out var operation))
+        if (!lookups.TryGetValue(number, out var operation) || timers.Now < operation.NextAt)
         {
             return;
         }
 
-        if (operation.IsDirect)
+        if (operation.DirectRounds == 1 && operation.DirectOpen.Count > 0)
         {
-            if (timers.Now >= operation.Start + Timing.LookupTrackers.Ticks)
+            direct.Repeat(number, operation.Key, operation.DirectOpen);
+            if (!operation.IsRepeated)
             {
-                End(number, operation, LookupResult.Unsure);
+                SendToAsked(number, operation);
             }
+
+            AwaitDirect(operation);
+        }
+        else if (operation.IsDirect)
+        {
+            EndWithoutHolder(operation);
         }
         else if (operation.Asked < operation.Trackers.Count)
         {
@@ -138,7 +160,7 @@ internal sealed class Lookups(
         {
             AskAgain(number, operation);
         }
-        else if (timers.Now >= operation.Start + Timing.LookupTrackers.Ticks)
+        else
         {
             AskDirectly(number, operation);
         }
@@ -157,13 +179,24 @@ internal sealed class Lookups(
         }
 
         var place = operation.Trackers.PlaceOf(sender);
-        if (place >= operation.Asked || ((operation.Answered & (1 << place)) != 0 && reply.Holder.Count == 0))
+        if (place >= operation.Asked)
         {
             return true;
         }
 
-        smoothedRoundTrip += (timers.Now - operation.AskedAt[place] - smoothedRoundTrip) / 8;
-        TakeAnswer(reply.Number, operation, place, candidates.Read(reply.Holder, reply.Record), reply.Certainty == Certainty.Sure);
+        if ((operation.Answered & (1 << place)) == 0)
+        {
+            view.AddRoundTrip(sender, timers.Now - operation.AskedAt[place]);
+            operation.Answered |= 1 << place;
+            operation.HasResponse = true;
+        }
+        else if (reply.Holder.Count == 0)
+        {
+            return true;
+        }
+
+        var found = candidates.Read(reply.Holder, reply.Record, operation.IsThorough);
+        TakeAnswer(reply.Number, operation, place, found, reply.Certainty == Certainty.Sure);
         return true;
     }
 
@@ -177,11 +210,19 @@ internal sealed class Lookups(
         }
 
         operation.Sure += isSure ? 1 : 0;
-        if (operation.Sure > 0 && operation.Sure >= Math.Min(SureAnswersWanted, operation.Trackers.Count))
+        var hasAllAnswers = BitOperations.PopCount((uint)operation.Answered) == operation.Asked;
+        if (operation.IsDirect)
         {
-            End(number, operation, LookupResult.NotFound);
+            if (operation.DirectOpen.Count == 0 && (operation.IsAbsent || hasAllAnswers))
+            {
+                EndWithoutHolder(operation);
+            }
         }
-        else if (!operation.IsDirect && BitOperations.PopCount((uint)operation.Answered) == operation.Asked)
+        else if (operation.IsAbsent)
+        {
+            AskDirectly(number, operation);
+        }
+        else if (hasAllAnswers)
         {
             AskNext(number, operation);
         }
@@ -189,17 +230,53 @@ internal sealed class Lookups(
 
     private void AskDirectly(uint number, LookupOperation operation)
     {
-        var asked = direct.Ask(number, operation.Key);
-        if (asked.Count == 0)
+        operation.DirectOpen = operation.IsAbsent && !operation.IsThorough
+            ? direct.AskSettling(number, operation.Key, operation.Trackers)
+            : direct.Ask(number, operation.Key);
+        if (operation.DirectOpen.Count == 0)
         {
-            End(number, operation, LookupResult.Unsure);
+            operation.DirectRounds++;
+            EndWithoutHolder(operation);
             return;
         }
 
         counters.LookupsAskedDirectly++;
-        operation.IsDirect = true;
-        operation.DirectOpen = asked;
-        timers.Add(Math.Max(timers.Now, operation.Start + Timing.LookupTrackers.Ticks) + Timing.LookupDirect.Ticks, TimerKind.Lookup, number);
+        AwaitDirect(operation);
+    }
+
+    private void AwaitDirect(LookupOperation operation)
+    {
+        var unused = operation.IsAbsent ? 0 : Math.Max(0, operation.Start + Timing.LookupTrackers.Ticks - timers.Now);
+        operation.DirectRounds++;
+        Schedule(operation, unused + operation.DirectOpen.Max(member => view.TimeoutOf(member, Timing.LookupDirect)));
+    }
+
+    /// <summary>Ends a lookup, unless no tracker has responded and the network may merely be slower than measured.</summary>
+    private void EndWithoutHolder(LookupOperation operation)
+    {
+        const MemberFlags unresponsive = MemberFlags.Silent | MemberFlags.UdpBlocked;
+        var remaining = operation.Start + Timing.LookupSilence.Ticks - timers.Now;
+        for (var place = 0; place < operation.Trackers.Count && !operation.HasResponse; place++)
+        {
+            ref var entry = ref view[operation.Trackers[place]];
+            var isExpected = entry.State == MemberState.Alive && (entry.Flags & unresponsive) == MemberFlags.None;
+            if (operation.Trackers[place] == view.Self || !isExpected)
+            {
+                continue;
+            }
+
+            if (remaining > 0)
+            {
+                Schedule(operation, remaining);
+                return;
+            }
+
+            entry.Flags |= MemberFlags.Silent;
+        }
+
+        var isComplete = operation.DirectOpen.Count == 0 && (operation.IsAbsent || operation.Answered == (1 << operation.Asked) - 1);
+        var result = operation.IsAbsent ? LookupResult.NotFound : LookupResult.Unsure;
+        End(operation.Number, operation, isComplete ? result : LookupResult.TimedOut);
     }
 
     public void HandleDirectReply(int sender, AskReply reply)
@@ -212,7 +289,7 @@ internal sealed class Lookups(
         var found = new List<LookupCandidate>(1);
         if (reply.Has)
         {
-            candidates.Add(found, sender);
+            candidates.Add(found, sender, operation.IsThorough);
         }
 
         if (found.Count > 0)
@@ -221,7 +298,7 @@ internal sealed class Lookups(
         }
         else if (operation.DirectOpen.Count == 0)
         {
-            End(reply.Number, operation, LookupResult.Unsure);
+            EndWithoutHolder(operation);
         }
     }
 

@@ -239,7 +239,7 @@ internal sealed class Publisher(
     {
         message.Number = Numbers.Next();
         announcements[message.Number] = new PendingAnnouncement(to, message);
-        timers.Add(timers.Now + Timing.AnnounceRetry.Ticks, TimerKind.Announce, message.Number);
+        timers.Add(timers.Now + view.TimeoutOf(to, Timing.AnnounceRetry), TimerKind.Announce, message.Number);
         messenger.Send(to, new Datagram { Announce = message });
     }
 
@@ -262,7 +262,8 @@ internal sealed class Publisher(
             return;
         }
 
-        timers.Add(timers.Now + (Timing.AnnounceRetry.Ticks << (2 * pending.Attempts)), TimerKind.Announce, number);
+        var backoff = TimeSpan.FromTicks(Math.Min(Timing.AnnounceRetry.Ticks << (2 * pending.Attempts), Timing.AnnounceLongestRetry.Ticks));
+        timers.Add(timers.Now + view.TimeoutOf(pending.Tracker, backoff), TimerKind.Announce, number);
         pending.Attempts++;
         messenger.Send(pending.Tracker, new Datagram { Announce = pending.Message });
     }

@@ -69,7 +69,7 @@ internal sealed class FailureDetector(
     {
         var number = pings.Send(target);
         probes[number] = new Probe(target, view[target].Session, timers.Now);
-        timers.Add(timers.Now + health.Scale(Timing.ProbeDirect), TimerKind.Probe, number);
+        timers.Add(timers.Now + StageTimeout(target, Timing.ProbeDirect, 1), TimerKind.Probe, number);
     }
 
     public void ProbeAgain(int member)
@@ -98,12 +98,13 @@ internal sealed class FailureDetector(
             case ProbeStage.Direct:
                 probe.Stage = ProbeStage.Indirect;
                 AskHelpers(number, probe);
-                timers.Add(timers.Now + health.Scale(Timing.ProbeIndirect), TimerKind.Probe, number);
+                timers.Add(timers.Now + StageTimeout(probe.Member, Timing.ProbeIndirect, 2), TimerKind.Probe, number);
                 break;
             case ProbeStage.Indirect:
                 probe.Stage = ProbeStage.Tcp;
-                tcp.Reach(probe.Member, TimeSpan.FromTicks(health.Scale(Timing.ProbeTcp)), reached => EndTcpProbe(number, reached));
-                timers.Add(timers.Now + health.Scale(Timing.ProbeTcp), TimerKind.Probe, number);
+                var timeout = StageTimeout(probe.Member, Timing.ProbeTcp, 3);
+                tcp.Reach(probe.Member, TimeSpan.FromTicks(timeout), reached => EndTcpProbe(number, reached));
+                timers.Add(timers.Now + timeout, TimerKind.Probe, number);
                 break;
             case ProbeStage.Tcp:
                 probes.Remove(number);
@@ -112,6 +113,10 @@ internal sealed class FailureDetector(
                 break;
         }
     }
+
+    /// <summary>Returns the duration of a probe's stage, in ticks. It ignores the variation, which one stall would inflate.</summary>
+    private long StageTimeout(int member, TimeSpan minimum, int roundTrips) =>
+        Math.Max(health.Scale(minimum), view.RoundTripOf(member).Smoothed.Ticks * roundTrips * 3 / 2);
 
     private void AskHelpers(uint number, Probe probe)
     {
@@ -157,6 +162,7 @@ internal sealed class FailureDetector(
         health.Improve();
         if (sender == probe.Member)
         {
+            view.AddRoundTrip(sender, timers.Now - probe.SentAt);
             target.Flags &= ~(MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked);
             return;
         }
@@ -199,7 +205,7 @@ internal sealed class FailureDetector(
 
         var number = pings.Send(target);
         helped[number] = (sender, view[sender].Session, request.Number);
-        timers.Add(timers.Now + (health.Scale(Timing.ProbeIndirect) * 8 / 10), TimerKind.HelpProbe, number);
+        timers.Add(timers.Now + (StageTimeout(target, Timing.ProbeIndirect, 2) * 8 / 10), TimerKind.HelpProbe, number);
     }
 
     public void EndHelp(uint number)
@@ -279,7 +285,7 @@ internal sealed class FailureDetector(
         if (suspicion.LastWordDue == 0)
         {
             // Its refutation may have missed us, out of thousands of suspicions times thousands of members.
-            suspicion.LastWordDue = timers.Now + Timing.LastWord.Ticks;
+            suspicion.LastWordDue = timers.Now + view.TimeoutOf(member, Timing.LastWord);
             timers.Add(suspicion.LastWordDue, TimerKind.Suspicion, (uint)member);
             pings.Send(member);
             return;

@@ -24,6 +24,9 @@ internal sealed class Joiner(
     private TimeSpan retry = Timing.JoinFirstRetry;
     private int underWay;
 
+    /// <summary>The next attempt, in ticks. Any other timer was set before <see cref="Rejoin"/>.</summary>
+    private long nextAt;
+
     /// <summary>Others may be known from their datagrams before one has answered a pull; until then this member has not joined.</summary>
     private bool IsSeeking => view.IsAlone || !local.HasJoined;
 
@@ -36,6 +39,23 @@ internal sealed class Joiner(
         {
             ResolveSeeds?.Invoke();
         }
+    }
+
+    /// <summary>Joins if a timer is that of the latest attempt.</summary>
+    public void Retry(long due)
+    {
+        if (due == nextAt)
+        {
+            Join();
+        }
+    }
+
+    /// <summary>Joins anew after a change of address. Meanwhile this member may have taken all others for dead.</summary>
+    public void Rejoin()
+    {
+        local.HasJoined = false;
+        retry = Timing.JoinFirstRetry;
+        Join();
     }
 
     /// <summary>Pulls the view from some of these addresses, chosen at random: joiners must not all use the same one.</summary>
@@ -57,7 +77,7 @@ internal sealed class Joiner(
             candidates.ExceptWith(LiveAddresses());
         }
 
-        candidates.Remove(options.AdvertiseAddress);
+        candidates.Remove(view.SelfRecord.Address);
         var chosen = candidates.ToArray();
         for (var count = 0; count < Math.Min(IsSeeking ? SeedsAtOnce : 1, chosen.Length); count++)
         {
@@ -73,7 +93,8 @@ internal sealed class Joiner(
         }
 
         retry = IsSeeking ? retry : Timing.SeedCheck;
-        timers.Add(timers.Now + (retry.Ticks / 2) + choice.Below(retry), TimerKind.Join);
+        nextAt = timers.Now + (retry.Ticks / 2) + choice.Below(retry);
+        timers.Add(nextAt, TimerKind.Join);
         retry = retry * 2 < Timing.JoinLongestRetry ? retry * 2 : Timing.JoinLongestRetry;
     }
 

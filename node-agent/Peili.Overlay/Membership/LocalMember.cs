@@ -28,6 +28,7 @@ internal sealed class LocalMember(
     private const uint MostIncarnations = uint.MaxValue / 2;
 
     private string currentZone = options.Zone;
+    private PeerAddress currentAddress = options.AdvertiseAddress;
     private MemberRecord? twin;
     private int jumps;
     private bool isCheckingTwin;
@@ -177,6 +178,13 @@ internal sealed class LocalMember(
         JumpAbove(Epoch);
     }
 
+    /// <summary>Moves to another address, in a new session.</summary>
+    public void MoveTo(PeerAddress address)
+    {
+        currentAddress = address;
+        JumpAbove(Epoch);
+    }
+
     /// <summary>
     /// Somebody else's record bears our name. An earlier start of ours with a clock ahead is jumped over; a live twin of a higher
     /// epoch wins.
@@ -241,6 +249,6 @@ internal sealed class LocalMember(
     {
         var drawn = BootId.Draw(random);
         var bootId = seal.IsClear || !options.ProvesIntroductions ? drawn : drawn with { Rest = seal.Keys.All[0].Prove(drawn.Session, Encoding.UTF8.GetBytes(options.Name)) };
-        return MemberRecord.Create(options.Name, bootId, Epoch, options.AdvertiseAddress, currentZone, options.Version);
+        return MemberRecord.Create(options.Name, bootId, Epoch, currentAddress, currentZone, options.Version);
     }
 }

@@ -3,7 +3,7 @@ using Peili.Overlay.Security;
 
 namespace Peili.Overlay.Membership;
 
-/// <summary>One row of the view, 72 bytes: 5,000 members are 360 kB.</summary>
+/// <summary>One row of the view, 96 bytes: 5,000 members are 480 kB.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal struct MemberEntry
 {
@@ -25,6 +25,13 @@ internal struct MemberEntry
     /// withdrawn some meanwhile.
     /// </summary>
     public long RenewedAt;
+
+    /// <summary>When it last joined, restarted or returned from the dead, in ticks.</summary>
+    public long ArrivedAt;
+
+    /// <summary>Measured by probes and lookups.</summary>
+    public RoundTripTime RoundTrip;
+
     public ReplayWindow Replay;
 
     public readonly bool IsLive => Record is not null && State is MemberState.Alive or MemberState.Suspect;

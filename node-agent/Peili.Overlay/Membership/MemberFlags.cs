@@ -17,4 +17,7 @@ internal enum MemberFlags : ushort
 
     /// <summary>It is in the queue of news.</summary>
     Queued = 8,
+
+    /// <summary>A lookup waited for it in vain, and it has not responded since.</summary>
+    Silent = 16,
 }

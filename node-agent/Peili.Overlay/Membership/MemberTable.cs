@@ -169,7 +169,7 @@ internal sealed class MemberTable(
         }
 
         saidGone[member] = new GoneClaim(view[member].Session, incarnation, state, by);
-        timers.Add(timers.Now + Timing.GoneCheck.Ticks, TimerKind.Gone, (uint)member);
+        timers.Add(timers.Now + view.TimeoutOf(member, Timing.GoneCheck), TimerKind.Gone, (uint)member);
         pings.Send(member);
         return false;
     }

@@ -43,6 +43,27 @@ internal sealed class MemberView
 
     public ref MemberEntry this[int index] => ref entries[index];
 
+    /// <summary>The round trip to all members together. It stands in for members that have no sample yet.</summary>
+    public RoundTripTime RoundTrip { get; private set; }
+
+    /// <summary>Records the time from a request to a member's response, in ticks.</summary>
+    public void AddRoundTrip(int member, long ticks)
+    {
+        entries[member].RoundTrip = entries[member].RoundTrip.Add(TimeSpan.FromTicks(ticks));
+        entries[member].Flags &= ~MemberFlags.Silent;
+        RoundTrip = RoundTrip.Add(TimeSpan.FromTicks(ticks));
+    }
+
+    public RoundTripTime RoundTripOf(int member) =>
+        member >= 0 && entries[member].RoundTrip.IsMeasured ? entries[member].RoundTrip : RoundTrip;
+
+    /// <summary>Returns the time after which a member's response is overdue, in ticks.</summary>
+    public long TimeoutOf(int member, TimeSpan minimum) => Math.Max(minimum.Ticks, RoundTripOf(member).Timeout.Ticks);
+
+    /// <summary>Returns true if a live member has just joined, restarted or returned. Its announcements may still be under way.</summary>
+    public bool IsSettling(int member, long now) =>
+        member != Self && entries[member].IsLive && now - entries[member].ArrivedAt < Timing.Settling.Ticks;
+
     public uint BucketHash(int bucket) => (uint)(buckets[bucket] ^ (buckets[bucket] >> 32));
 
     public static int BucketOf(ulong nameHash) => (int)(nameHash >> 56);
@@ -117,6 +138,7 @@ internal sealed class MemberView
             Status = status,
             ChangedAt = now,
             RenewedAt = now,
+            ArrivedAt = now,
         };
         byName.Insert(entries, index, Count);
         bySession.Insert(entries, index, Count);
@@ -140,6 +162,7 @@ internal sealed class MemberView
         entry.Flags &= MemberFlags.Queued;
         entry.ChangedAt = now;
         entry.RenewedAt = now;
+        entry.ArrivedAt = now;
         entry.Replay = default;
         bySession.Insert(entries, index, Count);
         Account(index, before);
@@ -151,6 +174,7 @@ internal sealed class MemberView
         ref var entry = ref entries[index];
         var before = entry.Fingerprint;
         var wasLive = entry.IsLive;
+        entry.ArrivedAt = wasLive ? entry.ArrivedAt : now;
         entry.ChangedAt = entry.State == state ? entry.ChangedAt : now;
         entry.Incarnation = incarnation;
         entry.State = state;
