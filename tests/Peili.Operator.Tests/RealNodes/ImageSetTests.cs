@@ -152,6 +152,13 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         await LogInAsync("wrong");
         var full = cluster.Nodes[^1];
         (await full.Machine.RunAsync("sh", ["-ec", FillDisk, Content], Cancellation)).OutputOrThrow("sh");
+
+        // A running container keeps the mounts that it started with, and the agent must see which layers arrive on the new disk.
+        string[] agent = ["-n", Namespace, "-l", "app.kubernetes.io/name=peili-agent", $"--field-selector=spec.nodeName={full.Name}"];
+        await cluster.KubectlAsync(["delete", "pods", .. agent]);
+        await RealCluster.IsTrueAsync(
+            async () => await cluster.KubectlAsync(["get", "pods", .. agent, "-o", "jsonpath={..containerStatuses[*].ready}"]) == "true",
+            "the node has a new agent");
         var start = Stopwatch.GetTimestamp();
         var missing = $"{UpstreamRegistry.Host}/team/one:missing";
         await ApplyAsync(cluster, "failing", new JsonObject { ["images"] = new JsonArray(good.ByTag, secret.ByTag, missing, large.ByTag), ["imagePullSecrets"] = new JsonArray(new JsonObject { ["name"] = Secret }) });
