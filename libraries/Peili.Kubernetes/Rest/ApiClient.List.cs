@@ -41,6 +41,7 @@ public sealed partial class ApiClient
         ResourceKind<T> kind, string path, ListOptions options, Func<T, T> trim, CancellationToken cancellationToken)
         where T : ApiObject
     {
+        // Unlike client-go, no resourceVersion=0: the server's cache ignores the limit then, and sends 5,000 nodes as one answer.
         var items = new List<T>();
         string? rest = null;
         while (true)
