@@ -11,6 +11,9 @@ namespace Peili.Containerd.Hosts;
 /// <param name="hostsDirectory">The directory that the agent writes.</param>
 public sealed class ConfigPathLink(HostRoot root, string list, string hostsDirectory)
 {
+    /// <summary>Ends the target of the agent's links. It does not change where they lead, and tells them from those of others.</summary>
+    private const string Mark = "/./.";
+
     /// <summary>The host's path of the link.</summary>
     public string Location { get; } = Path.TrimEndingDirectorySeparator(Path.GetFullPath(list, "/"));
 
@@ -28,17 +31,11 @@ public sealed class ConfigPathLink(HostRoot root, string list, string hostsDirec
             is { } foreign ? $"containerd would begin to use {foreign}, which it ignores now"
         : null;
 
-    /// <summary>Deletes a link. Anything else at its path stays.</summary>
-    internal static HostsChange? Delete(HostRoot root, string path)
+    /// <summary>Deletes the agent's links to a hosts directory, and the folders that held nothing else. It needs no state.</summary>
+    internal static IReadOnlyList<HostsChange> DeleteAll(HostRoot root, string hostsDirectory)
     {
-        var link = new FileInfo(PlaceOf(root, path));
-        if (link.LinkTarget is null)
-        {
-            return null;
-        }
-
-        link.Delete();
-        return new HostsChange(link.FullName, HostsAction.Removed);
+        var hosts = new DirectoryInfo(PlaceOf(root, Path.TrimEndingDirectorySeparator(hostsDirectory)));
+        return hosts.Parent is { Exists: true } parent ? [.. parent.GetFileSystemInfos($"{hosts.Name}:*").SelectMany(DeleteMarked)] : [];
     }
 
     /// <summary>Creates the link. It is relative, so that it is the same in a container.</summary>
@@ -46,8 +43,31 @@ public sealed class ConfigPathLink(HostRoot root, string list, string hostsDirec
     {
         var parent = Path.GetDirectoryName(Location)!;
         folders.Make(root.At(parent));
-        var link = Directory.CreateSymbolicLink(PlaceOf(root, Location), Path.GetRelativePath(parent, hostsDirectory));
+        var target = Path.TrimEndingDirectorySeparator(Path.GetRelativePath(parent, hostsDirectory)) + Mark;
+        var link = Directory.CreateSymbolicLink(PlaceOf(root, Location), target);
         return new HostsChange(link.FullName, HostsAction.Written, $"a link to {hostsDirectory}");
+    }
+
+    private static HostsChange[] DeleteMarked(FileSystemInfo entry)
+    {
+        if (entry.LinkTarget?.EndsWith(Mark, StringComparison.Ordinal) == true)
+        {
+            File.Delete(entry.FullName);
+            return [new HostsChange(entry.FullName, HostsAction.Removed)];
+        }
+
+        if (entry is not DirectoryInfo { LinkTarget: null } folder)
+        {
+            return [];
+        }
+
+        HostsChange[] changes = [.. folder.GetFileSystemInfos().SelectMany(DeleteMarked)];
+        if (changes.Length > 0 && !folder.EnumerateFileSystemInfos().Any())
+        {
+            folder.Delete();
+        }
+
+        return changes;
     }
 
     /// <summary>The place of the link itself, not of its target.</summary>

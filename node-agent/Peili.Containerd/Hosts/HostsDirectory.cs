@@ -18,7 +18,6 @@ public sealed class HostsDirectory
     private readonly string _state;
     private readonly string _backups;
     private readonly string _further;
-    private readonly string _link;
     private readonly FileOperations _files;
     private readonly MadeFolders _made;
     private readonly AuthorityFiles _authorities;
@@ -41,7 +40,6 @@ public sealed class HostsDirectory
         _backups = Path.Combine(_state, "hosts");
         _files = files;
         _further = Path.Combine(_backups, ".further");
-        _link = Path.Combine(_backups, ".link");
         _made = new MadeFolders(_backups, root, files);
         _authorities = new AuthorityFiles(Path.GetFullPath(statePath), root, files);
     }
@@ -242,8 +240,7 @@ public sealed class HostsDirectory
         if (edits.Link is { } link && failures.Count == 0)
         {
             // An earlier link belongs to another config_path.
-            DeleteLink();
-            AtomicFile.Write(_files, _link, Encoding.UTF8.GetBytes(link.Location), OwnerOnly);
+            changes.AddRange(ConfigPathLink.DeleteAll(_root, _hostPath));
             changes.Add(link.Create(_made));
         }
 
@@ -259,7 +256,7 @@ public sealed class HostsDirectory
         RefuseOtherFolder();
         RemoveLeftovers();
         ProbeFolder.DeleteAll(_path);
-        var link = DeleteLink();
+        var links = ConfigPathLink.DeleteAll(_root, _hostPath);
         string[] folders = [.. FoldersOf(_backups).Union(_root.FoldersIn(_hostPath).Where(IsMarked), StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         string[] dropped = read?.Any(folder => _root.IsSame(folder, _hostPath)) == true ? [.. ReadFurther().Where(folder => !read.Any(other => _root.IsSame(folder, other)))] : [];
         var planner = Planner(new HostsSettings { Registries = [], Hosts = [], FurtherFolders = dropped }, []);
@@ -268,7 +265,7 @@ public sealed class HostsDirectory
         var copies = (dropped.Length == 0 ? [] : folders).Select(Existing).Where(existing => existing is { Current: not null, IsMade: true })
             .Select(existing => (existing.Folder, Copy: planner.Copy(existing, $"{_hostPath}/{existing.Folder}"))).Where(found => found.Copy is not null).ToDictionary(found => found.Folder, found => found.Copy!, StringComparer.Ordinal);
         var changes = folders.Select((folder, index) => Counted(copies.TryGetValue(folder, out var copy) ? Keep(folder, copy) : Cleanup(folder), index, folders.Length, progress))
-            .Prepend(link).OfType<HostsChange>().ToArray();
+            .OfType<HostsChange>().Concat(links).ToArray();
         _made.Delete();
         if (changes.Any(change => change.Action == HostsAction.Left))
         {
@@ -285,18 +282,6 @@ public sealed class HostsDirectory
     {
         progress?.Invoke(index + 1, total);
         return done;
-    }
-
-    private HostsChange? DeleteLink()
-    {
-        if (!File.Exists(_link))
-        {
-            return null;
-        }
-
-        var change = ConfigPathLink.Delete(_root, File.ReadAllText(_link));
-        _files.Delete(_link);
-        return change;
     }
 
     private HostsChange Keep(string folder, HostsCopy copy)

@@ -19,12 +19,23 @@ public sealed class ConfigPathLinkTests : IDisposable
 
         _certs.Configure(Settings).ShouldHaveSingleItem().Path.ShouldBe(List);
 
-        new FileInfo(List).LinkTarget.ShouldBe("../../../certs.d");
+        new FileInfo(List).LinkTarget.ShouldBe("../../../certs.d/./.");
         File.ReadAllText($"{List}/_default/hosts.toml").ShouldContain(CertsDirectory.Entry.Url);
         _certs.Plan(Settings).IsEmpty.ShouldBeTrue();
         _certs.Cleanup();
         Directory.Exists($"{_certs.Path}:").ShouldBeFalse();
         Directory.GetFileSystemEntries(_certs.Path).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void The_link_is_removed_although_the_state_folder_is_lost()
+    {
+        _certs.Configure(Settings);
+        Directory.Delete(_certs.StatePath, recursive: true);
+
+        _certs.Cleanup().ShouldContain(new HostsChange(List, HostsAction.Removed));
+
+        Directory.Exists($"{_certs.Path}:").ShouldBeFalse();
     }
 
     [Theory]
@@ -48,7 +59,7 @@ public sealed class ConfigPathLinkTests : IDisposable
     public void A_link_of_somebody_else_stays()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(List)!);
-        Directory.CreateSymbolicLink(List, _certs.Path);
+        Directory.CreateSymbolicLink(List, "../../../certs.d");
 
         _certs.Configure(Settings);
         _certs.Cleanup();
