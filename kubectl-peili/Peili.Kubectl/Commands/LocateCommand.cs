@@ -11,7 +11,7 @@ internal static class LocateCommand
 {
     private static readonly Argument<string> s_image = new("IMAGE")
     {
-        Description = "Image name (redis:7, registry.example/team/app:1, host/repository@sha256:...) or digest.",
+        Description = "Image name (redis:7, registry.example/team/app:1, host/repository@sha256:...), or the digest of one blob.",
     };
 
     public static Command Create()

@@ -10,7 +10,7 @@ internal static class LocateCommand
 {
     private static readonly Argument<string> Reference = new("REF")
     {
-        Description = "Image name (redis:7, registry.example/team/app:1, host/repository@sha256:...) or digest.",
+        Description = "Image name (redis:7, registry.example/team/app:1, host/repository@sha256:...), or the digest of one blob.",
     };
 
     public static Command Create()

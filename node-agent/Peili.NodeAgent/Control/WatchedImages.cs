@@ -19,8 +19,8 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
     public WatchReply Watch(WatchRequest request)
     {
         _request = request;
-        kept.Set(request.Kept.Select(NameOf), request.Images.Select(NameOf));
-        filler.SetImages([.. request.Images.Select(NameOf)]);
+        kept.Set(request.Kept.Select(ImageName.SpellOut), request.Images.Select(ImageName.SpellOut));
+        filler.SetImages([.. request.Images.Select(ImageName.SpellOut)]);
         return new WatchReply();
     }
 
@@ -48,7 +48,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
 
     private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot, ContentStore? store)
     {
-        var names = request.Images.Select(NameOf).ToArray();
+        var names = request.Images.Select(ImageName.SpellOut).ToArray();
         var sizes = names.Distinct(StringComparer.Ordinal).ToDictionary(name => name, _ => 0L, StringComparer.Ordinal);
         foreach (var blob in snapshot.Digests)
         {
@@ -76,18 +76,6 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
 
         long[] totals = [.. names.Select(name => snapshot.TryResolve(name, out _) ? sizes[name] : 0)];
         return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, incomplete);
-    }
-
-    /// <summary>The name under which the kubelet has containerd keep an image: spelt out, and by digest without a tag.</summary>
-    private static string NameOf(string reference)
-    {
-        if (reference.IndexOf('@', StringComparison.Ordinal) is not (> 0 and var at))
-        {
-            return ImageName.SpellOut(reference);
-        }
-
-        var tagged = ImageName.SpellOut(reference[..at]);
-        return $"{tagged[..tagged.LastIndexOf(':')]}{reference[at..]}";
     }
 
     /// <summary>The lists have the order of the request. Incomplete has the name of each image that lacks layers, otherwise null.</summary>

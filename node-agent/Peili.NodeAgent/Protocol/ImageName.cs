@@ -21,14 +21,20 @@ internal static partial class ImageName
     }
 
     /// <summary>
-    /// Spells out what a person writes, as Docker reads it: <c>redis</c> is <c>docker.io/library/redis:latest</c>. What names a digest
-    /// stays as it is.
+    /// Spells out what a person writes, as Docker reads it: <c>redis</c> is <c>docker.io/library/redis:latest</c>. A digest replaces the
+    /// tag, as in the names that the kubelet gives images. A bare digest stays as it is.
     /// </summary>
     public static string SpellOut(string reference)
     {
-        if (reference.Contains('@') || reference.StartsWith("sha256:", StringComparison.Ordinal))
+        if (reference.StartsWith("sha256:", StringComparison.Ordinal))
         {
             return reference;
+        }
+
+        if (reference.IndexOf('@', StringComparison.Ordinal) is > 0 and var at)
+        {
+            var tagged = SpellOut(reference[..at]);
+            return $"{tagged[..tagged.LastIndexOf(':')]}{reference[at..]}";
         }
 
         var slash = reference.IndexOf('/');

@@ -42,6 +42,8 @@ internal sealed class GoldenHost : IDisposable
 
     public bool KeepsLayers { get; init; } = true;
 
+    public bool IsLayerDiskFull { get; init; }
+
     public string ExpectedFlavor => Text("flavor")!;
 
     public FlavorVerdict ExpectedVerdict => Enum.Parse<FlavorVerdict>(Text("verdict")!);
@@ -59,6 +61,7 @@ internal sealed class GoldenHost : IDisposable
         Flavor = Flavor,
         Release = Release,
         KeepsLayers = KeepsLayers,
+        IsLayerDiskFull = IsLayerDiskFull,
         Startup = startup,
         Daemon = daemon,
         SocketPath = Flavor.Paths.Socket ?? "",

@@ -74,6 +74,17 @@ public sealed class GoldenHostTests
         Planner(host).Make().Edits.ShouldBeEmpty();
     }
 
+    [Fact]
+    public void A_full_disk_is_reported_and_is_no_reason_to_have_containerd_keep_every_layer()
+    {
+        using var host = new GoldenHost("kind") { IsLayerDiskFull = true };
+
+        var finding = host.Check().Findings.Single(finding => finding.Reason == Finding.LayersDiscarded);
+
+        finding.Severity.ShouldBe(FindingSeverity.Information);
+        finding.Message.ShouldContain("Free disk space");
+    }
+
     [Theory]
     [MemberData(nameof(Discarding))]
     [InlineData("talos")]

@@ -20,7 +20,8 @@ public sealed class ImageNameTests
     [InlineData("registry.example/a/b", "registry.example/a/b:latest")]
     [InlineData("[fd00::1]:5000/x", "[fd00::1]:5000/x:latest")]
     [InlineData(Digest, Digest)]
-    [InlineData("x@" + Digest, "x@" + Digest)]
+    [InlineData("x@" + Digest, "docker.io/library/x@" + Digest)]
+    [InlineData("localhost:5000/x:1@" + Digest, "localhost:5000/x@" + Digest)]
     [InlineData("registry.example/x@" + Digest, "registry.example/x@" + Digest)]
     public void A_name_is_spelt_out_as_Docker_reads_it(string reference, string name) => ImageName.SpellOut(reference).ShouldBe(name);
 
