@@ -154,18 +154,6 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
     /// <summary>The names of the peers that failed and have not answered a probe since.</summary>
     public IReadOnlyList<string> GetAvoided() => Read(core => core.Avoided.Names());
 
-    /// <summary>Asks a member over TCP whether it is there, and whether it is still the same process.</summary>
-    /// <param name="name">Its node name.</param>
-    /// <param name="patience">How long to wait for its answer.</param>
-    /// <returns>False when it does not answer, or is no live member.</returns>
-    public Task<bool> ReachAsync(string name, TimeSpan patience)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Reach(name, patience, ended.SetResult);
-        return ended.Task;
-    }
-
     /// <summary>Returns the measured round trip to a member, or to all members together if it has no sample yet.</summary>
     /// <param name="name">Its node name.</param>
     public RoundTripTime GetRoundTrip(string name) => Read(core => core.View.RoundTripOf(core.View.FindLive(name)));

@@ -1,15 +1,14 @@
 using System.Net;
 using System.Security.Cryptography;
-using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.Operator.Agents;
 using Peili.Operator.Installation;
@@ -21,7 +20,8 @@ namespace Peili.Page.Tests;
 /// <summary>How a page that is open learns of a cold start, from agents as they run.</summary>
 public sealed class ColdStartWatchTests : IAsyncDisposable
 {
-    private static readonly Digest s_blob = DigestOf("layer");
+    private static readonly byte[] s_content = new byte[2000];
+    private static readonly Digest s_blob = Digest.Of(SHA256.HashData(s_content));
 
     private readonly TestDirectory _files = new();
     private readonly Authority _authority = Authority.Create(DateTimeOffset.UtcNow);
@@ -42,20 +42,20 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
         await RoundsAsync(watch, 3);
         watch.Look().ShouldBeEmpty();
 
-        var leases = first.Services.GetRequiredService<Leases>();
+        var sessions = first.Services.GetRequiredService<BlobSessions>();
         var before = await VersionAsync(client, first);
-        leases.BecomeOrigin(leases.Begin(s_blob, "docker.io", "library/app"), 1000);
-        leases.SeeHerd();
+        await first.ReceiveAsync(s_content, 1000);
+        sessions.MarkShared();
         await Eventually.IsTrueAsync(async () => await VersionAsync(client, first) > before, "the origin has others hear of it");
-        second.Services.GetRequiredService<Leases>().Begin(s_blob, "docker.io", "library/app").Path = ["a"];
-        third.Services.GetRequiredService<Leases>().Begin(s_blob, "docker.io", "library/app").Path = ["a", "b"];
+        await second.ReceiveAsync(s_content, 0, "a");
+        await third.ReceiveAsync(s_content, 0, "a", "b");
         Admit(first, "b");
         Admit(second, "c");
 
         await Eventually.IsTrueAsync(
             async () =>
             {
-                leases.SeeHerd();
+                sessions.MarkShared();
                 await RoundsAsync(watch, 1);
                 return watch.Look().Count == 3;
             },
@@ -82,13 +82,12 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
     {
         var node = await StartAsync("a");
         using var client = Client();
-        var leases = node.Services.GetRequiredService<Leases>();
-        leases.BecomeOrigin(leases.Begin(s_blob, "docker.io", "library/app"), 1000);
+        await node.ReceiveAsync(s_content, 1000);
         (await client.StatusAsync(node.Peer, TestContext.Current.CancellationToken)).ColdStart.ShouldBeEmpty();
 
         for (var number = 0; number < 12; number++)
         {
-            leases.Begin(DigestOf($"layer {number}"), "docker.io", "library/app").Path = ["b"];
+            await node.ReceiveAsync(new byte[3000 + number], 0, "b");
         }
 
         var status = await client.StatusAsync(node.Peer, TestContext.Current.CancellationToken);
@@ -108,8 +107,6 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
         _files.Dispose();
         _stopping.Dispose();
     }
-
-    private static Digest DigestOf(string text) => Digest.Of(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     private static void Admit(PageNode parent, string child) =>
         parent.Services.GetRequiredService<Admission>().TryAdmit(child, AnnouncedKeys.Of(s_blob), 0, () => 1000, []).Verdict.ShouldBe(AdmissionVerdict.Admitted);

@@ -21,7 +21,8 @@ internal static class RelayArguments
 
     private static readonly Option<TimeSpan?> Wait = new("--relay-wait")
     {
-        Description = $"Maximum wait for the first byte from another node, for all layers of an image together. Capped at 20s (default: {Defaults.Wait.TotalSeconds}s).",
+        Description = "Maximum wait of a pull for nodes that show no sign of life, capped at 20s. A value below the default also limits "
+            + $"the wait for a node that is still downloading (default: {Defaults.Wait.TotalSeconds}s).",
         HelpName = "DURATION",
         CustomParser = ParseWait,
     };

@@ -8,7 +8,7 @@ internal sealed record RelayOptions
     /// <summary>False with --relay=off: this node neither streams from those that are fetching, nor is streamed from while it fetches.</summary>
     public bool IsOn { get; init; } = true;
 
-    /// <summary>How long the blobs of one image together wait for a byte; of more than 20 s that much counts.</summary>
+    /// <summary>The longest wait of a pull for silent nodes. Below its default it also limits the wait for a live origin.</summary>
     public TimeSpan Wait { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Bytes a second below which another source is looked for; 0 for none.</summary>

@@ -3,13 +3,13 @@ using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
@@ -26,7 +26,7 @@ internal sealed class NodeStatus(
     ClusterOverlay overlay,
     ClusterKeysFile keys,
     TransferStatistics transfers,
-    Leases leases,
+    BlobSessions sessions,
     RelayRoles roles,
     WatchedImages images,
     KeptLayers layers,
@@ -91,7 +91,7 @@ internal sealed class NodeStatus(
             Loaded = new Loaded(),
             Address = overlay.AdvertisedAddress?.ToString() ?? string.Empty,
             Zone = overlay.Zone,
-            LeadsColdStart = leases.Load > 0,
+            LeadsColdStart = sessions.Load > 0,
             Check = checker.Report is { } report ? CheckOf(report) : null,
         };
         images.Report(status);

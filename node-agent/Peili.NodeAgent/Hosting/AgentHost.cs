@@ -2,10 +2,10 @@ using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Hosting;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
@@ -14,9 +14,11 @@ using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Operations.Page;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Registry.Lists;
 using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
@@ -117,24 +119,24 @@ internal static class AgentHost
         services.AddSingleton<BlobSender>();
         services.AddSingleton<LocalSender>();
         services.AddSingleton<PeerOpener>();
-        services.AddSingleton<PullPolicy>();
+        services.AddSingleton(new FetchPolicy(options.Relay));
+        services.AddSingleton<PullTable>();
         services.AddSingleton<PullRetries>();
-        services.AddSingleton<PeerServices>();
+        services.AddSingleton<FetchServices>();
         services.AddSingleton<WrongContent>();
         services.AddSingleton<BufferedRelay>();
-        services.AddSingleton<FetchMemory>();
+        services.AddSingleton<MemoryBudget>();
         services.AddSingleton<StreamingRelay>();
         services.AddSingleton<RefusalCheck>();
         services.AddSingleton<Salvage>();
-        services.AddSingleton<PieceRelay>();
         services.AddSingleton<BlobRelay>();
 
         services.AddSingleton<GrowingBlobs>();
         services.AddSingleton<RelayCounters>();
-        services.AddSingleton<Leases>();
+        services.AddSingleton<BlobSessions>();
+        services.AddSingleton<IngestFollower>();
         services.AddSingleton(provider => new UploadRate(options.Relay.UploadRate, provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton(new Admission(options.Relay.Uploads));
-        services.AddSingleton<ColdStartServices>();
         services.AddSingleton<GrowingSender>();
         services.AddSingleton<RelayServer>();
 
@@ -172,11 +174,7 @@ internal static class AgentHost
         services.AddLoop<ImageStoreWatcher>("containerd watcher", watcher => watcher.RunAsync);
         services.AddLoop<ClusterOverlay>("overlay", overlay => overlay.RunAsync);
         services.AddLoop<Announcer>("announcements", announcer => announcer.RunAsync);
-        if (options.Relay.IsOn)
-        {
-            services.AddLoop<Leases>("leases", leases => leases.RunAsync);
-        }
-
+        services.AddLoop<IngestFollower>("ingests", follower => follower.RunAsync);
         services.AddSingleton<ReadyAnnouncement>();
         services.AddLoop<ReadyAnnouncement>("ready announcement", announcement => announcement.RunAsync);
         services.AddSingleton<RestingMemory>();

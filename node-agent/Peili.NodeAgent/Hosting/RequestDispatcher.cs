@@ -4,7 +4,7 @@ using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
-using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Hosting;

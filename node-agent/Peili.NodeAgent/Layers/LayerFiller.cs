@@ -2,9 +2,9 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Peili.AgentApi;
 using Peili.Containerd;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Layers;
 
@@ -16,7 +16,8 @@ internal sealed partial class LayerFiller(
     ContainerdClient containerd,
     LayerKeeper keeper,
     RegistryPolicy policy,
-    PeerServices peers,
+    PeerOpener peers,
+    PeerHealth health,
     PeerClient client,
     TimeProvider time,
     ILogger<LayerFiller> logger)
@@ -124,7 +125,7 @@ internal sealed partial class LayerFiller(
         {
             using var stall = new CancellationTokenSource(s_stall, time);
             using var opening = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
-            using var answer = await client.SendAsync(HttpMethod.Get, peer, request, range: null, opening.Token, handshake: s_stall);
+            using var answer = await client.SendAsync(HttpMethod.Get, peer, request, range: null, opening.Token);
             stall.CancelAfter(Timeout.InfiniteTimeSpan);
             if (answer.Outcome != PeerOutcome.Found || answer.TotalLength != layer.Size)
             {
@@ -139,7 +140,7 @@ internal sealed partial class LayerFiller(
             }
             catch (InvalidDataException)
             {
-                peers.Health.ReportWrongBlob(peer, layer.Digest);
+                health.ReportWrongBlob(peer, layer.Digest);
             }
             catch (IOException exception)
             {

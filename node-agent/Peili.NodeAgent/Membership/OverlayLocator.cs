@@ -10,9 +10,6 @@ namespace Peili.NodeAgent.Membership;
 /// <summary>Finds holders in the overlay's directory.</summary>
 internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upstream, AgentMeters meters, TimeProvider time) : IPeerLocator
 {
-    /// <summary>Who lives answers in milliseconds; a new connection costs three round trips.</summary>
-    private static readonly TimeSpan ReachPatience = TimeSpan.FromMilliseconds(500);
-
     private static readonly KeyValuePair<string, object?>[] OutcomeLabels =
         [.. Enum.GetValues<LookupOutcome>().Select(outcome => new KeyValuePair<string, object?>("outcome", Labels.Of(outcome)))];
 
@@ -22,7 +19,7 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
         "How long a pull waited for the directory's answer, by what that was.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.02, 0.05, 0.1] });
 
-    public async ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken)
     {
         if (overlay.Node is not { } node || cancellationToken.IsCancellationRequested)
         {
@@ -35,7 +32,7 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
             var key = AnnouncedKeys.Of(request);
             var registry = request.Registry;
             var result = await PatientLookup.FindAsync(
-                () => node.LookupAsync(key, isThorough: registry is not null && upstream.IsDown(registry), cancellationToken),
+                () => node.LookupAsync(key, isThorough || (registry is not null && upstream.IsDown(registry)), cancellationToken),
                 () => registry is not null && upstream.MayBeDown(registry),
                 time,
                 cancellationToken);
@@ -50,5 +47,5 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
 
     public bool Avoid(Peer peer) => overlay.Node?.ReportFailure(peer.Name) == true;
 
-    public async ValueTask<bool> IsThereAsync(Peer peer) => overlay.Node is not { } node || await node.ReachAsync(peer.Name, ReachPatience);
+    public RoundTripTime RoundTripOf(Peer peer) => overlay.Node?.GetRoundTrip(peer.Name) ?? default;
 }

@@ -5,13 +5,14 @@ using OpenTelemetry.Resources;
 using Peili.Containerd;
 using Peili.Hosting;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
 using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Transfers;
@@ -37,7 +38,7 @@ internal sealed class AgentMetrics : IDisposable
         TransferStatistics transfers,
         RequestCounters requests,
         RelayCounters relay,
-        Leases leases,
+        BlobSessions sessions,
         Admission admission,
         Readiness readiness,
         ImageStoreWatcher watcher,
@@ -50,7 +51,7 @@ internal sealed class AgentMetrics : IDisposable
         HostsKeeper? hosts = null)
     {
         TransferMetrics.Add(meters.Agent, transfers, requests);
-        RelayMetrics.Add(meters.Agent, relay, leases, admission);
+        RelayMetrics.Add(meters.Agent, relay, sessions, admission);
         NodeMetrics.Add(meters.Agent, readiness, watcher, checker, refusals, credentials, hosts);
         meters.Agent.CreateObservableGauge(
             "peili.agent.layers.kept", () => layers.Bytes, "By",

@@ -1,3 +1,5 @@
+using Peili.NodeAgent.Pulls;
+
 namespace Peili.NodeAgent.Operations;
 
 /// <summary>What an agent says of itself at <c>/status</c>.</summary>
@@ -12,6 +14,7 @@ namespace Peili.NodeAgent.Operations;
 /// <param name="Started">When the agent was started.</param>
 /// <param name="LastMirrored">When the last transfer between this node and another ended; null for never.</param>
 /// <param name="Upstreams">Upstream registries that the agent has tested; null from agents before 0.3.0.</param>
+/// <param name="Pulls">The recent pulls, the newest first; null from agents before 0.3.0.</param>
 internal sealed record AgentStatus(
     string Version,
     string NodeName,
@@ -23,4 +26,5 @@ internal sealed record AgentStatus(
     IReadOnlyList<TransferStatus> Active,
     DateTimeOffset? Started = null,
     DateTimeOffset? LastMirrored = null,
-    IReadOnlyList<UpstreamReport>? Upstreams = null);
+    IReadOnlyList<UpstreamReport>? Upstreams = null,
+    IReadOnlyList<PullReport>? Pulls = null);

@@ -1,30 +1,26 @@
-using Peili.NodeAgent.ColdStart;
+using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Pulls;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Operations;
 
 /// <summary>Says what this node's part in the fetch of a blob is.</summary>
-internal sealed class RelayRoles(Leases leases, GrowingBlobs blobs, Admission admission)
+internal sealed class RelayRoles(BlobSessions sessions, Admission admission)
 {
     /// <summary>As things stand.</summary>
-    public RelayRole Of(Lease lease)
-    {
-        var blob = blobs.Find(lease.Digest);
-        return new RelayRole(
-            lease.Digest.ToString(),
-            lease.Registry,
-            lease.Repository,
-            lease.IsOrigin,
-            lease.Path,
-            admission.ChildrenOf(AnnouncedKeys.Of(lease.Digest)),
-            blob?.Length ?? lease.Mark,
-            blob?.Total ?? 0);
-    }
+    public RelayRole Of(BlobSession session) => new(
+        session.Digest.ToString(),
+        session.Pull?.Registry ?? "",
+        session.Pull?.Repository ?? "",
+        session.IsOrigin,
+        session.Path,
+        admission.ChildrenOf(AnnouncedKeys.Of(session.Digest)),
+        session.Ingest.State == GrowingBlobState.Committed ? session.Ingest.Total : session.Ingest.Length,
+        session.Ingest.Total);
 
     /// <summary>What this node fetches together with others, and what it did in the last seconds: that is complete.</summary>
-    public IEnumerable<RelayRole> Shared() =>
-        leases.All.Where(IsShared).Select(Of).Concat(leases.JustFetched.Where(IsShared).Select(lease => Of(lease) with { Bytes = lease.Mark, Total = lease.Mark }));
+    public IEnumerable<RelayRole> Shared() => sessions.Active.Concat(sessions.JustCommitted).Where(IsShared).Select(Of);
 
-    private bool IsShared(Lease lease) => lease.Path.Count > 0 || (lease.IsOrigin && leases.IsHerd);
+    private bool IsShared(BlobSession session) => session.Path.Count > 0 || (session.IsOrigin && sessions.IsShared);
 }

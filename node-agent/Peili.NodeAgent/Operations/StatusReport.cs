@@ -1,11 +1,11 @@
 using System.Net;
 using Peili.Containerd;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
@@ -20,8 +20,9 @@ internal sealed class StatusReport(
     OverlayReport overlay,
     OtherMembers others,
     TransferStatistics statistics,
-    Leases leases,
     KeptLayers layers,
+    BlobSessions sessions,
+    PullTable pulls,
     RelayRoles roles,
     Admission admission,
     RegistryHealth health,
@@ -37,11 +38,12 @@ internal sealed class StatusReport(
         overlay.Read(),
         new TransferTotals(
             statistics.LocalBytes, statistics.PeerBytes, statistics.UploadedBytes, statistics.Misses, statistics.Resumptions, statistics.WrongDigests),
-        new RelayStatus(leases.Origins, admission.Count, [.. leases.All.Select(roles.Of)]),
+        new RelayStatus(sessions.Origins, admission.Count, [.. sessions.Active.Select(roles.Of)]),
         [.. statistics.Active.Select(StatusOf)],
         _started,
         statistics.LastMirrored,
-        UpstreamReports.Of(health.Snapshot()));
+        UpstreamReports.Of(health.Snapshot()),
+        pulls.List());
 
     private ContainerdStatus Containerd()
     {

@@ -1,16 +1,20 @@
 using Peili.NodeAgent.Protocol;
+using Peili.Overlay;
 
 namespace Peili.NodeAgent.Peers;
 
-/// <summary>Says which peers hold a content.</summary>
+/// <summary>Finds the peers that hold a content.</summary>
 internal interface IPeerLocator
 {
-    /// <summary>Finds holders, best first. Bounded by itself; an empty list is a miss, never an exception.</summary>
-    ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, CancellationToken cancellationToken);
+    /// <summary>Finds holders, best first. It has its own timeout, and returns an empty list for a miss.</summary>
+    /// <param name="request">The content.</param>
+    /// <param name="isThorough">True if the pull may fail unless a holder is found.</param>
+    /// <param name="cancellationToken">Fires when the client leaves.</param>
+    ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken);
 
-    /// <summary>Offers a peer that failed no more until it answers a probe. False when it is avoided already, or unknown.</summary>
+    /// <summary>Stops offering a peer until it answers a probe. Returns false if it is unknown or already avoided.</summary>
     bool Avoid(Peer peer);
 
-    /// <summary>Asks a peer that has fallen silent whether it is there at all. Bounded by itself.</summary>
-    ValueTask<bool> IsThereAsync(Peer peer);
+    /// <summary>Returns the measured round trip to a peer.</summary>
+    RoundTripTime RoundTripOf(Peer peer);
 }

@@ -43,6 +43,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>Nodes that a peer names which has enough to do.</summary>
     public IReadOnlyList<string> Instead { get; private init; } = [];
 
+    /// <summary>The bytes that a peer has of a blob, if it refused the request; 0 if it did not report them.</summary>
+    public long Received { get; private init; }
+
     public static PeerAnswer Of(Peer peer, PeerOutcome outcome, string? reason = null) => new(peer, outcome, reason);
 
     /// <summary>Reads status and headers. Takes the response over, and disposes it unless the outcome is <see cref="PeerOutcome.Found"/>.</summary>
@@ -58,7 +61,11 @@ internal sealed class PeerAnswer : IDisposable
                 && range?.Of(total)?.Offset == from => Found(peer, response, total, from),
             404 => Of(peer, PeerOutcome.Absent),
             503 when response.Headers.Contains(RelayHeaders.Instead) =>
-                new PeerAnswer(peer, PeerOutcome.Refused, null) { Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead) },
+                new PeerAnswer(peer, PeerOutcome.Refused, null)
+            {
+                Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead),
+                Received = RelayHeaders.ReadReceived(response),
+            },
             416 when range is not null => new PeerAnswer(peer, PeerOutcome.RangeNotSatisfiable, null) { TotalLength = response.Content.Headers.ContentRange?.Length ?? 0 },
             var status => Of(peer, PeerOutcome.Failed, $"unexpected answer, HTTP status {status}"),
         };

@@ -16,6 +16,7 @@ internal readonly record struct Answer(RequestOutcome Outcome, RegistryError? Er
     {
         TransferOutcome.Complete => RequestOutcome.Hit,
         TransferOutcome.NotFound => RequestOutcome.Miss,
+        TransferOutcome.Yielded => RequestOutcome.Redirected,
         TransferOutcome.ClientGone => RequestOutcome.Abandoned,
         _ => RequestOutcome.Failure,
     });

@@ -29,6 +29,12 @@ internal static class RegistryResponses
     public static ContentSlice? Begin(MirrorRequest request, Digest digest, string contentType, long length)
     {
         var response = request.Response;
+        if (response.HasStarted)
+        {
+            // The headers were sent during a long wait.
+            return request.Range?.Of(length) ?? new ContentSlice(0, length);
+        }
+
         response.Headers["Docker-Content-Digest"] = digest.ToString();
         response.Headers.AcceptRanges = "bytes";
         response.ContentType = contentType;

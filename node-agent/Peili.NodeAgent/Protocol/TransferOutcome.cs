@@ -15,6 +15,9 @@ internal enum TransferOutcome
     /// <summary>The bytes did not have the digest; the last ones were withheld, of a small content all.</summary>
     WrongDigest,
 
+    /// <summary>Ended without a byte, so that containerd frees a download slot and asks again.</summary>
+    Yielded,
+
     /// <summary>The client left, or stopped reading.</summary>
     ClientGone,
 }

@@ -1,5 +1,5 @@
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Registry;
 /// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
 /// </summary>
 internal sealed class NameResolution(
-    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, AdoptedTags adopted, PeerServices peers)
+    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, AdoptedTags adopted, PeerOpener peers)
 {
     /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
     public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
@@ -35,7 +35,7 @@ internal sealed class NameResolution(
         {
             // Only for what the cluster holds does it matter whether the registry answers.
             var isSuspect = WasReferred(request) || IsSecondQuestion(request);
-            if (!isHere && (await peers.LocateAsync(question, request.Http.RequestAborted)).Count == 0)
+            if (!isHere && (await peers.LocateAsync(question, request.Http.RequestAborted, isSuspect)).Count == 0)
             {
                 if (isSuspect && question.Registry is { } registry)
                 {

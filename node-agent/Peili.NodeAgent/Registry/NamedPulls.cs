@@ -1,6 +1,6 @@
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Registry;
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
 internal sealed class NamedPulls(
-    ResolutionPolicy policy, KeptImages kept, RegistryAccess access, RegistryTags registries, LocalContent local, PeerServices peers)
+    ResolutionPolicy policy, KeptImages kept, RegistryAccess access, RegistryTags registries, LocalContent local, PeerOpener peers)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,

@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http.Features;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Registry;
 /// Redirects each step of containerd's name resolution to the registry, unless the cluster has to answer. Never a download.
 /// </summary>
 internal sealed class ReferralEndpoint(
-    Referrals referrals, ResolutionPolicy resolution, RegistryHealth health, LocalContent local, PeerServices peers,
+    Referrals referrals, ResolutionPolicy resolution, RegistryHealth health, LocalContent local, PeerOpener peers,
     PullRetries retries, AdoptedTags adopted, RequestCounters requests)
 {
     private const int MaxReasonLength = 300;

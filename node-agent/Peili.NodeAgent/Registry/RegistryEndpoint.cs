@@ -1,10 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry.Lists;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
@@ -26,9 +28,9 @@ internal sealed partial class RegistryEndpoint(
     RelayServer relayServer,
     RefusalCheck refusals,
     PullRetries retries,
-    Leases leases,
     PulledManifests pulled,
     KeptLayers kept,
+    BlobSessions sessions,
     TransferStatistics statistics,
     RequestCounters requests,
     ProbeLog probes,
@@ -190,17 +192,18 @@ internal sealed partial class RegistryEndpoint(
             }
         }
 
-        if (request is { Listener: Listener.Peer, IsHead: false, Content.Digest: { } digest })
+        if (request is { Listener: Listener.Peer, Content.Digest: { } digest })
         {
-            leases.SeeAsked(digest);
             kept.Touch(digest);
+            sessions.OnPeerRequest(digest);
             if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
             {
                 return await relayServer.AnswerAsync(request, digest, question);
             }
         }
 
-        if (request is { Listener: Listener.Registry, IsHead: true, Content.Path.Kind: ContentKind.Manifest })
+        if (request is { Listener: Listener.Registry, Content.Path.Kind: ContentKind.Manifest }
+            and ({ IsHead: true } or { Content.Digest: null }))
         {
             retries.OnResolution(request.Content);
         }

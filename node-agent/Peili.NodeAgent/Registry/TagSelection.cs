@@ -1,8 +1,9 @@
 using Peili.Containerd;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
 
@@ -11,7 +12,7 @@ namespace Peili.NodeAgent.Registry;
 /// complete for this node's platform. Every node compares the same holders, so all get the same digest.
 /// </summary>
 internal sealed class TagSelection(
-    LocalTags localTags, AdoptedTags adopted, PeerServices peers, PeerClient client, OtherMembers members, TimeProvider time)
+    LocalTags localTags, AdoptedTags adopted, PeerOpener peers, OtherMembers members)
 {
     /// <summary>The most holders that one lookup returns. Fewer are all there are.</summary>
     private const int LookupSize = 3;
@@ -22,9 +23,6 @@ internal sealed class TagSelection(
     /// <summary>In larger clusters each lookup draws another sample of the holders.</summary>
     private const int SampleLookups = 16;
 
-    /// <summary>A live peer responds within milliseconds, also over a new connection.</summary>
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
-
     /// <summary>Returns the digest; null if no holder responds.</summary>
     /// <param name="request">The request for a tag.</param>
     /// <param name="local">The tag's digest on this node; null if it has none.</param>
@@ -32,9 +30,7 @@ internal sealed class TagSelection(
     public async Task<Digest?> SelectAsync(ContentRequest request, Digest? local, CancellationToken cancellationToken)
     {
         var holders = await FindHoldersAsync(request, cancellationToken);
-        using var deadline = new CancellationTokenSource(s_timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var answers = Task.WhenAll(holders.Select(holder => AskAsync(holder, request, either.Token)));
+        var answers = Task.WhenAll(holders.Select(holder => AskAsync(holder, request, cancellationToken)));
         var own = local is { } digest
             ? await localTags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
             : null;
@@ -69,9 +65,8 @@ internal sealed class TagSelection(
 
     private async Task<TagVersion?> AskAsync(Peer peer, ContentRequest request, CancellationToken cancellationToken)
     {
-        using var answer = await client.SendAsync(
-            HttpMethod.Head, peer, request, range: null, cancellationToken, handshake: s_timeout,
-            architecture: PlatformContent.NodeArchitecture);
+        var head = new PeerRequest(HttpMethod.Head, request, ProbeTiming.Prompt) { Architecture = PlatformContent.NodeArchitecture };
+        using var answer = (await peers.SendAsync(head, peer, cancellationToken)).Answer;
         return answer is { Outcome: PeerOutcome.Found, Digest: { } digest } ? TagVersion.Parse(digest, answer.TagVersion) : null;
     }
 }

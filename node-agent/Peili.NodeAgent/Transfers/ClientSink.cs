@@ -1,38 +1,32 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
 
-/// <summary>The client's end of a transfer: Kestrel's own buffers are filled in place, and a client that stops reading is noticed.</summary>
-internal sealed class ClientSink(MirrorRequest request, StallWatch watch)
+/// <summary>The client's end of a transfer. It fills Kestrel's own buffers in place, and notices a client that stops reading.</summary>
+internal sealed class ClientSink(MirrorRequest request, StallWatch watch, MemoryBudget memory) : IDisposable
 {
     private readonly PipeWriter _writer = request.Response.BodyWriter;
+    private bool _hasBlock;
 
-    /// <summary>Memory to put the next bytes in, exactly <paramref name="length"/> long.</summary>
-    public Memory<byte> Lease(int length) => _writer.GetMemory(length)[..length];
+    /// <summary>Returns memory for the next bytes: one block at most, and a small one while the budget is used up.</summary>
+    public Memory<byte> Lease(long maxLength)
+    {
+        _hasBlock = _hasBlock || (maxLength > MemoryBudget.MinBlock && memory.TryReserve(TransferLimits.Block));
+        var length = (int)Math.Min(maxLength, _hasBlock ? TransferLimits.Block : MemoryBudget.MinBlock);
+        return _writer.GetMemory(length)[..length];
+    }
 
-    /// <summary>Sends the first <paramref name="length"/> bytes of the last lease. False when the client is gone.</summary>
-    public ValueTask<bool> SendLeasedAsync(int length)
+    /// <summary>Sends the first bytes of the last lease. Returns false if the client is gone.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> SendLeasedAsync(int length)
     {
         _writer.Advance(length);
-        return FlushAsync();
-    }
-
-    /// <summary>Sends bytes from elsewhere. False when the client is gone.</summary>
-    public ValueTask<bool> SendAsync(ReadOnlySpan<byte> bytes)
-    {
-        _writer.Write(bytes);
-        return FlushAsync();
-    }
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<bool> FlushAsync()
-    {
         try
         {
-            await _writer.FlushAsync(watch.Begin(TransferLimits.ClientStall));
+            await _writer.FlushAsync(watch.Begin(TransferTiming.MaxSilence));
         }
         catch (OperationCanceledException)
         {
@@ -45,4 +39,23 @@ internal sealed class ClientSink(MirrorRequest request, StallWatch watch)
 
         return !request.IsAbandoned;
     }
+
+    /// <summary>Sends bytes block by block. Returns false if the client is gone.</summary>
+    public async ValueTask<bool> SendAsync(ReadOnlyMemory<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            var block = Lease(bytes.Length);
+            bytes[..block.Length].CopyTo(block);
+            bytes = bytes[block.Length..];
+            if (!await SendLeasedAsync(block.Length))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    public void Dispose() => memory.Release(_hasBlock ? TransferLimits.Block : 0);
 }

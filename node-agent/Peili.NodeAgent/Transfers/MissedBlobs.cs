@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;
@@ -11,9 +12,6 @@ namespace Peili.NodeAgent.Transfers;
 internal sealed class MissedBlobs(RegistryTraffic traffic, TimeProvider time)
 {
     private const int MostBlobs = 4096;
-
-    /// <summary>A pull that takes longer than this is not waited for.</summary>
-    private static readonly TimeSpan Memory = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<Digest, Missed> _missed = new();
 
@@ -52,7 +50,7 @@ internal sealed class MissedBlobs(RegistryTraffic traffic, TimeProvider time)
     {
         foreach (var (digest, missed) in _missed)
         {
-            if (time.GetElapsedTime(missed.At) > Memory)
+            if (time.GetElapsedTime(missed.At) > TransferTiming.MaxDownload)
             {
                 _missed.TryRemove(digest, out _);
             }

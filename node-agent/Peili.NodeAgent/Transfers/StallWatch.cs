@@ -1,46 +1,41 @@
+using Peili.NodeAgent.Common;
+
 namespace Peili.NodeAgent.Transfers;
 
 /// <summary>
-/// Bounds every wait of one transfer with a single timer: a pending wait longer than its limit is cancelled, and one for somebody who is
-/// gone earlier. Costs a few field writes a block, where a timer per wait would cost an allocation and a lock each.
+/// Bounds every wait of one transfer with a single timer. That costs a few field writes a block, where a timer for each wait would cost an
+/// allocation and a lock.
 /// </summary>
 internal sealed class StallWatch : IDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
-
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
 
     // Neither linked nor timed, so nothing is lost when the last one is left to the garbage collector; disposing it would race with the timer.
     private CancellationTokenSource _cut = new();
     private long _deadline = long.MaxValue;
-    private long _doubtAt = long.MaxValue;
-    private Func<ValueTask<bool>>? _isThere;
+    private long _askAt = long.MaxValue;
+    private Func<ValueTask<bool>>? _keepWaiting;
 
     public StallWatch(TimeProvider time)
     {
         _time = time;
-        _timer = time.CreateTimer(static state => ((StallWatch)state!).Check(), this, Period, Period);
+        _timer = time.CreateTimer(static state => ((StallWatch)state!).Check(), this, TransferTiming.Tick, TransferTiming.Tick);
     }
 
-    /// <summary>Whether the wait that was cancelled last was for somebody who was not there any more.</summary>
-    public bool WasForNobody { get; private set; }
-
-    /// <summary>
-    /// A wait begins. The token fires should it outlast <paramref name="limit"/>, or, where it has lasted for
-    /// <see cref="TransferLimits.PeerDoubt"/>, when <paramref name="isThere"/> says no.
-    /// </summary>
-    public CancellationToken Begin(TimeSpan limit, Func<ValueTask<bool>>? isThere = null)
+    /// <summary>Begins a wait, and returns the token that ends it.</summary>
+    /// <param name="limit">The timeout.</param>
+    /// <param name="keepWaiting">Called each heartbeat of the wait. It ends the wait by returning false.</param>
+    public CancellationToken Begin(TimeSpan limit, Func<ValueTask<bool>>? keepWaiting = null)
     {
         if (_cut.IsCancellationRequested)
         {
             _cut = new CancellationTokenSource();
-            WasForNobody = false;
         }
 
         var now = _time.GetTimestamp();
-        _isThere = isThere;
-        Volatile.Write(ref _doubtAt, isThere is null ? long.MaxValue : now + TicksOf(TransferLimits.PeerDoubt));
+        _keepWaiting = keepWaiting;
+        Volatile.Write(ref _askAt, keepWaiting is null ? long.MaxValue : now + TicksOf(TransferTiming.Heartbeat));
         Volatile.Write(ref _deadline, now + TicksOf(limit));
         return _cut.Token;
     }
@@ -48,7 +43,7 @@ internal sealed class StallWatch : IDisposable
     /// <summary>The wait is over.</summary>
     public void End()
     {
-        Volatile.Write(ref _doubtAt, long.MaxValue);
+        Volatile.Write(ref _askAt, long.MaxValue);
         Volatile.Write(ref _deadline, long.MaxValue);
     }
 
@@ -62,32 +57,35 @@ internal sealed class StallWatch : IDisposable
     private void Check()
     {
         var deadline = Volatile.Read(ref _deadline);
-        var doubtAt = Volatile.Read(ref _doubtAt);
+        var askAt = Volatile.Read(ref _askAt);
         var now = _time.GetTimestamp();
         if (now > deadline)
         {
-            Cut(deadline, isGone: false);
+            Cut(deadline);
         }
-        else if (now > doubtAt && _isThere is { } isThere && Interlocked.CompareExchange(ref _doubtAt, long.MaxValue, doubtAt) == doubtAt)
+        else if (now > askAt && _keepWaiting is { } keepWaiting && Interlocked.CompareExchange(ref _askAt, long.MaxValue, askAt) == askAt)
         {
-            _ = AskAsync(isThere, deadline);
+            _ = AskAsync(keepWaiting, deadline);
         }
     }
 
-    private async Task AskAsync(Func<ValueTask<bool>> isThere, long deadline)
+    private async Task AskAsync(Func<ValueTask<bool>> keepWaiting, long deadline)
     {
-        if (!await isThere())
+        if (!await keepWaiting())
         {
-            Cut(deadline, isGone: true);
+            Cut(deadline);
+        }
+        else if (Volatile.Read(ref _deadline) == deadline)
+        {
+            Volatile.Write(ref _askAt, _time.GetTimestamp() + TicksOf(TransferTiming.Heartbeat));
         }
     }
 
     /// <summary>Ends the wait, unless it is over and perhaps another one has begun.</summary>
-    private void Cut(long deadline, bool isGone)
+    private void Cut(long deadline)
     {
         if (Interlocked.CompareExchange(ref _deadline, long.MaxValue, deadline) == deadline)
         {
-            WasForNobody = isGone;
             _cut.Cancel();
         }
     }

@@ -27,6 +27,9 @@ internal static class ColdStartLimits
     /// <summary>How many times as fast as the origins that were there an escaped one must be, for another to be granted.</summary>
     public const double EscapeGain = 1.5;
 
+    /// <summary>A member that has this many bytes more than an origin does not wait until the origin has caught up.</summary>
+    public const long MaxLead = 16 * 1024 * 1024;
+
     /// <summary>An origin that has not been heard of for so long is none any more: longer than an agent takes to start anew.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
 

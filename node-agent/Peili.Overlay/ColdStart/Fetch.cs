@@ -24,11 +24,11 @@ internal sealed class Fetch
     public bool Has(ulong member) => participants.ContainsKey(member);
 
     /// <summary>Takes a member in, or finds it.</summary>
-    public Participant Join(ulong member, long now)
+    public Participant Join(ulong member, long now, ulong zone = 0)
     {
         if (!participants.TryGetValue(member, out var participant))
         {
-            participant = new Participant(member, ++lastOrdinal) { JoinedAt = now };
+            participant = new Participant(member, ++lastOrdinal) { JoinedAt = now, Zone = zone };
             participants.Add(member, participant);
             children.Add(participant);
         }
@@ -108,14 +108,35 @@ internal sealed class Fetch
     /// the chain, with <see cref="ColdStartLimits.PlannedChildren"/> each. Holders come before all members; the tracker chooses them.
     /// </summary>
     /// <param name="me">The child.</param>
-    /// <param name="holders">How many hold the blob.</param>
+    /// <param name="holders">How many hold the blob in the child's zone.</param>
     /// <param name="isUsable">Whether a member can be asked at all.</param>
     /// <param name="sources">Filled; what is left over is not.</param>
     /// <returns>How many there are; none, when its place is below a holder.</returns>
+    /// <remarks>Each zone has its own tree. Without an origin or holder there, only its first child streams from another zone.</remarks>
     public int ChooseSources(Participant me, int holders, Func<ulong, bool> isUsable, Span<ulong> sources)
     {
-        var rank = RankOf(me);
-        var inTree = Math.Max(0, rank - (ColdStartLimits.Chain * ((long)holders + origins.Count)));
+        var roots = origins.FindAll(origin => origin.Zone == me.Zone);
+        var members = children.FindAll(child => child.Zone == me.Zone);
+        if (roots.Count > 0 || holders > 0 || members.Find(child => child == me || isUsable(child.Member)) is not { } gateway)
+        {
+            return ChooseInTree(me, roots, members, holders, isUsable, sources);
+        }
+
+        members.Remove(gateway);
+        var found = gateway == me ? 0 : ChooseInTree(me, [gateway], members, 0, isUsable, sources);
+        foreach (var origin in origins.Where(origin => isUsable(origin.Member)).Take(sources.Length - found))
+        {
+            sources[found++] = origin.Member;
+        }
+
+        return found;
+    }
+
+    private static int ChooseInTree(
+        Participant me, List<Participant> roots, List<Participant> members, int holders, Func<ulong, bool> isUsable, Span<ulong> sources)
+    {
+        var rank = members.FindIndex(member => member.Ordinal >= me.Ordinal) is >= 0 and var index ? index : members.Count;
+        var inTree = Math.Max(0, rank - (ColdStartLimits.Chain * ((long)holders + roots.Count)));
         var place = (int)(rank - inTree + (inTree / ColdStartLimits.PlannedChildren) - holders);
         if (place < 0)
         {
@@ -123,22 +144,23 @@ internal sealed class Fetch
         }
 
         var found = 0;
-        var root = origins.Find(origin => origin != me && isUsable(origin.Member));
+        var root = roots.Find(origin => origin != me && isUsable(origin.Member));
         var wanted = sources.Length - (root is null ? 0 : 1);
+
         // Otherwise both would go to the same one, which then has four while others have two.
         var step = 1 + (int)(inTree % ColdStartLimits.PlannedChildren);
-        for (var at = Math.Min(place - origins.Count, rank - 1); at >= 0 && found < wanted; at -= step)
+        for (var at = Math.Min(place - roots.Count, rank - 1); at >= 0 && found < wanted; at -= step)
         {
-            if (isUsable(children[at].Member))
+            if (isUsable(members[at].Member))
             {
-                sources[found++] = children[at].Member;
+                sources[found++] = members[at].Member;
             }
         }
 
         // Below the first origins, any of them will do; they take turns.
-        for (var at = 0; at < origins.Count && found < wanted && place < origins.Count; at++)
+        for (var at = 0; at < roots.Count && found < wanted && place < roots.Count; at++)
         {
-            var origin = origins[(place + at) % origins.Count];
+            var origin = roots[(place + at) % roots.Count];
             if (origin != me && origin != root && isUsable(origin.Member))
             {
                 sources[found++] = origin.Member;
@@ -154,12 +176,22 @@ internal sealed class Fetch
     }
 
     /// <summary>An origin says how far it is; or says for the first time that it is one.</summary>
-    public void Report(ulong member, long mark, long now)
+    public void Report(ulong member, long mark, long now, ulong zone = 0)
     {
-        var participant = Join(member, now);
+        var participant = Join(member, now, zone);
         participant.Mark = Math.Max(participant.Mark, mark);
         SetOrigin(participant, true);
         participant.HeardAt = now;
+    }
+
+    /// <summary>Ends a lease after half its time if a member has lost that origin too. Its pull cannot wait for all of it.</summary>
+    public void DropFailedOrigins(Func<ulong, bool> hasFailed, long now)
+    {
+        var silentSince = now - (ColdStartLimits.Lease.Ticks / 2);
+        foreach (var origin in origins.FindAll(origin => origin.HeardAt < silentSince && hasFailed(origin.Member)))
+        {
+            Leave(origin.Member);
+        }
     }
 
     /// <summary>Forgets origins whose lease is over, and children that have been silent for long.</summary>
@@ -183,7 +215,8 @@ internal sealed class Fetch
     }
 
     private static bool IsPreferred(in GrantRequest question, Participant origin) =>
-        question.Reason == GrantReason.First && question.Offset > 0 && origin.Mark == 0;
+        (question.Reason == GrantReason.First && question.Offset > 0 && origin.Mark == 0)
+        || question.Offset - origin.Mark > ColdStartLimits.MaxLead;
 
     private bool HasOriginFor(Participant me, in GrantRequest question)
     {
@@ -283,25 +316,5 @@ internal sealed class Fetch
             var at = list.FindIndex(other => other.Ordinal > participant.Ordinal);
             list.Insert(at < 0 ? list.Count : at, participant);
         }
-    }
-
-    private int RankOf(Participant child)
-    {
-        var low = 0;
-        var high = children.Count;
-        while (low < high)
-        {
-            var middle = (low + high) >>> 1;
-            if (children[middle].Ordinal < child.Ordinal)
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
-        }
-
-        return low;
     }
 }

@@ -18,5 +18,8 @@ public readonly record struct GrantRequest(DirectoryKey Key, ulong Request, long
     /// <summary>Blobs up to this size, in bytes, come in one step: who waits for one is told when somebody has it all.</summary>
     public const long SmallBlob = 1024 * 1024;
 
+    /// <summary>How long to wait for a role that is not decided yet, before <see cref="Grant.IsPending"/>. Defaults to no limit.</summary>
+    public TimeSpan? MaxPending { get; init; }
+
     internal bool IsSmall => Size is > 0 and <= SmallBlob;
 }

@@ -9,6 +9,9 @@ internal sealed class Participant(ulong member, uint ordinal)
     /// <summary>Its place among those that have asked.</summary>
     public uint Ordinal { get; } = ordinal;
 
+    /// <summary>The hash of its zone.</summary>
+    public ulong Zone { get; init; }
+
     public bool IsOrigin { get; set; }
 
     /// <summary>The request it was answered last.</summary>

@@ -57,7 +57,8 @@ internal sealed class RoleClient
             return;
         }
 
-        var operation = new RoleOperation(request, order.ForRoles(placement.Of(request.Key.Slot)), timers.Now + patience.Ticks, done);
+        var trackers = order.ForRoles(placement.Of(request.Key.Slot));
+        var operation = new RoleOperation(request, trackers, timers.Now, timers.Now + patience.Ticks, done);
         var number = Numbers.Next();
         operations[number] = operation;
         Ask(number, operation);
@@ -96,9 +97,10 @@ internal sealed class RoleClient
             return;
         }
 
-        operation.NextAt = Math.Min(timers.Now + operation.Step, operation.Deadline);
-        timers.Add(operation.NextAt, TimerKind.Role, number);
         var to = operation.Trackers[operation.Place];
+        var step = to == view.Self ? operation.Step : view.TimeoutOf(to, TimeSpan.FromTicks(operation.Step)) << operation.Tries;
+        operation.NextAt = Math.Min(timers.Now + step, operation.Deadline);
+        timers.Add(operation.NextAt, TimerKind.Role, number);
         var question = operation.Request;
         var avoid = question.Avoid.Select(view.FindLive).Where(static member => member >= 0).Take(Limits.Avoided).Select(member => view[member].Session);
         if (to == view.Self)
@@ -167,6 +169,9 @@ internal sealed class RoleClient
                 break;
             case Role.Child:
                 End(number, operation, new Grant(GrantKind.Child, candidates.Read(reply.Candidate, reply.Record), reply.Ordinal));
+                break;
+            case Role.Wait when timers.Now - operation.Start >= operation.Request.MaxPending?.Ticks:
+                End(number, operation, new Grant(GrantKind.None, [], reply.Ordinal) { IsPending = true });
                 break;
             case Role.Wait:
                 operation.Tries = 0;

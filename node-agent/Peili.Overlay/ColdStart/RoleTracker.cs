@@ -67,8 +67,9 @@ internal sealed class RoleTracker
             return reply;
         }
 
+        fetch.DropFailedOrigins(name => view.FindName(name) is var member and >= 0 && avoid.Contains(view[member].Session), timers.Now);
         var holders = tracker.CountHolders(key, asker, avoid);
-        var participant = fetch.Join(view[asker].NameHash, timers.Now);
+        var participant = fetch.Join(view[asker].NameHash, timers.Now, view[asker].Record.ZoneHash);
         var role = fetch.Decide(participant, question, holders, timers.Now);
         participant.Waiting = role == FetchRole.Wait ? number : 0;
         reply.Ordinal = participant.Ordinal;
@@ -80,7 +81,8 @@ internal sealed class RoleTracker
                 break;
             case FetchRole.Child:
                 reply.Role = Role.Child;
-                AddSources(reply, key, fetch, participant, question.IsSmall ? int.MaxValue : holders, avoid);
+                var near = question.IsSmall ? int.MaxValue : tracker.CountHolders(key, asker, avoid, inZoneOnly: true);
+                AddSources(reply, key, fetch, participant, near, avoid);
                 break;
             default:
                 reply.Role = role == FetchRole.Wait ? Role.Wait : Role.Denied;
@@ -149,7 +151,7 @@ internal sealed class RoleTracker
         }
         else
         {
-            fetches.Begin(key, view[origin].NameHash)?.Report(view[origin].NameHash, mark, timers.Now);
+            fetches.Begin(key, view[origin].NameHash)?.Report(view[origin].NameHash, mark, timers.Now, view[origin].Record.ZoneHash);
         }
     }
 

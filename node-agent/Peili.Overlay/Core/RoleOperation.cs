@@ -4,12 +4,14 @@ using Peili.Overlay.Directory;
 namespace Peili.Overlay.Core;
 
 /// <summary>One question for a role on its way.</summary>
-internal sealed class RoleOperation(GrantRequest request, Trackers trackers, long deadline, Action<Grant> done)
+internal sealed class RoleOperation(GrantRequest request, Trackers trackers, long start, long deadline, Action<Grant> done)
 {
     public GrantRequest Request { get; } = request;
 
     /// <summary>In the order of asking.</summary>
     public Trackers Trackers { get; } = trackers;
+
+    public long Start { get; } = start;
 
     public long Deadline { get; } = deadline;
 

@@ -194,7 +194,7 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         return near + added;
     }
 
-    public int CountHolders(DirectoryKey key, int asker, RepeatedField<ulong> avoid)
+    public int CountHolders(DirectoryKey key, int asker, RepeatedField<ulong> avoid, bool inZoneOnly = false)
     {
         if (Slots.Find(key.Slot) is not { } slot)
         {
@@ -205,7 +205,9 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         var records = slot.Of(key);
         for (var at = 0; at < Math.Min(records.Length, MostExamined); at++)
         {
-            count += HolderOf(records[at]) is var holder and >= 0 && holder != asker && !avoid.Contains(view[holder].Session) ? 1 : 0;
+            var holder = HolderOf(records[at]);
+            var isUsable = holder >= 0 && holder != asker && !avoid.Contains(view[holder].Session);
+            count += isUsable && (!inZoneOnly || view[holder].Record.ZoneHash == view[asker].Record.ZoneHash) ? 1 : 0;
         }
 
         return count;

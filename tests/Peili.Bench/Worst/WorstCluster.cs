@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
@@ -16,10 +17,11 @@ internal sealed class WorstCluster : IAsyncDisposable
     /// <summary>What upstream sends, in bits a second, where nothing else is said.</summary>
     public const long UpstreamBits = 160_000_000;
 
+    public const long LayerSize = 20_000_000;
+    public const int Layers = 2;
+
     private const string Direct = "direct";
     private const string Mirrored = "mirrored";
-    private const long LayerSize = 20_000_000;
-    private const int Layers = 2;
     private const long LargeLayerSize = 120_000_000;
 
     /// <summary>kubelet pulls again after a pull that failed.</summary>
@@ -37,6 +39,9 @@ internal sealed class WorstCluster : IAsyncDisposable
 
     /// <summary>What the agent of the node that pulls wrote during the last fault.</summary>
     public string Log => _cluster.Nodes[0].Agent.Log;
+
+    /// <summary>The number of pulls that failed and were repeated, with an agent and without.</summary>
+    public int FailedPulls { get; private set; }
 
     /// <summary>Starts the nodes, with agents that have met.</summary>
     /// <param name="release">Their containerd.</param>
@@ -82,6 +87,10 @@ internal sealed class WorstCluster : IAsyncDisposable
         return new WorstResult(fault, with, without);
     }
 
+    /// <summary>Returns the agent's record of its pull during the last fault.</summary>
+    public async Task<JsonElement> ReadPullAsync(CancellationToken cancellationToken) =>
+        (await _cluster.Nodes[0].Agent.ReadAsync("/status", cancellationToken)).GetProperty("pulls")[0];
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -119,6 +128,7 @@ internal sealed class WorstCluster : IAsyncDisposable
                 return Stopwatch.GetElapsedTime(start);
             }
 
+            FailedPulls++;
             if (attempt == Attempts)
             {
                 throw new InvalidOperationException($"{node.Name} could not pull {image.ByTag}: {pull.Error}\n{_cluster.ReadLogs()}");

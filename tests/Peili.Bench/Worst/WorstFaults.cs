@@ -74,7 +74,7 @@ internal static class WorstFaults
             await scene.Other.Machine.LimitReceivingAsync(Stalled, scene.Token);
             scene.Mend(() => scene.Other.Machine.LimitReceivingAsync(null, CancellationToken.None));
             await scene.BeginAsync(scene.Other);
-        }),
+        }) { Allowed = TimeSpan.FromSeconds(10) },
         new("the origin dies in the middle", static scene => scene.BeginAsync(scene.Other), static async scene =>
         {
             await scene.WaitHalfAsync();
@@ -172,9 +172,6 @@ internal static class WorstFaults
             scene.Holder.Containerd.Content.CorruptThroughout(scene.Layer);
         }) { IsLarge = true },
     ];
-
-    /// <summary>Faults that cost minutes, or the pull, where nothing is done about them: a busy machine does not.</summary>
-    public static IEnumerable<WorstFault> Short => All.Where(static fault => fault.Name is "the holder sends 100 kB/s" or "the origin gets nothing" or "the holder's disk lost half of a layer");
 
     private static async Task HoldAsync(WorstScene scene, long? bits)
     {

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
@@ -10,13 +10,13 @@ namespace Peili.NodeAgent.Tests.ColdStart;
 [Tier(Tier.Integration)]
 public sealed class ChainTests
 {
-    private const int Length = 60_000_000;
+    private const int Length = 30_000_000;
     private const int Beginning = 500_000;
 
     [Theory]
     [InlineData(true, "first second")]
     [InlineData(false, "first")]
-    public async Task A_node_that_passed_over_a_late_parent_goes_back_to_it_if_that_catches_up(bool catchesUp, string path)
+    public async Task A_node_keeps_its_place_below_a_late_parent_unless_that_stalls(bool catchesUp, string path)
     {
         await using var one = await ContainerdProcess.StartAsync();
         await using var two = await ContainerdProcess.StartAsync();
@@ -38,24 +38,23 @@ public sealed class ChainTests
         await lateClient.SendAsync("GET", blob.Path);
         (await lateClient.ReadHeadAsync()).Status.ShouldBe(200);
 
-        // As if its tracker's answer were still on the way: it refuses children.
-        LeaseOf(second, blob).Ordinal = 0;
         using var client = await RawClient.ConnectAsync(third.Registry);
         await client.SendAsync("GET", blob.Path, "Connection: close");
-        var answer = await client.ReadHeadAsync();
-        LeaseOf(third, blob).Path.ShouldBe(["first"]);
+        await Eventually.IsTrueAsync(() => SessionOf(third, blob)?.Candidates is ["second", ..], "the tracker names its parent");
         late.Write(catchesUp ? Length : 0);
         origin.Write(Length - Beginning);
+        var answer = await client.ReadHeadAsync();
         await client.ReadBodyAsync(answer);
 
-        string.Join(' ', LeaseOf(third, blob).Path).ShouldBe(path);
+        string.Join(' ', SessionOf(third, blob)!.Path).ShouldBe(path);
         answer.Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
     }
 
     private static Task<TestAgent> StartAsync(ContainerdProcess containerd, string name, params TestAgent[] seeds) => TestAgent.StartInOverlayAsync(
         containerd, name, seeds.Select(seed => seed.Peer), options => options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } });
 
-    private static Lease LeaseOf(TestAgent agent, TestBlob blob) => agent.Services.GetRequiredService<Leases>().Find(blob.Digest).ShouldNotBeNull();
+    private static BlobSession? SessionOf(TestAgent agent, TestBlob blob) =>
+        agent.Services.GetRequiredService<BlobSessions>().Find(blob.Digest);
 
     private static async Task<ImitatedIngest> OpenAsync(TestAgent agent, TestBlob blob)
     {

@@ -1,8 +1,6 @@
 using System.Runtime.InteropServices;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Win32.SafeHandles;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
@@ -29,8 +27,7 @@ public sealed partial class EarlyWritebackTests
                 using var ingest = ImitatedIngest.Open(store, Written + 1);
                 Assert.SkipWhen(DirtyPagesOf(ingest.DataPath) is null,
                     "the kernel has no cachestat (Linux 6.5), which counts the unwritten pages of a file");
-                await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
-                agent.Services.GetRequiredService<Leases>().Begin(ingest.Digest, "registry.test", "team/app").Path = ["second"];
+                (await agent.BeginSessionAsync(ingest)).Follow(["second"]);
 
                 untouched.Write(1000);
                 ingest.Write(Written);

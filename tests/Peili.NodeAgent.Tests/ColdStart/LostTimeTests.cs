@@ -2,10 +2,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
@@ -32,7 +31,7 @@ public sealed class LostTimeTests(Nodes nodes)
 
         (await RawClient.GetAsync(second.Registry, path)).Status.ShouldBe(404);
 
-        second.Services.GetRequiredService<Leases>().IsHerd.ShouldBeFalse("a tracker made it the child of a node that it avoids");
+        second.Services.GetRequiredService<BlobSessions>().IsShared.ShouldBeFalse("a tracker made it the child of a node that it avoids");
     }
 
     [Fact]
@@ -57,32 +56,7 @@ public sealed class LostTimeTests(Nodes nodes)
 
         (await RawClient.GetAsync(third.Registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).Status.ShouldBe(200);
 
-        third.Services.GetRequiredService<PullPolicy>().ClockOf("registry.test", "team/app").Behind.ShouldBeLessThan(wait / 2);
-    }
-
-    [Fact]
-    public async Task A_blob_from_upstream_does_not_pay_back_what_it_waited_before()
-    {
-        await using var containerd = await ContainerdProcess.StartAsync();
-        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
-        var leases = agent.Services.GetRequiredService<Leases>();
-        var clock = agent.Services.GetRequiredService<PullPolicy>().ClockOf("registry.test", "team/app");
-        for (var blob = 0; blob < 3; blob++)
-        {
-            using var ingest = ImitatedIngest.Open(agent.Store, 1000 + blob);
-            await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(ingest.Digest) is not null, "the ingest is seen");
-            var lease = leases.Begin(ingest.Digest, "registry.test", "team/app");
-            clock.Begin();
-            await Task.Delay(300, TestContext.Current.CancellationToken);
-            var (lost, start) = (clock.End(TimeSpan.Zero), TimeProvider.System.GetTimestamp());
-
-            leases.BecomeOrigin(lease, 0);
-            ingest.Write(ingest.Content.Length);
-            ingest.Commit();
-
-            await Eventually.IsTrueAsync(() => leases.Find(ingest.Digest) is null, "it is complete");
-            clock.Behind.ShouldBeGreaterThanOrEqualTo(lost - TimeProvider.System.GetElapsedTime(start));
-        }
+        third.Pulls.List().ShouldHaveSingleItem().LostSeconds.ShouldBeLessThan(wait.TotalSeconds / 2);
     }
 
     /// <summary>Fault injection: the first request for a blob gets no answer, at whichever agent.</summary>

@@ -2,11 +2,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
@@ -34,7 +32,7 @@ public sealed class PiecesTests
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember("first") is not null, "they have met");
 
         // The first piece came from there.
-        second.Services.GetRequiredService<Leases>().Begin(sink.Digest, "registry.test", "team/app").Path = ["first"];
+        (await second.BeginSessionAsync(sink)).Follow(["first"]);
         using var client = await RawClient.ConnectAsync(second.Registry);
         await client.SendAsync("GET", $"/v2/team/app/blobs/{sink.Digest}?ns=registry.test", $"Range: {range}", "Connection: close");
         var answer = await client.ReadHeadAsync();
@@ -61,7 +59,7 @@ public sealed class PiecesTests
         using var sink = new ImitatedIngest(second.Store, blob.Bytes);
         sink.Open();
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember("first") is not null, "they have met");
-        second.Services.GetRequiredService<Leases>().Begin(sink.Digest, "registry.test", "team/app").Path = ["first"];
+        (await second.BeginSessionAsync(sink)).Follow(["first"]);
 
         for (var offset = length; offset < Length; offset += length)
         {
@@ -86,15 +84,14 @@ public sealed class PiecesTests
             .IsUpAsync(registry, null, false, CancellationToken.None), "upstream answers");
         using var sink = ImitatedIngest.Open(agent.Store, Length);
         sink.Write(Piece);
-        await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<GrowingBlobs>().Find(sink.Digest)?.Length == Piece, "the ingest is seen");
-        var lease = agent.Services.GetRequiredService<Leases>().Begin(sink.Digest, registry, "team/app");
-        (lease.IsOrigin, lease.Path) = (false, ["gone"]);
+        var session = await agent.BeginSessionAsync(sink);
+        session.Follow(["gone"]);
 
         var answer = await RawClient.GetAsync(agent.Registry, $"/v2/team/app/blobs/{sink.Digest}?ns={registry}", $"Range: bytes={Piece}-");
 
         answer.Body.Length.ShouldBe(0);
-        lease.IsOrigin.ShouldBeTrue();
-        agent.Services.GetRequiredService<PullPolicy>().ClockOf(registry, "team/app").Behind.ShouldBeLessThan(wait / 2);
+        session.IsOrigin.ShouldBeTrue();
+        agent.Pulls.List().ShouldHaveSingleItem().LostSeconds.ShouldBeLessThan(wait.TotalSeconds / 2);
     }
 
     /// <summary>Fault injection: an agent that lives in the overlay, and answers no request for a blob.</summary>

@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Faults;
@@ -89,7 +89,7 @@ public sealed class SlowPeerTests(Nodes nodes)
         await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
         scenario.Add(FakePeer.Holding(_blob, async exchange =>
         {
-            await Task.Delay(TransferLimits.OpenTimeout * 1.2);
+            await Task.Delay(TransferTiming.OutageTimeout * 0.4);
             await exchange.SendBlobHeadAsync(_blob);
             await exchange.SendAsync(_blob.Bytes);
         }));
@@ -106,7 +106,7 @@ public sealed class SlowPeerTests(Nodes nodes)
     {
         var requests = 0;
         await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
-        var holder = scenario.Add(FakePeer.Holding(_blob, async exchange =>
+        scenario.Add(FakePeer.Holding(_blob, async exchange =>
         {
             switch (Interlocked.Increment(ref requests))
             {
@@ -124,7 +124,6 @@ public sealed class SlowPeerTests(Nodes nodes)
         }));
         await scenario.StartAsync();
         scenario.Know(upstream);
-        scenario.Agent.Locator.Gone[holder.Peer] = true;
         (await scenario.Agent.Services.GetRequiredService<RegistryHealth>()
             .IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
 

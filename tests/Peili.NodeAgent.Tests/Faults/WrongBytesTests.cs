@@ -1,8 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Ingests;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.ColdStart;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 

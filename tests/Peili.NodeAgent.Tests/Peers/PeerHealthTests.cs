@@ -21,7 +21,7 @@ public sealed class PeerHealthTests
     [Fact]
     public void A_peer_that_failed_is_not_offered_any_more()
     {
-        _health.ReportFailure(s_peer, "refused");
+        _health.ReportFailure(s_peer, DigestOf(1), "refused");
 
         _locator.IsAvoided(s_peer).ShouldBeTrue();
         _locator.IsAvoided(s_other).ShouldBeFalse();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.Overlay;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -15,13 +16,10 @@ internal sealed class FixedLocator(params IEnumerable<Peer> peers) : IPeerLocato
 
     public bool IsAvoided(Peer peer) => _avoided.ContainsKey(peer);
 
-    public ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, CancellationToken cancellationToken) =>
-        new([.. peers.Where(peer => !IsAvoided(peer))]);
+    public ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
+        new([.. peers.Where(peer => isThorough || !IsAvoided(peer))]);
 
     public bool Avoid(Peer peer) => _avoided.TryAdd(peer, true);
 
-    /// <summary>Peers that are gone: none answers whether it is there.</summary>
-    public ConcurrentDictionary<Peer, bool> Gone { get; } = new();
-
-    public ValueTask<bool> IsThereAsync(Peer peer) => new(!Gone.ContainsKey(peer));
+    public RoundTripTime RoundTripOf(Peer peer) => default;
 }

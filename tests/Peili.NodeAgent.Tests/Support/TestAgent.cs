@@ -14,6 +14,7 @@ using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 using Peili.Prometheus.Tests.Support;
 
@@ -66,6 +67,8 @@ internal sealed class TestAgent : IAsyncDisposable
 
     public PeerHealth Health => _agent.Services.GetRequiredService<PeerHealth>();
 
+    public PullTable Pulls => _agent.Services.GetRequiredService<PullTable>();
+
     public ContentStore Store => _agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
 
     public static Task<TestAgent> StartAsync(
@@ -103,6 +106,14 @@ internal sealed class TestAgent : IAsyncDisposable
         RawResponse? answer = null;
         await Eventually.IsTrueAsync(async () => (answer = await RawClient.GetAsync(Registry, path)).Status == 200, $"{path} is found");
         return answer!.Body.ToArray();
+    }
+
+    /// <summary>Begins the session of an ingest, as containerd's first request for the blob does.</summary>
+    public async Task<BlobSession> BeginSessionAsync(ImitatedIngest ingest)
+    {
+        var blobs = Services.GetRequiredService<GrowingBlobs>();
+        await Eventually.IsTrueAsync(() => blobs.Find(ingest.Digest)?.Length == ingest.Written, "the ingest is seen");
+        return Services.GetRequiredService<BlobSessions>().Begin(blobs.Find(ingest.Digest)!);
     }
 
     public Task StopAsync() => _agent.StopAsync(CancellationToken.None);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Transfers;
 

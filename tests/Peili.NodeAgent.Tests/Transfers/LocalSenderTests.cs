@@ -6,6 +6,7 @@ using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 
@@ -43,7 +44,8 @@ public sealed class LocalSenderTests : IAsyncDisposable
         {
             RegistryPath.TryParse(http.Request.Path.Value!, out var path, out _).ShouldBeTrue();
             using var content = new LocalBlob(_blob.Digest, "application/octet-stream", new ContentStore(_store.FullName).TryOpenBlob(_blob.Digest)!);
-            await new LocalSender(new BlobSender(_statistics, new UploadRate(null, _time), _time), NullLogger<LocalSender>.Instance)
+            var sender = new BlobSender(_statistics, new UploadRate(null, _time), new MemoryBudget(), _time);
+            await new LocalSender(sender, NullLogger<LocalSender>.Instance)
                 .SendAsync(new MirrorRequest(http, Listener.Registry, new ContentRequest(path, null), null, Asked: 0), content);
         });
     }
@@ -64,9 +66,9 @@ public sealed class LocalSenderTests : IAsyncDisposable
         var answer = await client.ReadHeadAsync();
         await StandsStillAsync();
 
-        _time.Advance(TransferLimits.ClientStall * 0.9);
+        _time.Advance(TransferTiming.MaxSilence * 0.9);
         _statistics.Active.ShouldHaveSingleItem();
-        _time.Advance(TransferLimits.ClientStall * 0.2);
+        _time.Advance(TransferTiming.MaxSilence * 0.2);
 
         await Eventually.IsTrueAsync(() => !_statistics.Active.Any(), "the transfer ends");
         await Eventually.IsTrueAsync(() => Volatile.Read(ref _connections) == 0, "the connection ends, though the client keeps it");
@@ -84,7 +86,7 @@ public sealed class LocalSenderTests : IAsyncDisposable
         for (var part = 1; part <= 4; part++)
         {
             await StandsStillAsync();
-            _time.Advance(TransferLimits.ClientStall * 0.9);
+            _time.Advance(TransferTiming.MaxSilence * 0.9);
             await client.ReadBodyAsync(answer, atMost: (long)_blob.Length * part / 4);
         }
 

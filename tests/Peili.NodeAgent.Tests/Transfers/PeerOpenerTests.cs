@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
@@ -13,6 +14,7 @@ namespace Peili.NodeAgent.Tests.Transfers;
 public sealed class PeerOpenerTests : IDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     private readonly TestBlob _blob = TestBlob.Random(1000);
     private readonly ManualTimeProvider _time = new();
@@ -27,7 +29,7 @@ public sealed class PeerOpenerTests : IDisposable
     {
         _statistics = new TransferStatistics(_time, _meters);
         _health = new PeerHealth(_locator, _time, NullLogger<PeerHealth>.Instance);
-        _opener = new PeerOpener(_client, _health, _statistics, _time);
+        _opener = new PeerOpener(_client, _locator, _health, _statistics, _time, NullLogger<PeerOpener>.Instance);
     }
 
     public void Dispose()
@@ -45,12 +47,12 @@ public sealed class PeerOpenerTests : IDisposable
         var opening = OpenAsync(silent.Peer, second.Peer);
         await Eventually.IsTrueAsync(() => silent.Requests.Count == 1, "the first one is asked");
         second.Requests.ShouldBeEmpty();
-        _time.Advance(TransferLimits.HedgeDelay);
+        _time.Advance(TransferTiming.HedgeDelay);
 
         (await opening).ShouldBe(second.Peer);
         _statistics.Hedges.ShouldBe(1);
         _locator.IsAvoided(silent.Peer).ShouldBeFalse();
-        _time.Advance(TransferLimits.OpenTimeout);
+        _time.Advance(s_timeout);
         await Eventually.IsTrueAsync(() => _locator.IsAvoided(silent.Peer), "the silent one is avoided");
         _locator.IsAvoided(second.Peer).ShouldBeFalse();
     }
@@ -80,13 +82,13 @@ public sealed class PeerOpenerTests : IDisposable
         await using var second = FakePeer.Holding(_blob);
         var opening = OpenAsync(slow.Peer, second.Peer);
         await Eventually.IsTrueAsync(() => slow.Requests.Count == 1, "the first one is asked");
-        _time.Advance(TransferLimits.HedgeDelay);
+        _time.Advance(TransferTiming.HedgeDelay);
         (await opening).ShouldBe(second.Peer);
 
         answer.SetResult();
         await dropped.Task.WaitAsync(s_bound, TestContext.Current.CancellationToken);
 
-        _time.Advance(TransferLimits.OpenTimeout * 2);
+        _time.Advance(s_timeout * 2);
         _locator.IsAvoided(slow.Peer).ShouldBeFalse();
     }
 
@@ -132,8 +134,8 @@ public sealed class PeerOpenerTests : IDisposable
         });
         await using var whole = FakePeer.Holding(_blob);
 
-        var opening = await _opener.OpenAsync(
-            HttpMethod.Get, Request(), new ByteRange(500, null), [truncated.Peer, whole.Peer], TestContext.Current.CancellationToken, _blob.Length);
+        var request = Request() with { Range = new ByteRange(500, null), Total = _blob.Length };
+        var opening = await _opener.OpenAsync(request, [truncated.Peer, whole.Peer], TestContext.Current.CancellationToken);
 
         using var body = opening.Body.ShouldNotBeNull();
         body.Answer.Peer.ShouldBe(whole.Peer);
@@ -145,8 +147,8 @@ public sealed class PeerOpenerTests : IDisposable
     {
         await using var holder = FakePeer.Holding(_blob, exchange => exchange.SendEmptyAsync(416, ("Content-Range", $"bytes */{_blob.Length}")));
 
-        var opening = await _opener.OpenAsync(
-            HttpMethod.Get, Request(), new ByteRange(_blob.Length, null), [holder.Peer], TestContext.Current.CancellationToken, _blob.Length);
+        var request = Request() with { Range = new ByteRange(_blob.Length, null), Total = _blob.Length };
+        var opening = await _opener.OpenAsync(request, [holder.Peer], TestContext.Current.CancellationToken);
 
         opening.UnsatisfiableLength.ShouldBe(_blob.Length);
         _health.SentWrong(holder.Peer, _blob.Digest).ShouldBeFalse();
@@ -159,8 +161,8 @@ public sealed class PeerOpenerTests : IDisposable
         await using var good = FakePeer.Holding(_blob);
         RegistryPath.TryParse("/v2/team/app/manifests/1", out var path, out _).ShouldBeTrue();
 
-        var opening = await _opener.OpenAsync(
-            HttpMethod.Get, new ContentRequest(path, "registry.test"), null, [nameless.Peer, good.Peer], TestContext.Current.CancellationToken);
+        var request = Request() with { Content = new ContentRequest(path, "registry.test") };
+        var opening = await _opener.OpenAsync(request, [nameless.Peer, good.Peer], TestContext.Current.CancellationToken);
 
         using var body = opening.Body.ShouldNotBeNull();
         body.Answer.Peer.ShouldBe(good.Peer);
@@ -175,10 +177,10 @@ public sealed class PeerOpenerTests : IDisposable
 
         var opening = OpenAsync(first.Peer, second.Peer);
         await Eventually.IsTrueAsync(() => first.Requests.Count == 1, "the first one is asked");
-        _time.Advance(TransferLimits.HedgeDelay);
+        _time.Advance(TransferTiming.HedgeDelay);
         await Eventually.IsTrueAsync(() => second.Requests.Count == 1, "the second one is asked");
         opening.IsCompleted.ShouldBeFalse();
-        _time.Advance(TransferLimits.OpenTimeout);
+        _time.Advance(s_timeout);
 
         (await opening.WaitAsync(s_bound, TestContext.Current.CancellationToken)).ShouldBeNull();
 
@@ -191,24 +193,24 @@ public sealed class PeerOpenerTests : IDisposable
     {
         await using var silent = FakePeer.Silent();
         using var left = new CancellationTokenSource();
-        var opening = _opener.OpenAsync(HttpMethod.Get, Request(), null, [silent.Peer], left.Token);
+        var opening = _opener.OpenAsync(Request(), [silent.Peer], left.Token);
         await Eventually.IsTrueAsync(() => silent.Requests.Count > 0, "it is asked");
         await left.CancelAsync();
 
         (await opening.AsTask().WaitAsync(s_bound, TestContext.Current.CancellationToken)).Body.ShouldBeNull();
-        _time.Advance(TransferLimits.OpenTimeout * 2);
+        _time.Advance(s_timeout * 2);
         _locator.IsAvoided(silent.Peer).ShouldBeFalse();
     }
 
-    private ContentRequest Request()
+    private PeerRequest Request()
     {
         RegistryPath.TryParse(_blob.Path.Split('?')[0], out var path, out _).ShouldBeTrue();
-        return new ContentRequest(path, "registry.test");
+        return new PeerRequest(HttpMethod.Get, new ContentRequest(path, "registry.test"), s_timeout);
     }
 
     private async Task<Peer?> OpenAsync(params Peer[] holders)
     {
-        var opening = await _opener.OpenAsync(HttpMethod.Get, Request(), null, holders, TestContext.Current.CancellationToken);
+        var opening = await _opener.OpenAsync(Request(), holders, TestContext.Current.CancellationToken);
         using var body = opening.Body;
         return body?.Answer.Peer;
     }

@@ -1,7 +1,9 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Transfers;
 
@@ -21,8 +23,8 @@ public sealed class PullRetriesTests
     {
         var time = new ManualTimeProvider();
         using var upstream = new HealthWithoutCri(time);
-        var policy = new PullPolicy(TestOptions.Default, upstream.Health, time);
-        var retries = new PullRetries(policy, upstream.Health, time);
+        var pulls = new PullTable(upstream.Health, time, NullLogger<PullTable>.Instance);
+        var retries = new PullRetries(pulls, upstream.Health, time);
         var blob = new ContentRequest(
             new RegistryPath("team/app", ContentKind.Blob, new RegistryReference(s_layer, null)), "registry.test");
         var tag = blob with { Path = new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, "1")) };
@@ -31,6 +33,6 @@ public sealed class PullRetriesTests
 
         retries.OnResolution(tag);
 
-        policy.ClockOf(tag).IsRetry.ShouldBe(isRetry);
+        pulls.Of(tag).IsRetry.ShouldBe(isRetry);
     }
 }

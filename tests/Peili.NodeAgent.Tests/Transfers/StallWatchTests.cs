@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 
@@ -68,25 +69,23 @@ public sealed class StallWatchTests : IDisposable
     {
         var token = _watch.Begin(s_limit, static () => new(false));
 
-        _time.Advance(TransferLimits.PeerDoubt);
+        _time.Advance(TransferTiming.Heartbeat);
         token.IsCancellationRequested.ShouldBeFalse();
         _time.Advance(TimeSpan.FromMilliseconds(500));
         token.IsCancellationRequested.ShouldBeTrue();
-        _watch.WasForNobody.ShouldBeTrue();
     }
 
     [Fact]
-    public void A_wait_for_somebody_who_is_there_has_the_whole_limit_and_asks_once()
+    public void A_wait_for_somebody_who_is_there_has_the_whole_limit_and_keeps_asking()
     {
         var asked = 0;
         var token = _watch.Begin(s_limit, () => new(++asked > 0));
 
         _time.Advance(s_limit);
         token.IsCancellationRequested.ShouldBeFalse();
-        asked.ShouldBe(1);
+        asked.ShouldBe(4);
         _time.Advance(TimeSpan.FromMilliseconds(500));
         token.IsCancellationRequested.ShouldBeTrue();
-        _watch.WasForNobody.ShouldBeFalse();
     }
 
     [Fact]
@@ -94,7 +93,7 @@ public sealed class StallWatchTests : IDisposable
     {
         var answer = new TaskCompletionSource<bool>();
         _watch.Begin(s_limit, () => new(answer.Task));
-        _time.Advance(TransferLimits.PeerDoubt * 1.5);
+        _time.Advance(TransferTiming.Heartbeat * 1.5);
         _watch.End();
         _time.Advance(TimeSpan.FromMilliseconds(1));
         var next = _watch.Begin(s_limit);

@@ -178,7 +178,6 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
         }
 
         var isFirst = reason == GrantReason.First;
-        deadline += isFirst ? grant.Stage.Ticks : 0;
         reason = GrantReason.SourceLost;
         search.Offer(grant.Candidates.Select(candidate => candidate.Name));
         After(isFirst ? TimeSpan.Zero : Pause, Next);

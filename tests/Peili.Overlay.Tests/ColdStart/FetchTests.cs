@@ -287,6 +287,37 @@ public sealed class FetchTests
         sources.Select(source => source[^1]).Distinct().ShouldBe([1000UL]);
     }
 
+    /// <summary>Members join from two zones in turn. In one chain, the blob would cross the link between the zones at every hop.</summary>
+    [Theory]
+    [InlineData(6)]
+    [InlineData(40)]
+    public void A_blob_enters_a_zone_once(int count)
+    {
+        var members = Enumerable.Range(1, count).Select(member => (ulong)member).ToArray();
+        foreach (var member in members)
+        {
+            _fetch.Join(member, _now, zone: member % 2);
+            Ask(member);
+        }
+
+        members.Skip(1).Where(child => Sources(child)[0] % 2 != child % 2).ShouldBe([2UL]);
+        Sources(4, usable: member => member != 2).ShouldBe([1UL], "the next member of the zone replaces a dead one");
+    }
+
+    [Theory]
+    [InlineData(600, true, 1)]
+    [InlineData(1100, false, 1)]
+    [InlineData(1100, true, 0)]
+    public void An_origin_loses_its_lease_early_only_if_it_is_silent_and_has_failed_a_child(int milliseconds, bool hasFailed, int origins)
+    {
+        Ask(1).ShouldBe(FetchRole.Origin);
+        Pass(TimeSpan.FromMilliseconds(milliseconds));
+
+        _fetch.DropFailedOrigins(_ => hasFailed, _now);
+
+        _fetch.Origins.Count.ShouldBe(origins);
+    }
+
     private void LoseOrigin(ulong origin)
     {
         Ask(origin);

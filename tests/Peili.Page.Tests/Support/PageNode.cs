@@ -4,11 +4,15 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
+using Peili.Containerd.Ingests;
+using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 
@@ -19,6 +23,8 @@ internal sealed class PageNode : IAsyncDisposable
 {
     private readonly WebApplication _agent;
     private readonly TestDirectory _state;
+    private readonly List<IDisposable> _ingests = [];
+    private IngestWatcher? _watcher;
 
     static PageNode() => Console.SetOut(TextWriter.Null);
 
@@ -68,11 +74,37 @@ internal sealed class PageNode : IAsyncDisposable
         return transfer;
     }
 
+    /// <summary>A blob that containerd is receiving: from upstream, or through the nodes of <paramref name="path"/>.</summary>
+    public async Task<BlobSession> ReceiveAsync(byte[] content, int received, params string[] path)
+    {
+        var store = new ContentStore(_state.PathOf("content"));
+        var ingest = new ImitatedIngest(store, content);
+        _ingests.Add(ingest);
+        ingest.Open();
+        ingest.Write(received);
+        var options = new IngestWatcherOptions { StallAfter = TimeSpan.FromHours(1) };
+        _watcher ??= new IngestWatcher(store, "k8s.io", options, (_, _) => { }, NullLogger<IngestWatcher>.Instance);
+        await Eventually.IsTrueAsync(() => _watcher.Find(ingest.Digest)?.Length == received, "the ingest is seen");
+
+        RegistryPath.TryParse($"/v2/library/app/blobs/{ingest.Digest}", out var name, out _).ShouldBeTrue();
+        var session = Services.GetRequiredService<BlobSessions>().Begin(_watcher.Find(ingest.Digest)!);
+        session.Pull = Services.GetRequiredService<PullTable>().Of(new ContentRequest(name, "docker.io"));
+        session.Follow(path);
+        if (path.Length == 0)
+        {
+            session.BecomeOrigin(wasClosedShort: false);
+        }
+
+        return session;
+    }
+
     public Task StopAsync() => _agent.StopAsync(CancellationToken.None);
 
     public async ValueTask DisposeAsync()
     {
         await _agent.DisposeAsync();
+        _watcher?.Dispose();
+        _ingests.ForEach(ingest => ingest.Dispose());
         _state.Dispose();
     }
 

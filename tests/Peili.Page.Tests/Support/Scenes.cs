@@ -7,11 +7,11 @@ using Microsoft.Extensions.Logging;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.ColdStart;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay;
@@ -143,9 +143,14 @@ public sealed class Scenes : IAsyncDisposable
         node.Begin(Listener.Peer, DigestOf("layer 3"), 119_000_000, 120_000_000, other);
         node.Services.GetRequiredService<TransferStatistics>().CountResumption();
 
-        var leases = node.Services.GetRequiredService<Leases>();
-        leases.BecomeOrigin(leases.Begin(DigestOf("layer 4"), "docker.io", "library/app"), 25_000_000);
-        leases.Begin(DigestOf("layer 1"), "docker.io", "library/app").Path = [other];
+        await node.ReceiveAsync(new byte[4_000_000], received: 2_500_000);
+        var relayed = await node.ReceiveAsync(new byte[3_000_000], received: 1_000_000, other);
+        RegistryPath.TryParse("/v2/library/redis/manifests/7", out var tag, out _).ShouldBeTrue();
+        var pull = relayed.Pull = node.Services.GetRequiredService<PullTable>().Of(new ContentRequest(tag, "docker.io"));
+        pull.BeginRequest(isDownload: true);
+        pull.AddBytes(TransferSource.Peer, 30 * 1024 * 1024);
+        pull.AddBytes(TransferSource.None, 2 * 1024 * 1024);
+        pull.AddFallback(UpstreamReason.PeerFailed);
 
         var log = node.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Peili.NodeAgent.Peers.PeerHealth");
         for (var time = 0; time < 12; time++)

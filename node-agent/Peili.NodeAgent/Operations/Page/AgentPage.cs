@@ -11,6 +11,7 @@ namespace Peili.NodeAgent.Operations.Page;
 internal sealed class AgentPage
 {
     private const int MostTransfers = 100;
+    private const int MaxPulls = 20;
 
     private readonly StatusReport _status;
     private readonly ImageStoreWatcher _watcher;
@@ -56,6 +57,7 @@ internal sealed class AgentPage
             new PagePart("summary", JsonSerializer.SerializeToUtf8Bytes(Summarize(status), PageJson.Default.PageSummary)),
             new PagePart("members", JsonSerializer.SerializeToUtf8Bytes(status.Overlay.Members, PageJson.Default.IReadOnlyListMemberReport)),
             new PagePart("transfers", JsonSerializer.SerializeToUtf8Bytes(Transfers(status), PageJson.Default.PageTransfers)),
+            new PagePart("pulls", JsonSerializer.SerializeToUtf8Bytes([.. status.Pulls!.Take(MaxPulls)], PageJson.Default.PullReportArray)),
             new PagePart("check", Check ?? "null"u8.ToArray()),
             new PagePart("problems", JsonSerializer.SerializeToUtf8Bytes(_problems.Read(), PageJson.Default.IReadOnlyListProblem)),
         ];
@@ -75,6 +77,7 @@ internal sealed class AgentPage
                 Overlay = status.Overlay with { Members = [], BytesSent = 0, Lookups = 0, LookupsHedged = 0 },
                 Relay = new RelayStatus(0, 0),
                 Active = [],
+                Pulls = null,
             },
             _hosts?.State.Step.ToString(),
             _hosts?.State.Reason,

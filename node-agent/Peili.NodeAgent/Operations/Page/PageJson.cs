@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Peili.Hosting;
 using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.Pulls;
 
 namespace Peili.NodeAgent.Operations.Page;
 
@@ -10,6 +11,7 @@ namespace Peili.NodeAgent.Operations.Page;
 [JsonSerializable(typeof(PageTransfers))]
 [JsonSerializable(typeof(IReadOnlyList<MemberReport>))]
 [JsonSerializable(typeof(IReadOnlyList<Problem>))]
+[JsonSerializable(typeof(PullReport[]))]
 [JsonSerializable(typeof(CheckReport))]
 [JsonSerializable(typeof(ImagesReport))]
 internal sealed partial class PageJson : JsonSerializerContext;

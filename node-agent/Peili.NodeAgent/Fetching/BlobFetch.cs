@@ -1,0 +1,243 @@
+using System.Runtime.CompilerServices;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
+using Peili.NodeAgent.Transfers;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>
+/// Reads a content's bytes in order, from one source after the other. <see cref="SourceFinder"/> finds the next source, and
+/// <see cref="FetchPolicy"/> decides when to leave a slow one.
+/// </summary>
+internal sealed class BlobFetch : IDisposable
+{
+    /// <summary>Enough for 30 GB from several nodes, in a mebibyte.</summary>
+    private const int MaxParts = 32_768;
+
+    private readonly HashSet<Peer> _contributors = [];
+    private readonly List<SentPart> _parts = [];
+    private readonly SourceFinder _finder;
+    private readonly FetchContext _context;
+    private readonly FetchServices _services;
+    private readonly StallWatch _watch;
+    private readonly Splitter? _splitter;
+    private readonly Func<ValueTask<bool>> _keepWaiting;
+    private BodyStream? _body;
+    private ParentMonitor? _parent;
+    private PullState _state;
+    private TimeSpan _silenceTimeout;
+    private long _sampledAt;
+    private long _sampledOffset;
+    private long _reviewedAt;
+
+    /// <summary>The time that the current source has lost against upstream.</summary>
+    private TimeSpan _lost;
+
+    /// <param name="finder">Finds further sources.</param>
+    /// <param name="first">The first source, which this instance owns.</param>
+    /// <param name="end">The offset after the last byte.</param>
+    /// <param name="watch">Bounds every read.</param>
+    /// <param name="splitter">Decides when to fetch from several nodes at once; null for never.</param>
+    public BlobFetch(SourceFinder finder, BodyStream first, long end, StallWatch watch, Splitter? splitter = null)
+    {
+        (_finder, _context, _services, _watch, _splitter) = (finder, finder.Context, finder.Context.Services, watch, splitter);
+        (Offset, End, TotalLength, _keepWaiting) = (first.Answer.Offset, end, first.Answer.TotalLength, KeepWaitingAsync);
+        Take(first, first.Peer);
+    }
+
+    /// <summary>The offset of the next byte.</summary>
+    public long Offset { get; private set; }
+
+    public long End { get; }
+
+    /// <summary>The length of the whole content.</summary>
+    public long TotalLength { get; }
+
+    /// <summary>The kind of source that sent the last bytes.</summary>
+    public TransferSource Source { get; private set; } = TransferSource.Peer;
+
+    /// <summary>The name of the node that sent the last bytes.</summary>
+    public string? Peer { get; private set; }
+
+    public IReadOnlyCollection<Peer> Contributors => _contributors;
+
+    /// <summary>The senders of all bytes so far, in order. It grows with each read.</summary>
+    public IReadOnlyList<SentPart> Parts => _parts;
+
+    /// <summary>Reads until <paramref name="buffer"/> is full or no node can continue, and returns the number of bytes.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> FillAsync(Memory<byte> buffer)
+    {
+        var filled = 0;
+        while (filled < buffer.Length && await ReadAsync(buffer[filled..]) is > 0 and var read)
+        {
+            filled += read;
+        }
+
+        return filled;
+    }
+
+    /// <summary>Reads the next bytes. Returns zero if no node can continue.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer)
+    {
+        while (_body is { } body)
+        {
+            var start = _context.Now;
+            var isAvailable = _parent?.Has(Offset) != false;
+            var read = isAvailable
+                ? await body.ReadAsync(buffer, _watch, _silenceTimeout)
+                : await body.ReadAsync(buffer, _watch, TransferTiming.MaxSilence, _keepWaiting);
+            Account(body, read, start, isAvailable);
+            if (read == 0)
+            {
+                await ReplaceAsync(body);
+                continue;
+            }
+
+            Advance(body, read);
+            if (Offset < End && _context.Since(_reviewedAt) >= TransferTiming.Tick)
+            {
+                await ReviewAsync(body);
+            }
+
+            _body = _splitter is not null && _body == body ? _splitter.Consider(body, Offset) : _body;
+            return read;
+        }
+
+        return 0;
+    }
+
+    public void Dispose() => _body?.Dispose();
+
+    /// <summary>Called each heartbeat while the parent has nothing to send.</summary>
+    private async ValueTask<bool> KeepWaitingAsync()
+    {
+        _context.Session?.KeepAlive();
+        return !_context.Request.IsAbandoned && _parent is { } parent && !parent.Has(Offset) && await parent.PollAsync();
+    }
+
+    private void Account(BodyStream body, int read, long start, bool isAvailable)
+    {
+        if (isAvailable)
+        {
+            var credit = _services.Policy.EstimateUpstreamTime(_state, read, body.IsGrowing);
+            _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + _context.Since(start) - credit).Ticks));
+            _context.Pull.AddDelay(start, credit);
+        }
+        else if (read == 0 && !body.WasClosed)
+        {
+            _context.Pull.AddDelay(Math.Max(start, _parent!.PolledAt));
+        }
+        else
+        {
+            _context.Pull.AddWait(start);
+        }
+    }
+
+    private void Advance(BodyStream body, int read)
+    {
+        if (_parts is [.., var last] && last.End == Offset && last.Sender == body.Peer)
+        {
+            _parts[^1] = last with { End = Offset + read };
+        }
+        else if (_parts.Count < MaxParts)
+        {
+            _parts.Add(new SentPart(body.Peer, Offset, Offset + read));
+            _contributors.Add(body.Peer);
+        }
+        else
+        {
+            _contributors.Add(body.Peer);
+        }
+
+        (Offset, Peer, Source) = (Offset + read, body.Peer.Name, body.IsGrowing ? TransferSource.Relay : TransferSource.Peer);
+        _context.Pull.AddBytes(Source, read);
+        _services.Pulls.Rates.AddRelayed(_context.Pull.Registry, read);
+    }
+
+    private async ValueTask ReplaceAsync(BodyStream ended)
+    {
+        var successor = ended.Successor;
+        ended.Dispose();
+        _body = null;
+        if (_context.Request.IsAbandoned)
+        {
+            return;
+        }
+
+        var rest = _context.CreateRequest(new ByteRange(Offset, End - 1));
+        var body = successor is { } peer ? (await _services.Opener.OpenAsync(rest, [peer], _context.Aborted)).Body : null;
+        Take(body ?? await _finder.ReplaceAsync(ended, Offset, End), successor ?? ended.Peer);
+    }
+
+    /// <summary>Replaces a slow source by another node, or leaves it for upstream.</summary>
+    private async ValueTask ReviewAsync(BodyStream body)
+    {
+        _ = _parent?.PollAsync();
+        Refresh(body);
+        var isSlow = _lost > TransferTiming.Tick && _services.Policy.ShouldSwitch(_state, body.IsGrowing);
+        if (isSlow && body is not SplitBody && await _finder.FindFasterAsync(body, Offset, End) is { } faster)
+        {
+            body.Dispose();
+            Take(faster, body.Peer);
+        }
+        else if (_context.IsNeeded(Offset) && await FindReasonToLeaveAsync(body, isSlow) is { } reason)
+        {
+            _services.Counters.CountStall(RelayStall.TooSlow);
+            _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
+            (_context.Reason, _body) = (reason, null);
+            body.Dispose();
+        }
+
+        _reviewedAt = _context.Now;
+    }
+
+    private async ValueTask<UpstreamReason?> FindReasonToLeaveAsync(BodyStream body, bool isSlow)
+    {
+        if (isSlow)
+        {
+            return _services.Policy.ShouldLeave(_state, body.IsGrowing) ? UpstreamReason.PeersTooSlow : null;
+        }
+
+        var elapsed = _context.Since(_sampledAt);
+        if (!body.IsGrowing || elapsed < FetchPolicy.OriginSampleTime(body.Answer.Path.Count))
+        {
+            return null;
+        }
+
+        var rate = (Offset - _sampledOffset) / elapsed.TotalSeconds;
+        (_sampledAt, _sampledOffset) = (_context.Now, Offset);
+        var isTooSlow = _services.Policy.IsOriginTooSlow(_state, rate, _services.Sessions.Count, End - Offset);
+        return isTooSlow && await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
+    }
+
+    private void Refresh(BodyStream body)
+    {
+        _context.Session?.KeepAlive();
+        _state = _context.State;
+        _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
+    }
+
+    /// <param name="body">The next source; null for none.</param>
+    /// <param name="before">The previous source. A new connection to the same node does not count as a resumption.</param>
+    private void Take(BodyStream? body, Peer before)
+    {
+        if (body?.Answer.TotalLength != TotalLength)
+        {
+            body?.Dispose();
+            _body = null;
+            return;
+        }
+
+        (_body, _parent, _lost) = (body, body.IsGrowing ? new ParentMonitor(_context, body) : null, TimeSpan.Zero);
+        (_sampledAt, _sampledOffset, _reviewedAt) = (_context.Now, Offset, _context.Now);
+        Refresh(body);
+        if (body.Peer != before)
+        {
+            _services.Statistics.CountResumption();
+        }
+    }
+}

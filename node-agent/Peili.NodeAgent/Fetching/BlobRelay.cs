@@ -1,0 +1,165 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>Answers a request of this node's containerd with other nodes' bytes, or sends containerd upstream.</summary>
+internal sealed partial class BlobRelay(
+    FetchServices services,
+    GrowingBlobs blobs,
+    BufferedRelay buffered,
+    StreamingRelay streaming,
+    Salvage salvage,
+    RefusalCheck refusals,
+    PullRetries retries,
+    ILogger<BlobRelay> logger)
+{
+    /// <summary>Sends the content. After <see cref="TransferOutcome.NotFound"/> nothing has been written.</summary>
+    public async Task<TransferOutcome> SendAsync(MirrorRequest request)
+    {
+        // Only a whole content can be verified. So a range that asks for all of it gets 200, and containerd does not split it.
+        request = request.IsHead || request.Range is { IsWhole: true } ? request with { Range = null } : request;
+        var pull = services.Pulls.Of(request.Content);
+        var context = new FetchContext(services, request, pull, BeginSession(request));
+        var isLeft = IsLeftToUpstream(context);
+        context.Session?.Pull = pull;
+        if (isLeft)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        pull.BeginRequest(isDownload: !request.IsHead);
+        try
+        {
+            var (outcome, offset) = await RelayAsync(context);
+            return outcome is not (TransferOutcome.NotFound or TransferOutcome.ClosedShort) || request.IsHead ? outcome
+                : request.IsAbandoned ? TransferOutcome.ClientGone
+                : FallBack(context, offset ?? request.Range?.First ?? 0);
+        }
+        finally
+        {
+            pull.EndRequest();
+        }
+    }
+
+    /// <summary>Only containerd opens an ingest before it asks.</summary>
+    private BlobSession? BeginSession(MirrorRequest request) =>
+        request is { IsHead: false, Content.Digest: { } digest, Range: null or { First: not null } } && blobs.Find(digest) is { } ingest
+            ? services.Sessions.Begin(ingest)
+            : null;
+
+    /// <summary>Returns true for containerd's request for the rest, after the agent has closed a response short.</summary>
+    private static bool IsLeftToUpstream(FetchContext context) =>
+        context.Session is { IsOrigin: true, WasClosedShort: true } session && context.Since(session.OriginAt) < TransferTiming.Attempt
+        && session.Pull == context.Pull && context.State.Upstream != UpstreamCondition.Down;
+
+    /// <summary>Returns the outcome, and the offset at which the response ended if it has a body.</summary>
+    private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(FetchContext context)
+    {
+        var request = context.Request;
+        void Reuse(IEnumerable<Peer> senders) => refusals.Add(context.Session?.Ingest, request.Content, senders, []);
+        if (context.Session is { } session && request.Range is null
+            && await salvage.SendAsync(context, Reuse, SendPartAsync) is { } salvaged)
+        {
+            return (salvaged, session.Ingest.Length);
+        }
+
+        if (request.Content.Digest is { } digest && services.Health.IsDoubtful(digest) && context.State.Upstream == UpstreamCondition.Up)
+        {
+            context.Reason = UpstreamReason.CorruptCopy;
+            return (TransferOutcome.NotFound, null);
+        }
+
+        if (context.IsPiece)
+        {
+            await context.SendHeadersAsync();
+        }
+
+        // Terminates: a peer that sent a corrupt copy is not asked again.
+        var finder = new SourceFinder(context);
+        while (true)
+        {
+            var result = await SendFromAsync(finder, await finder.FindAsync(request.Kind == RequestKind.Blob ? request.Range : null));
+            if (result is not (TransferOutcome.WrongDigest, null))
+            {
+                return result;
+            }
+
+            context.Reason = UpstreamReason.CorruptCopy;
+        }
+    }
+
+    private async Task<(TransferOutcome Outcome, long? Offset)> SendFromAsync(SourceFinder finder, Opening opening)
+    {
+        var context = finder.Context;
+        if (opening.IsPending)
+        {
+            // containerd asks again for a body that ended early. Until then other nodes must not wait here.
+            context.Session!.Yields++;
+            context.Session.KeepAlive(TransferTiming.RetryDelay);
+            await context.SendHeadersAsync();
+            return (TransferOutcome.Yielded, null);
+        }
+
+        if (opening.UnsatisfiableLength is { } length)
+        {
+            RegistryResponses.RefuseRange(context.Request.Response, length);
+            return (TransferOutcome.Complete, null);
+        }
+
+        if (opening.Body is not { } body)
+        {
+            return (TransferOutcome.NotFound, null);
+        }
+
+        var digest = context.Content.Digest ?? body.Answer.Digest!.Value;
+        context.Request = context.Request with { Content = context.Content.At(digest) };
+        if (context.Request.IsHead)
+        {
+            RegistryResponses.Begin(context.Request, digest, body.Answer.ContentType, body.Answer.TotalLength);
+            body.Dispose();
+            return (TransferOutcome.Complete, null);
+        }
+
+        return await buffered.TrySendAsync(finder, digest, body) is { } outcome ? (outcome, null)
+            : await streaming.SendAsync(finder, digest, body);
+    }
+
+    /// <summary>Continues a response with a part from a node that holds the blob.</summary>
+    private async Task<TransferOutcome> SendPartAsync(FetchContext whole, SentPart part)
+    {
+        var range = new ByteRange(part.Offset, part.End - 1);
+        var finder = new SourceFinder(new FetchContext(services, whole.Request with { Range = range }, whole.Pull, whole.Session));
+        return (await finder.FindAsync(range)).Body is { } body
+            ? (await streaming.SendAsync(finder, whole.Session!.Digest, body)).Outcome
+            : TransferOutcome.ClosedShort;
+    }
+
+    /// <summary>Sends containerd upstream: by 404, or by closing a response that has begun. This node becomes an origin.</summary>
+    private TransferOutcome FallBack(FetchContext context, long offset)
+    {
+        var (request, hasStarted) = (context.Request, context.Request.Response.HasStarted);
+        context.Pull.AddFallback(context.Reason);
+        if (context.Session is { } session && request.Range?.Last is null)
+        {
+            session.BecomeOrigin(hasStarted);
+            retries.AddMiss(request.Content, session.Digest, context.Pull.IsRetry || context.Reason != UpstreamReason.NotInCluster);
+        }
+
+        if (!hasStarted)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        services.Statistics.Missed.Add(request.Content, offset, request.Range?.Last + 1);
+        LogClosedShort(request.Content.Digest, offset, context.Reason);
+        return TransferOutcome.ClosedShort;
+    }
+
+    [LoggerMessage(EventId = 410, Level = LogLevel.Warning, Message =
+        "No peer can continue {Digest} at byte {Offset} ({Reason}). Closing the connection, so that containerd continues upstream")]
+    private partial void LogClosedShort(Digest? digest, long offset, UpstreamReason reason);
+}

@@ -1,0 +1,82 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using Peili.Containerd;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Transfers;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>Relays manifests and small blobs through memory, so that a corrupt copy can be replaced before the client sees it.</summary>
+internal sealed partial class BufferedRelay(FetchServices services, WrongContent wrong, ILogger<BufferedRelay> logger)
+{
+    /// <summary>Sends the content and disposes <paramref name="body"/>. After WrongDigest no byte has been sent.</summary>
+    /// <returns>Null if the content has to be streamed instead.</returns>
+    public async Task<TransferOutcome?> TrySendAsync(SourceFinder finder, Digest digest, BodyStream body)
+    {
+        var (request, length) = (finder.Context.Request, body.Answer.TotalLength);
+        if (request.Kind != RequestKind.Blob && length > TransferLimits.MaxBuffered)
+        {
+            LogTooLarge(digest, length, body.Peer);
+            services.Health.ReportWrongBlob(body.Peer, digest);
+            body.Dispose();
+            return TransferOutcome.WrongDigest;
+        }
+
+        // The pool rounds up to a power of two.
+        var size = (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(length, 1, TransferLimits.MaxBuffered));
+        var mustStream = length > size || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
+        if (mustStream || !services.Memory.TryReserve(size))
+        {
+            return null;
+        }
+
+        var buffer = ArrayPool<byte>.Shared.Rent(size);
+        try
+        {
+            return await SendAsync(finder, digest, body, buffer.AsMemory(0, (int)length));
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+            services.Memory.Release(size);
+        }
+    }
+
+    private async Task<TransferOutcome> SendAsync(SourceFinder finder, Digest digest, BodyStream body, Memory<byte> bytes)
+    {
+        var request = finder.Context.Request;
+        using var watch = new StallWatch(services.Time);
+        using var fetch = new BlobFetch(finder, body, bytes.Length, watch);
+        if (await fetch.FillAsync(bytes) < bytes.Length)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        if (Digest.Of(SHA256.HashData(bytes.Span)) != digest)
+        {
+            wrong.Report(fetch.Contributors.Count > 0 ? fetch.Contributors : [body.Peer], digest);
+            return TransferOutcome.WrongDigest;
+        }
+
+        if (ContentTypes.Of(request.Content.Path.Kind, bytes.Span) is not { } contentType)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        if (RegistryResponses.Begin(request, digest, contentType, bytes.Length) is not { } slice)
+        {
+            return TransferOutcome.Complete;
+        }
+
+        using var transfer = services.Statistics.Begin(request, digest);
+        using var sink = new ClientSink(request, watch, services.Memory);
+        transfer.Add((int)slice.Length, fetch.Source);
+        return await sink.SendAsync(bytes[(int)slice.Offset..(int)slice.End]) ? TransferOutcome.Complete : TransferOutcome.ClientGone;
+    }
+
+    [LoggerMessage(EventId = 411, Level = LogLevel.Warning, Message =
+        "Manifest {Digest} of {Length} bytes at {Peer} is larger than any registry allows (4 MiB)")]
+    private partial void LogTooLarge(Digest digest, long length, Peer peer);
+}

@@ -1,0 +1,38 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Peers;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>How many streams of a blob each holder sends to this node. Clients that fetch parts of one blob side by side ask for them separately; here they share one plan.</summary>
+internal sealed class OpenStreams
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(Digest Blob, Peer Holder), int> _streams = [];
+
+    public int Of(Digest blob, Peer holder)
+    {
+        lock (_lock)
+        {
+            return _streams.GetValueOrDefault((blob, holder));
+        }
+    }
+
+    public void Begin(Digest blob, Peer holder)
+    {
+        lock (_lock)
+        {
+            _streams[(blob, holder)] = _streams.GetValueOrDefault((blob, holder)) + 1;
+        }
+    }
+
+    public void End(Digest blob, Peer holder)
+    {
+        lock (_lock)
+        {
+            if (--_streams[(blob, holder)] == 0)
+            {
+                _streams.Remove((blob, holder));
+            }
+        }
+    }
+}

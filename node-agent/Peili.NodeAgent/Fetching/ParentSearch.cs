@@ -1,0 +1,165 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
+using Peili.Overlay;
+using Peili.Overlay.ColdStart;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>
+/// Asks the nodes that are downloading a blob too. A tracker assigns this node its role, and names parents. A parent that has no byte yet
+/// holds each request for a moment and then refuses it. That is its sign of life, and this node stays with it.
+/// </summary>
+internal sealed class ParentSearch(FetchContext context, BlobSession session, OverlayNode overlay)
+{
+    private readonly FetchServices _services = context.Services;
+    private readonly ulong _number = (ulong)Random.Shared.NextInt64();
+    private readonly Dictionary<string, Peer> _named = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _absences = new(StringComparer.Ordinal);
+    private string? _awaited;
+    private long _plannedAt = context.Now;
+    private bool _hasAsked;
+
+    /// <summary>The tracker responds for a small blob only when a node has all of it.</summary>
+    private bool IsSmall => session.Ingest.Total <= GrantRequest.SmallBlob;
+
+    /// <summary>Returns null if the request does not take part in cold starts.</summary>
+    public static ParentSearch? Create(FetchContext context) =>
+        context is { Session: { } session, Content.Registry: not null, Services: { Options.Relay.IsOn: true, Overlay.Node: { } overlay } }
+            ? new ParentSearch(context, session, overlay)
+            : null;
+
+    /// <summary>Asks once: the known parents, and then those that a tracker names.</summary>
+    /// <param name="range">The part that is wanted; null for all.</param>
+    /// <param name="wait">The time to wait for a byte.</param>
+    /// <param name="isNeeded">False for a piece that is not due yet. This node must not become an origin for it.</param>
+    /// <returns>A body or a pending result, if any. IsOrigin is true if no other node is downloading the blob.</returns>
+    public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
+    {
+        // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
+        var isPlanned = !IsSmall && (!isNeeded || context.Since(_plannedAt) < TransferTiming.OutageTimeout);
+        IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. session.Path.TakeLast(1), .. session.Candidates];
+        var opening = isPlanned ? await PollAsync([.. known, .. session.Path.Reverse()], range, wait, isNeeded) : default;
+        if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
+        {
+            return (opening, false);
+        }
+
+        var start = context.Now;
+        var isFirst = !_hasAsked && session.Path.Count == 0;
+        var grant = await AskTrackerAsync(range?.First ?? 0, isFirst ? GrantReason.First : GrantReason.SourceLost, IsSmall ? wait : null);
+        if (grant is { Kind: not GrantKind.Child, IsPending: false })
+        {
+            context.Pull.AddDelay(start);
+            return (default, true);
+        }
+
+        context.Pull.AddWait(start);
+        _services.Sessions.MarkShared();
+        if (grant.IsPending)
+        {
+            return (new Opening(null) { IsPending = true }, false);
+        }
+
+        (_plannedAt, session.Candidates) = (context.Now, [.. grant.Candidates.Select(candidate => Remember(candidate).Name)]);
+        return (IsSmall ? await OpenSmallAsync(range) : await PollAsync(session.Candidates, range, wait, isNeeded), false);
+    }
+
+    /// <summary>Returns true if a tracker lets this node become one more origin. It lets one node go at a time.</summary>
+    public async ValueTask<bool> MayEscapeAsync(long offset) =>
+        (await AskTrackerAsync(offset, GrantReason.Escape, null)).Kind == GrantKind.Origin;
+
+    private async ValueTask<Grant> AskTrackerAsync(long offset, GrantReason reason, TimeSpan? maxPending)
+    {
+        // A node that has just committed the blob can lack it for a moment, so only a second 404 counts.
+        var unusable = _named.Values.Where(peer => !IsUsable(peer) || _absences.GetValueOrDefault(peer.Name) > 1).Select(peer => peer.Name);
+
+        // A containerd that requeues claims all blobs of an image at once, and cannot wait for other origins to be found.
+        var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
+        var request = new GrantRequest(
+            AnnouncedKeys.Of(session.Digest), _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
+        {
+            MaxPending = maxPending ?? TransferTiming.Heartbeat,
+        };
+        var grant = await overlay.AskRoleAsync(request, TransferTiming.OutageTimeout, CancellationToken.None);
+        if (!grant.IsPending)
+        {
+            _services.Counters.CountGrant(grant.Kind);
+            _hasAsked = true;
+        }
+
+        session.Ordinal = grant.Ordinal > 0 ? grant.Ordinal : session.Ordinal;
+        return grant;
+    }
+
+    private async ValueTask<Opening> OpenSmallAsync(ByteRange? range)
+    {
+        var start = context.Now;
+        var holders = _services.Opener.Rank(session.Candidates.Select(name => _named[name]).Where(IsUsable), context.Content);
+        var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
+        context.Pull.AddDelay(start);
+        foreach (var holder in opening.Body is null ? holders : [])
+        {
+            CountAbsence(holder);
+        }
+
+        return opening;
+    }
+
+    /// <summary>Asks parents in turn, because each takes few children. One that is full names its children instead.</summary>
+    private async ValueTask<Opening> PollAsync(IEnumerable<string> names, ByteRange? range, TimeSpan wait, bool isNeeded)
+    {
+        var (search, avoided, awaited) = (new SourceSearch(), FindAvoided(), _awaited);
+        search.Offer(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
+        _awaited = null;
+        while (search.Next() is { } name && !context.Request.IsAbandoned)
+        {
+            if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name))
+            {
+                continue;
+            }
+
+            // A parent that waits is as silent as one that hangs, so its first poll is short.
+            var hold = name == awaited || wait < TransferTiming.RetryDelay ? wait : TransferTiming.RetryDelay;
+            var question = new RelayQuestion(_services.Options.NodeName, session.Ordinal, hold);
+            var start = context.Now;
+            var answer = await _services.Opener.AskAsync(
+                context.CreateRequest(range, isRelay: true) with { Relay = question }, peer, context.Aborted);
+            var isPending = answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 } && context.Since(start) >= 0.9 * hold;
+            if (isNeeded)
+            {
+                Action<long> account = isPending || answer.Path.Count > 0 ? context.Pull.AddWait : since => context.Pull.AddDelay(since);
+                account(start);
+            }
+
+            if (answer.Outcome == PeerOutcome.Found || isPending)
+            {
+                _awaited = isPending ? name : null;
+                return isPending ? new Opening(null) { IsPending = true } : new Opening(new BodyStream(answer));
+            }
+
+            search.Refused(answer.Instead);
+            if (answer.Outcome == PeerOutcome.Absent)
+            {
+                CountAbsence(peer);
+            }
+        }
+
+        return default;
+    }
+
+    private void CountAbsence(Peer peer) => _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
+
+    /// <summary>Peers that failed and have not answered a probe since. Without upstream they are asked all the same.</summary>
+    private IReadOnlyList<string> FindAvoided() => context.State.Upstream == UpstreamCondition.Down ? [] : overlay.GetAvoided();
+
+    private bool IsUsable(Peer peer) =>
+        !_services.Health.SentWrong(peer, session.Digest) && !_services.Health.IsOnProbation(peer, session.Digest);
+
+    private Peer? Find(string name) =>
+        overlay.FindMember(name) is { } member ? Remember(member) : _named.TryGetValue(name, out var peer) ? peer : null;
+
+    private Peer Remember(LookupCandidate member) => _named[member.Name] = new Peer(member.Name, member.Address.ToEndPoint());
+}

@@ -1,0 +1,176 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
+
+namespace Peili.NodeAgent.Fetching;
+
+/// <summary>
+/// Finds the node that sends the next bytes of one request. Each round asks the nodes that are downloading the blob
+/// (<see cref="ParentSearch"/>), and then those that hold it. <see cref="FetchPolicy"/> decides when to give up.
+/// </summary>
+internal sealed class SourceFinder(FetchContext context)
+{
+    /// <summary>Attempts at the same byte, if failed holders are asked again.</summary>
+    private const int MaxAttempts = 4;
+
+    /// <summary>containerd fails a pull after the fourth response in a row without a byte, and giving up may take one.</summary>
+    private const int MaxYields = 2;
+
+    private readonly FetchServices _services = context.Services;
+    private readonly ParentSearch? _parents = ParentSearch.Create(context);
+    private long _offset = -1;
+    private int _attempts;
+
+    public FetchContext Context => context;
+
+    /// <summary>Returns the first source. If the result is pending, the response has to end at once, without a byte.</summary>
+    public async ValueTask<Opening> FindAsync(ByteRange? range)
+    {
+        var start = context.Now;
+        var opening = await SearchAsync(range, lastResort: null, mayYield: true);
+        if (_parents is not null && !opening.IsPending)
+        {
+            _services.Counters.RecordWait(context.Since(start), opening.Body is not null);
+        }
+
+        return opening;
+    }
+
+    /// <summary>Returns a source for the rest after one has ended; null if there is none.</summary>
+    /// <param name="ended">The source that ended.</param>
+    /// <param name="offset">The next byte.</param>
+    /// <param name="end">The offset after the last byte.</param>
+    public async ValueTask<BodyStream?> ReplaceAsync(BodyStream ended, long offset, long end)
+    {
+        context.Reason = UpstreamReason.PeerFailed;
+        if (_parents is not null)
+        {
+            _services.Counters.CountStall(RelayStall.SourceLost);
+        }
+
+        ended.Report(_services.Health, context.Content.Digest);
+
+        // A holder closes its connections when certificates rotate, and behind a full link it can seem gone.
+        var mayRecover = (ended.WasClosed && offset > ended.Answer.Offset) || context.State.Upstream == UpstreamCondition.Down;
+        return offset == _offset && ++_attempts >= MaxAttempts
+            ? null
+            : (await SearchAsync(new ByteRange(offset, end - 1), mayRecover && !ended.IsGrowing ? ended.Peer : null, mayYield: false)).Body;
+    }
+
+    /// <summary>Returns a holder in place of a slow source; null if all others have been slow too.</summary>
+    public async ValueTask<BodyStream?> FindFasterAsync(BodyStream slow, long offset, long end)
+    {
+        var start = context.Now;
+        _services.Health.ReportSlow(slow.Peer);
+        var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
+        var opening = await OpenAsync([.. holders.Where(peer => !_services.Health.IsSlow(peer))], new ByteRange(offset, end - 1));
+        context.Pull.AddDelay(start);
+        return Accept(opening).Body;
+    }
+
+    /// <summary>Asks a tracker whether this node may leave a slow origin for upstream.</summary>
+    public async ValueTask<bool> MayEscapeAsync(long offset) => _parents is not null && await _parents.MayEscapeAsync(offset);
+
+    private async ValueTask<Opening> SearchAsync(ByteRange? range, Peer? lastResort, bool mayYield)
+    {
+        var offset = range?.First ?? 0;
+        (_attempts, _offset) = (offset > _offset ? 0 : _attempts, offset);
+        for (var aliveAt = context.Now; !context.Request.IsAbandoned;)
+        {
+            var isNeeded = context.IsNeeded(offset);
+            aliveAt = isNeeded ? aliveAt : context.Now;
+            if (isNeeded && _services.Policy.EndSearch(context.State, _parents is not null, context.Since(aliveAt)) is { } reason)
+            {
+                return GiveUp(reason);
+            }
+
+            context.Session?.KeepAlive();
+            var mustYield = mayYield && MustYield();
+            var wait = mustYield ? TimeSpan.Zero : isNeeded ? _services.Policy.NextWait(context.State) : TransferTiming.Heartbeat;
+            var (relayed, isOrigin) = _parents is null ? (default, true) : await _parents.AskAsync(range, wait, isNeeded);
+            if (relayed.Body is not null || (relayed.IsPending && mustYield))
+            {
+                return Accept(relayed);
+            }
+
+            if (relayed.IsPending)
+            {
+                if (isNeeded && wait == TimeSpan.Zero)
+                {
+                    return GiveUp(UpstreamReason.WaitLimit);
+                }
+
+                aliveAt = context.Now;
+                await (context.Since(context.Request.Asked) > TransferTiming.MaxHeaderDelay ? context.SendHeadersAsync() : default);
+                continue;
+            }
+
+            var start = context.Now;
+            var (held, isFinal) = await AskHoldersAsync(range, lastResort);
+            var isOver = held is { Body: not null } or { UnsatisfiableLength: not null } || (isOrigin && isNeeded && isFinal);
+            if (!isOver)
+            {
+                await Task.Delay(TransferTiming.RetryDelay * (1 << _attempts), _services.Time, context.Aborted)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            context.Pull.AddDelay(isNeeded ? start : context.Now);
+            if (isOver)
+            {
+                return Accept(held);
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>
+    /// Returns true if this request has to free its download slot instead of waiting. Otherwise nodes could fill all their slots with
+    /// requests that wait for each other's queued downloads. containerd repeats the request behind this node's own downloads. Each
+    /// request then waits only for downloads that were queued earlier, so there is no cycle. The second yield covers races.
+    /// </summary>
+    private bool MustYield() =>
+        context is { Session.Yields: < MaxYields, Request.Response.HasStarted: false }
+        && (context.Session.Yields == 0 || context.Since(context.Request.Asked) > TransferTiming.MaxDelay)
+        && RegistryAccess.IsContainerd(context.Request.Http.Request) && _services.Sessions.HasQueuedDownload;
+
+    /// <summary>Asks the holders. The result is final unless one failed that has to be asked again.</summary>
+    private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)
+    {
+        var upstream = context.State.Upstream;
+        var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, upstream == UpstreamCondition.Down);
+        List<Peer> holders = [.. found.Where(peer => peer != lastResort && (upstream != UpstreamCondition.Up || !HasFailed(peer)))];
+        var opening = await OpenAsync(holders, range);
+        if (opening.Body is null && lastResort is { } last)
+        {
+            opening = await OpenAsync([last], range);
+        }
+
+        context.Reason = opening.HasFailed || holders.Count < found.Count ? UpstreamReason.PeerFailed : context.Reason;
+        var mayRetry = opening.HasFailed && (upstream == UpstreamCondition.Down || lastResort is not null);
+        return (opening, !mayRetry || (_attempts = Math.Min(_attempts + 1, MaxAttempts)) == MaxAttempts);
+    }
+
+    private bool HasFailed(Peer peer) => context.Content.Digest is { } digest && _services.Health.HasFailed(peer, digest);
+
+    private ValueTask<Opening> OpenAsync(List<Peer> holders, ByteRange? range) =>
+        holders.Count == 0 ? default : _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
+
+    private Opening Accept(Opening opening)
+    {
+        if (opening.Body is { } body)
+        {
+            context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
+            context.Pull.AddDelay(context.Now, context.IsPiece ? default : FetchPolicy.EstimateRequestTime(context.State));
+        }
+
+        return opening;
+    }
+
+    private Opening GiveUp(UpstreamReason reason)
+    {
+        context.Reason = reason;
+        return default;
+    }
+}

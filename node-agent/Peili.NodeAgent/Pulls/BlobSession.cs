@@ -1,0 +1,63 @@
+using Peili.Containerd;
+using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>This node's part in the download of one blob. All requests for one ingest share it: pieces, resumptions and retries.</summary>
+internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
+{
+    private long _liveUntil;
+
+    public GrowingBlob Ingest => ingest;
+
+    public Digest Digest => ingest.Digest;
+
+    /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
+    public Pull? Pull { get; set; }
+
+    /// <summary>Its place among the nodes that asked a tracker; 0 before the tracker's response.</summary>
+    public uint Ordinal { get; set; }
+
+    /// <summary>True if this node's containerd downloads it from upstream.</summary>
+    public bool IsOrigin { get; private set; }
+
+    /// <summary>The nodes that the bytes come through, from the origin or a holder down to the parent. Empty for an origin.</summary>
+    public IReadOnlyList<string> Path { get; private set; } = [];
+
+    /// <summary>The parents that a tracker named last, best first.</summary>
+    public IReadOnlyList<string> Candidates { get; set; } = [];
+
+    /// <summary>The number of responses that ended without a byte to free a download slot of containerd.</summary>
+    public int Yields { get; set; }
+
+    /// <summary>The timestamp at which it became an origin.</summary>
+    public long OriginAt { get; private set; }
+
+    /// <summary>True if it became an origin in the middle of a response. containerd asks the agent for the rest first.</summary>
+    public bool WasClosedShort { get; private set; }
+
+    /// <summary>The progress of an origin's download.</summary>
+    public DownloadProgress Progress { get; private set; } = new(0, 0);
+
+    /// <summary>True while more bytes are to be expected, so that other nodes may wait for them here.</summary>
+    public bool IsLive => time.GetTimestamp() < Volatile.Read(ref _liveUntil);
+
+    public EarlyWriteback Writeback { get; } = new();
+
+    /// <summary>Makes it live for a time; by default until it has missed three heartbeats.</summary>
+    public void KeepAlive(TimeSpan? duration = null) => Volatile.Write(
+        ref _liveUntil, time.GetTimestamp() + (long)((duration ?? TransferTiming.RelayStall).TotalSeconds * time.TimestampFrequency));
+
+    /// <summary>Records the nodes that the bytes now come through.</summary>
+    public void Follow(IReadOnlyList<string> path) => (IsOrigin, Path) = (false, path);
+
+    /// <summary>Records that containerd continues upstream. Other nodes may stream from this one.</summary>
+    public void BecomeOrigin(bool wasClosedShort)
+    {
+        OriginAt = time.GetTimestamp();
+        Progress = new DownloadProgress(ingest.Length, OriginAt);
+        (Path, WasClosedShort, IsOrigin) = ([], wasClosedShort, true);
+        KeepAlive();
+    }
+}

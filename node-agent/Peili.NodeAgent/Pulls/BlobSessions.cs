@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Peili.Containerd;
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>The blobs that this node's containerd is receiving. <see cref="IngestFollower"/> ends their sessions.</summary>
+internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider time)
+{
+    private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
+    private readonly ConcurrentDictionary<Digest, (BlobSession Session, long At)> _committed = new();
+    private long _sharedAt = long.MinValue;
+
+    /// <summary>Called when a session begins.</summary>
+    public Action? Begun { get; set; }
+
+    public IEnumerable<BlobSession> Active => _active.Values;
+
+    /// <summary>The sessions whose blobs were committed in the last seconds.</summary>
+    public IEnumerable<BlobSession> JustCommitted => _committed.Values.Select(entry => entry.Session);
+
+    public int Count => _active.Count;
+
+    /// <summary>The number of blobs that this node downloads from upstream.</summary>
+    public int Origins => Active.Count(session => session.IsOrigin);
+
+    /// <summary>The same if other nodes have wanted this node's downloads in the last seconds; otherwise 0.</summary>
+    public int Load => IsShared ? Origins : 0;
+
+    public bool IsShared =>
+        Volatile.Read(ref _sharedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < TransferTiming.Attempt;
+
+    /// <summary>
+    /// True for containerd 2.1 and newer. It holds a download slot for each request, not for each blob. After the agent's 404, a blob
+    /// queues for a slot again, behind the requests that wait for other nodes.
+    /// </summary>
+    public bool RequeuesDownloads =>
+        ReleaseNumber.TryParse(containerd.State.Version?.Version, out var release) && release >= new ReleaseNumber(2, 1, 0);
+
+    /// <summary>True if a download from upstream may be waiting for a slot.</summary>
+    public bool HasQueuedDownload =>
+        RequeuesDownloads && Active.Any(session => session is { IsOrigin: true, Progress.HasGrown: false, Ingest.IsActive: true });
+
+    /// <summary>Records that other nodes want a blob that this node is receiving.</summary>
+    public void MarkShared() => Volatile.Write(ref _sharedAt, time.GetTimestamp());
+
+    /// <summary>Records a peer's request for a blob.</summary>
+    public void OnPeerRequest(Digest digest)
+    {
+        if (_active.ContainsKey(digest) || _committed.ContainsKey(digest))
+        {
+            MarkShared();
+        }
+    }
+
+    public BlobSession? Find(Digest digest) => _active.GetValueOrDefault(digest);
+
+    /// <summary>Returns the name under which containerd asked for a blob that is not in its lists yet.</summary>
+    public IReadOnlyCollection<string> NamesOf(Digest digest) =>
+        (Find(digest) ?? _committed.GetValueOrDefault(digest).Session)?.Pull is { Registry: { } registry } pull
+            ? [$"{registry}/{pull.Repository}@{digest}"]
+            : [];
+
+    /// <summary>Returns the session of an ingest, and begins one if there is none.</summary>
+    public BlobSession Begin(GrowingBlob ingest)
+    {
+        var session = _active.AddOrUpdate(
+            ingest.Digest,
+            _ => new BlobSession(ingest, time),
+            (_, known) => known.Ingest == ingest ? known : new BlobSession(ingest, time));
+        Begun?.Invoke();
+        return session;
+    }
+
+    /// <summary>Ends a session. Returns false if it had ended before.</summary>
+    public bool End(BlobSession session)
+    {
+        if (session.Ingest.State == GrowingBlobState.Committed)
+        {
+            _committed[session.Digest] = (session, time.GetTimestamp());
+        }
+
+        return _active.TryRemove(KeyValuePair.Create(session.Digest, session));
+    }
+
+    public void ForgetCommitted()
+    {
+        foreach (var entry in _committed.Where(entry => time.GetElapsedTime(entry.Value.At) > TransferTiming.Attempt))
+        {
+            _committed.TryRemove(entry);
+        }
+    }
+}

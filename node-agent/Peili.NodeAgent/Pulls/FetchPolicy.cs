@@ -1,0 +1,114 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>
+/// The decisions of a fetch, without I/O. Its goals, in order: the pull succeeds; nodes stay with an origin that is alive and waiting
+/// for upstream, because they would wait there too; faulty peers cost at most 1.2 times plus 2 s.
+/// </summary>
+/// <remarks><c>isRelay</c> is true for a source that may still be downloading the blob itself.</remarks>
+internal sealed class FetchPolicy(RelayOptions options)
+{
+    /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
+    private const double DefaultUpstreamRate = 8e6;
+
+    /// <summary>A peer with this rate is never slow, whatever the registry gives.</summary>
+    private const double MaxExpectedRate = 32e6;
+
+    /// <summary>The share of its own time that a long pull may lose beyond the fixed delay. The rest of the fifth is a reserve.</summary>
+    private const double DelayShare = 0.1;
+
+    /// <summary>A connection, its handshake and a request take three round trips. The fourth covers a lost packet.</summary>
+    private const int RoundTripsPerRequest = 4;
+
+    private static readonly RelayOptions s_defaults = new();
+
+    /// <summary>Returns the timeout of a request's headers.</summary>
+    /// <param name="timeout">The time that the peer itself may take.</param>
+    /// <param name="roundTrip">The timeout of one round trip to it.</param>
+    public static TimeSpan WithRoundTrips(TimeSpan timeout, TimeSpan roundTrip) => timeout + (RoundTripsPerRequest * roundTrip);
+
+    /// <summary>
+    /// Returns the time over which a relay's rate is measured. The origin's own child decides first: if it goes upstream, all nodes
+    /// below it gain without downloads of their own.
+    /// </summary>
+    /// <param name="depth">The number of nodes that the bytes come through.</param>
+    public static TimeSpan OriginSampleTime(int depth) => TransferTiming.OutageTimeout * (depth > 1 ? 3 : 1);
+
+    /// <summary>Returns the time that upstream would have taken for one of the pull's concurrent requests.</summary>
+    public static TimeSpan EstimateRequestTime(in PullState pull) =>
+        Max(pull.UpstreamLatency, TransferTiming.MinUpstreamLatency) / Math.Max(1, pull.Requests);
+
+    /// <summary>Returns the time that upstream would have taken for some bytes. Nodes that fetch a blob together would share it.</summary>
+    public TimeSpan EstimateUpstreamTime(in PullState pull, long bytes, bool isRelay)
+    {
+        var rate = Math.Min(pull.UpstreamRate > 0 ? pull.UpstreamRate : DefaultUpstreamRate, MaxExpectedRate) / (isRelay ? 2 : 1);
+        return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinRate));
+    }
+
+    /// <summary>Returns the time that a peer may take to respond. Two hung peers fit into the pull's budget.</summary>
+    public TimeSpan ResponseTimeout(in PullState pull, bool isRelay)
+    {
+        var usual = Min(0.4 * MaxDelay(isRelay), TransferTiming.OutageTimeout);
+        return pull.Upstream switch
+        {
+            UpstreamCondition.Down => TransferTiming.OutageTimeout,
+            UpstreamCondition.Up => Max(Min(usual, Remaining(pull, 0.9, isRelay)), TransferTiming.Tick),
+            _ => usual,
+        };
+    }
+
+    /// <summary>Returns the time that a source may be silent while it has bytes to send.</summary>
+    public TimeSpan SilenceTimeout(in PullState pull, bool isRelay) => pull.Upstream == UpstreamCondition.Up
+        ? Max(Remaining(pull, 0.7, isRelay) / 2, TransferTiming.Tick)
+        : TransferTiming.OutageTimeout;
+
+    /// <summary>Returns true if a slow source should be replaced by another node.</summary>
+    public bool ShouldSwitch(in PullState pull, bool isRelay) => Remaining(pull, 0.35, isRelay) < TimeSpan.Zero;
+
+    /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
+    public bool ShouldLeave(in PullState pull, bool isRelay) =>
+        pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.7, isRelay) < TimeSpan.Zero;
+
+    /// <summary>Returns the reason to end the search for a source; null to continue.</summary>
+    /// <param name="pull">The pull.</param>
+    /// <param name="isRelay">True if nodes that are still downloading the blob are asked too.</param>
+    /// <param name="silence">The time since the search began, or since a node last showed that the blob is on its way.</param>
+    public UpstreamReason? EndSearch(in PullState pull, bool isRelay, TimeSpan silence) =>
+        pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.9, isRelay) < TimeSpan.Zero ? UpstreamReason.PeersTooSlow
+        : silence > (pull.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : MaxDelay(isRelay)) ? UpstreamReason.PeerFailed
+        : null;
+
+    /// <summary>Returns how long to wait next for another node's download; zero if the pull may not wait any more.</summary>
+    /// <remarks>A <c>--relay-wait</c> below its default limits all waiting of a pull, also for a live origin.</remarks>
+    public TimeSpan NextWait(in PullState pull) =>
+        pull.SinceProgress > TransferTiming.MaxSilence ? TimeSpan.Zero
+        : options.Wait < s_defaults.Wait ? Max(Min(options.Wait - pull.Waited, TransferTiming.Heartbeat), TimeSpan.Zero)
+        : TransferTiming.Heartbeat;
+
+    /// <summary>Returns true if an origin is so slow that a second download from upstream is worth trying.</summary>
+    /// <param name="pull">The pull.</param>
+    /// <param name="rate">Bytes a second that this blob arrives at.</param>
+    /// <param name="downloads">The blobs that this node is receiving, which may all share one uplink.</param>
+    /// <param name="remaining">The bytes that are still to come.</param>
+    public bool IsOriginTooSlow(in PullState pull, double rate, int downloads, long remaining)
+    {
+        // The default minimum does not count here: a thin uplink is below it, and every node would get as little.
+        var minRate = Math.Max(pull.UpstreamRate / 4, options.MinRate == s_defaults.MinRate ? 0 : options.MinRate);
+        return pull.Upstream == UpstreamCondition.Up && rate * downloads < minRate
+            && remaining > Math.Max(TransferLimits.MaxBuffered, rate * TransferTiming.Attempt.TotalSeconds);
+    }
+
+    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
+
+    private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
+
+    /// <summary>A <c>--relay-wait</c> above its default gives relays more time.</summary>
+    private TimeSpan MaxDelay(bool isRelay) =>
+        isRelay ? Max(Min(options.Wait, TransferTiming.MaxHeaderDelay), TransferTiming.MaxDelay) : TransferTiming.MaxDelay;
+
+    /// <summary>Returns what is left of a share of the pull's budget.</summary>
+    private TimeSpan Remaining(in PullState pull, double share, bool isRelay) =>
+        (share * MaxDelay(isRelay)) + (DelayShare * Max(pull.Elapsed - pull.Delay, TimeSpan.Zero)) - pull.Delay;
+}

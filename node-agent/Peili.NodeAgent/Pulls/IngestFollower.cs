@@ -1,0 +1,193 @@
+using System.Threading.Channels;
+using Peili.Containerd;
+using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Transfers;
+using Peili.NodeAgent.Upstream;
+using Peili.Overlay.ColdStart;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>
+/// Follows the ingests of all sessions. The agent never sees upstream's responses, so an origin's ingest shows whether its download
+/// works. While it does, the origin renews its lease at the trackers. If it stalls, the lease is released and one more node tries.
+/// </summary>
+internal sealed partial class IngestFollower(
+    AgentOptions options,
+    BlobSessions sessions,
+    GrowingBlobs blobs,
+    PullTable pulls,
+    RegistryPolicy policy,
+    ClusterOverlay overlay,
+    TimeProvider time,
+    ILogger<IngestFollower> logger)
+{
+    /// <summary>containerd's default of <c>max_concurrent_downloads</c>.</summary>
+    private const int DownloadSlots = 3;
+
+    /// <summary>Null only wakes the loop. The next heartbeat makes up for a lost change.</summary>
+    private readonly Channel<GrowingBlob?> _changes =
+        Channel.CreateBounded<GrowingBlob?>(new BoundedChannelOptions(4096) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    private readonly StallDetector _stalls = new(time);
+    private readonly OutgoingSockets _sockets = new();
+    private long _heartbeatAt;
+
+    private IEnumerable<BlobSession> Origins => sessions.Active.Where(session => session.IsOrigin);
+
+    /// <summary>Runs until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        blobs.Changed = (blob, _) => _changes.Writer.TryWrite(blob);
+        sessions.Begun = () => _changes.Writer.TryWrite(null);
+        await overlay.WaitForStartAsync(cancellationToken);
+        using var timer = new PeriodicTimer(TransferTiming.Heartbeat, time);
+        var tick = timer.WaitForNextTickAsync(cancellationToken).AsTask();
+        var change = _changes.Reader.WaitToReadAsync(cancellationToken).AsTask();
+        while (true)
+        {
+            await await Task.WhenAny(tick, change);
+            while (_changes.Reader.TryRead(out var blob))
+            {
+                Follow(blob);
+            }
+
+            change = change.IsCompleted ? _changes.Reader.WaitToReadAsync(cancellationToken).AsTask() : change;
+            if (tick.IsCompleted)
+            {
+                Heartbeat();
+                tick = timer.WaitForNextTickAsync(cancellationToken).AsTask();
+            }
+
+            // An idle agent wakes rarely.
+            var isBusy = blobs.Follow() is null || sessions.Count > 0 || sessions.JustCommitted.Any();
+            var period = isBusy ? TransferTiming.Heartbeat : TransferTiming.Attempt;
+            if (period != timer.Period)
+            {
+                (timer.Period, _heartbeatAt) = (period, time.GetTimestamp());
+                _stalls.Reset();
+            }
+        }
+    }
+
+    private void Follow(GrowingBlob? blob)
+    {
+        if (blob is null)
+        {
+            return;
+        }
+
+        if (sessions.Find(blob.Digest) is { } session)
+        {
+            Update(session);
+        }
+        else if (blob.State == GrowingBlobState.Fetching && policy.Offers(blob.Digest, []))
+        {
+            // containerd began it before this agent started, or without asking it.
+            sessions.Begin(blob).BecomeOrigin(wasClosedShort: false);
+        }
+    }
+
+    private void Heartbeat()
+    {
+        pulls.Rates.Settle(time.GetElapsedTime(_heartbeatAt));
+        _heartbeatAt = time.GetTimestamp();
+        foreach (var session in sessions.Active)
+        {
+            Update(session);
+        }
+
+        RenewLeases([.. Origins]);
+        sessions.ForgetCommitted();
+        pulls.FinishIdle();
+    }
+
+    /// <summary>Counts a session's new bytes, and ends it with its ingest.</summary>
+    private void Update(BlobSession session)
+    {
+        var ingest = session.Ingest;
+        var state = ingest.State;
+        session.Pull?.KeepAlive();
+        if (session.IsOrigin)
+        {
+            Count(session, state == GrowingBlobState.Committed ? ingest.Total : ingest.Length);
+        }
+        else if (options.Relay.IsOn)
+        {
+            session.Writeback.Advance(ingest);
+        }
+
+        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || !session.IsOrigin)
+        {
+            return;
+        }
+
+        if (state != GrowingBlobState.Committed)
+        {
+            Report(session, LeasePhase.Released);
+        }
+        else if (ingest.Total <= GrantRequest.SmallBlob && session.Pull?.Registry is { } registry && !sessions.HasQueuedDownload)
+        {
+            pulls.Rates.AddLatency(registry, time.GetElapsedTime(session.OriginAt));
+        }
+    }
+
+    private void Count(BlobSession origin, long length)
+    {
+        var growth = _stalls.AddLength(origin.Progress, length, Origins.Select(other => other.Progress));
+        if (growth > 0 && origin.Pull is { Registry: { } registry } pull)
+        {
+            pull.AddBytes(TransferSource.None, growth);
+            pulls.Rates.AddDirect(registry, growth);
+        }
+    }
+
+    private void RenewLeases(List<BlobSession> origins)
+    {
+        if (origins.Count == 0)
+        {
+            _stalls.Reset();
+        }
+
+        if (_stalls.NeedsSockets)
+        {
+            _stalls.AddSocketBytes(_sockets.ReadNewBytes(overlay.AdvertisedAddress?.Port ?? 0), origins.Count);
+        }
+        else
+        {
+            _sockets.Reset();
+        }
+
+        var areSlotsTaken = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true }) >= DownloadSlots;
+        foreach (var origin in origins)
+        {
+            var mayBeQueued = sessions.RequeuesDownloads && !origin.Progress.HasGrown;
+            if ((mayBeQueued && areSlotsTaken) || !_stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued))
+            {
+                origin.KeepAlive();
+                Report(origin, origin.Ingest.Length > 0 ? LeasePhase.Fetching : LeasePhase.Granted);
+            }
+            else if (origin.IsLive)
+            {
+                origin.KeepAlive(TimeSpan.Zero);
+                Report(origin, LeasePhase.Released);
+                LogStalled(origin.Digest, origin.Ingest.Length);
+            }
+        }
+    }
+
+    private void Report(BlobSession origin, LeasePhase phase)
+    {
+        if (options.Relay.IsOn)
+        {
+            overlay.Node?.ReportLease(AnnouncedKeys.Of(origin.Digest), phase, origin.Ingest.Length);
+        }
+    }
+
+    [LoggerMessage(EventId = 431, Level = LogLevel.Information, Message =
+        "The download of {Digest} from upstream has stalled at byte {Offset}. Other nodes no longer wait for it")]
+    private partial void LogStalled(Digest digest, long offset);
+}

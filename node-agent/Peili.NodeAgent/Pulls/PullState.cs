@@ -1,0 +1,29 @@
+using System.Runtime.InteropServices;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>The measurements of a pull from which <see cref="FetchPolicy"/> decides.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct PullState(UpstreamCondition Upstream)
+{
+    /// <summary>The time lost to slow or failed peers.</summary>
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>The time spent waiting for other nodes' downloads from the registry.</summary>
+    public TimeSpan Waited { get; init; }
+
+    /// <summary>The time since the pull began.</summary>
+    public TimeSpan Elapsed { get; init; }
+
+    /// <summary>The time since any blob of the pull received a byte.</summary>
+    public TimeSpan SinceProgress { get; init; }
+
+    /// <summary>Bytes a second that the registry gave this node; 0 if unknown.</summary>
+    public double UpstreamRate { get; init; }
+
+    /// <summary>The time that the registry took for a small blob; zero if unknown.</summary>
+    public TimeSpan UpstreamLatency { get; init; }
+
+    /// <summary>The pull's open requests.</summary>
+    public int Requests { get; init; }
+}

@@ -1,0 +1,125 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>
+/// The running and the recent pulls of this node. A request for a blob names only a repository, so it belongs to the pull that last
+/// resolved a name there.
+/// </summary>
+internal sealed partial class PullTable(RegistryHealth health, TimeProvider time, ILogger<PullTable> logger)
+{
+    public const int MaxRunning = 4096;
+    public const int MaxFinished = 100;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string?, string), Pull> _latest = [];
+    private readonly HashSet<Pull> _running = [];
+    private readonly Queue<PullReport> _finished = [];
+
+    public UpstreamRates Rates { get; } = new();
+
+    /// <summary>Begins a pull when a client resolves a name. containerd resolves it at several of the agent's hosts in turn.</summary>
+    public void Begin(ContentRequest resolution, bool isRetry)
+    {
+        lock (_lock)
+        {
+            if (_latest.GetValueOrDefault(KeyOf(resolution)) is { HasDownloads: false } earlier)
+            {
+                isRetry |= earlier.IsRetry && earlier.Idle < TransferTiming.OutageTimeout;
+                _running.Remove(earlier);
+            }
+
+            Add(new Pull(resolution, isRetry, time), resolution);
+        }
+    }
+
+    /// <summary>Returns the pull that a request belongs to.</summary>
+    public Pull Of(ContentRequest content)
+    {
+        lock (_lock)
+        {
+            return _latest.GetValueOrDefault(KeyOf(content)) is { } pull && pull.Idle < TransferTiming.Attempt
+                ? pull
+                : Add(new Pull(content, isRetry: false, time), content);
+        }
+    }
+
+    public PullState StateOf(Pull pull)
+    {
+        if (pull.Registry is not { } registry)
+        {
+            return pull.Measure(UpstreamCondition.Unknown);
+        }
+
+        var upstream = pull.IsRetry || health.IsDown(registry) ? UpstreamCondition.Down
+            : health.IsUp(registry) ? UpstreamCondition.Up
+            : UpstreamCondition.Unknown;
+        return pull.Measure(upstream) with { UpstreamRate = Rates.Of(registry), UpstreamLatency = Rates.LatencyOf(registry) };
+    }
+
+    /// <summary>Returns the pulls that downloaded something, the newest first.</summary>
+    public IReadOnlyList<PullReport> List()
+    {
+        lock (_lock)
+        {
+            var running = _running.Where(pull => pull.HasDownloads).Select(pull => pull.Report());
+            return [.. running.Concat(_finished).OrderByDescending(report => report.Started).Take(MaxFinished)];
+        }
+    }
+
+    /// <summary>Ends and logs the pulls that have been idle for the time of one attempt.</summary>
+    public void FinishIdle()
+    {
+        List<PullReport> reports = [];
+        lock (_lock)
+        {
+            foreach (var pull in _running.Where(pull => pull.Idle >= TransferTiming.Attempt).ToList())
+            {
+                _running.Remove(pull);
+                if (_latest.GetValueOrDefault((pull.Registry, pull.Repository)) == pull)
+                {
+                    _latest.Remove((pull.Registry, pull.Repository));
+                }
+
+                if (pull.HasDownloads)
+                {
+                    reports.Add(pull.Report());
+                    _finished.Enqueue(reports[^1]);
+                }
+            }
+
+            while (_finished.Count > MaxFinished)
+            {
+                _finished.Dequeue();
+            }
+        }
+
+        foreach (var pull in reports)
+        {
+            var reasons = pull.UpstreamReasons.Count > 0 ? pull.DescribeReasons() : "none";
+            LogPull(
+                pull.Image, pull.Seconds, pull.PeerBytes, pull.RelayBytes, pull.UpstreamBytes, reasons, pull.WaitedSeconds, pull.LostSeconds);
+        }
+    }
+
+    private static (string?, string) KeyOf(ContentRequest content) => (content.Registry, content.Path.Repository);
+
+    private Pull Add(Pull pull, ContentRequest content)
+    {
+        if (_running.Count < MaxRunning)
+        {
+            _running.Add(_latest[KeyOf(content)] = pull);
+        }
+
+        return pull;
+    }
+
+    [LoggerMessage(EventId = 440, Level = LogLevel.Information, Message =
+        "Pull of {Image} took {Seconds:0.0} s: {PeerBytes} bytes from peers, {RelayBytes} relayed, {UpstreamBytes} from upstream " +
+        "(blobs: {Reasons}). Waited {WaitedSeconds:0.0} s for other nodes' downloads, lost {LostSeconds:0.0} s to peers")]
+    private partial void LogPull(
+        string image, double seconds, long peerBytes, long relayBytes, long upstreamBytes, string reasons, double waitedSeconds,
+        double lostSeconds);
+}

@@ -1,0 +1,53 @@
+using System.Runtime.CompilerServices;
+using Peili.Containerd;
+using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
+using Peili.NodeAgent.Transfers;
+using Peili.Overlay.ColdStart;
+
+namespace Peili.NodeAgent.Serving;
+
+/// <summary>Sends a blob that this node's containerd is receiving, from the file that it grows in.</summary>
+internal sealed partial class GrowingSender(BlobSender sender, BlobSessions sessions, TimeProvider time, ILogger<GrowingSender> logger)
+{
+    /// <summary>Sends what is there and what arrives. If the download ends or stalls, the response closes short.</summary>
+    public async Task<TransferOutcome> SendAsync(MirrorRequest request, GrowingBlobReader reader, Upload upload)
+    {
+        var blob = reader.Blob;
+        using var watch = new StallWatch(time);
+        await using var aborted = request.Http.RequestAborted.Register(watch.Cut);
+        Func<ValueTask<bool>> isLive = () => new(!request.IsAbandoned && sessions.Find(blob.Digest)?.IsLive == true);
+        ValueTask<int> Read(Memory<byte> buffer, long offset) => ReadAsync(reader, buffer, offset, watch, isLive);
+        return await sender.SendAsync(request, blob.Digest, ContentTypes.Blob, blob.Total, Read, upload);
+    }
+
+    /// <summary>Returns zero if no more is to be expected.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> ReadAsync(
+        GrowingBlobReader reader, Memory<byte> buffer, long offset, StallWatch watch, Func<ValueTask<bool>> isLive)
+    {
+        try
+        {
+            return await reader.ReadAsync(buffer, offset, watch.Begin(TransferTiming.MaxSilence, isLive));
+        }
+        catch (OperationCanceledException)
+        {
+            return 0;
+        }
+        catch (IOException exception)
+        {
+            LogUnreadable(reader.Blob.Digest, offset, exception.Message);
+            return 0;
+        }
+        finally
+        {
+            watch.End();
+        }
+    }
+
+    [LoggerMessage(EventId = 432, Level = LogLevel.Error, Message =
+        "Cannot read the ingest of {Digest} at byte {Offset}: {Reason}. Check this node's disk")]
+    private partial void LogUnreadable(Digest digest, long offset, string reason);
+}
