@@ -144,6 +144,17 @@ public sealed class UseTests(Scenes scenes, Browser browser)
     }
 
     [Fact]
+    public async Task A_pull_is_listed_with_its_sources_and_the_reason_for_upstream()
+    {
+        await using var visit = await browser.OpenAsync((await scenes.ThreeAsync()).Page);
+
+        await visit.SeesAsync("#pulls-rows th", "docker.io/library/redis:7");
+        await visit.SeesAsync("#pulls-rows [data-label='From nodes']", "30.0 MiB");
+        await visit.SeesAsync("#pulls-rows [data-label='From upstream']", "2.0 MiB");
+        await visit.SeesAsync("#pulls-rows [data-label='Why upstream']", "a node failed (1)");
+    }
+
+    [Fact]
     public async Task Names_from_the_network_are_text_and_secrets_are_not_shown()
     {
         await using var visit = await browser.OpenAsync((await scenes.ThreeAsync()).Page);

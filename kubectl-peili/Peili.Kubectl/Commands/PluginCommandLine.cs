@@ -65,6 +65,7 @@ internal static class PluginCommandLine
             NodesCommand.Create(),
             CheckCommand.Create(),
             LocateCommand.Create(),
+            PullsCommand.Create(),
             BundleCommand.Create(),
             version,
         };

@@ -6,6 +6,7 @@ import { showMembers } from './members.js';
 import { ownNode } from './node.js';
 import { showCheckVerdict, showOverview, showOverviewMembers, tick } from './overview.js';
 import { showProblems } from './problems.js';
+import { showPulls } from './pulls.js';
 import { showTransfers } from './transfers.js';
 import './locate.js';
 
@@ -26,6 +27,7 @@ const server = listen('/events', {
     showMembers(members);
   },
   transfers: showTransfers,
+  pulls: showPulls,
   check: (report) => {
     showCheckVerdict(report);
     showChecks(report);

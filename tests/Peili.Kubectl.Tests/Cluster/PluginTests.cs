@@ -10,6 +10,7 @@ using Peili.NodeAgent.Operations;
 namespace Peili.Kubectl.Tests.Cluster;
 
 /// <summary><c>kubectl peili</c>, found and run by a real kubectl, on a real API server.</summary>
+[Collection(nameof(Scene))]
 public sealed class PluginTests : IClassFixture<Scene>
 {
     private static readonly LocateReport s_located = new("docker.io/library/redis:7", true, [new HolderReport("node-a", "10.0.0.1:29951", "", true, true), new HolderReport("node-b", "10.0.0.2:29951", "a", true, null)]);
@@ -193,7 +194,7 @@ public sealed class PluginTests : IClassFixture<Scene>
     [Fact]
     public async Task Shells_complete_commands_nodes_and_RegistryMirrors()
     {
-        (await CompleteAsync("")).ShouldBe(["bundle", "check", "locate", "nodes", "status", "version"]);
+        (await CompleteAsync("")).ShouldBe(["bundle", "check", "locate", "nodes", "pulls", "status", "version"]);
         (await CompleteAsync("check", "")).ShouldBe(["node-a", "node-b", "node-c"]);
         (await CompleteAsync("check", "node-b")).ShouldBe(["node-b"]);
         (await CompleteAsync("nodes", "--mirror", "")).ShouldBe(["default"]);
@@ -212,6 +213,8 @@ public sealed class PluginTests : IClassFixture<Scene>
     [InlineData("unknown command or option no", "no")]
     [InlineData("--request-timeout must be a duration", "status", "--request-timeout", "5")]
     [InlineData("--output must be one of", "nodes", "-o", "xml")]
+    [InlineData("--node and --pod cannot be used together", "pulls", "--node", "a", "--pod", "b")]
+    [InlineData("--pod must be NAME or NAMESPACE/NAME", "pulls", "--pod", "a/b/c")]
     [InlineData("--max-agents must be an integer", "bundle", "--max-agents", "-1")]
     public async Task Wrong_options_are_named(string message, params string[] arguments)
     {

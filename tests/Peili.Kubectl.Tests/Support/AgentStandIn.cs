@@ -16,7 +16,7 @@ internal sealed class AgentStandIn : IDisposable
     private readonly HttpListener _listener = new();
     private readonly int _port;
 
-    public AgentStandIn(LocateReport? located = null, CheckReport? checkedNow = null)
+    public AgentStandIn(LocateReport? located = null, CheckReport? checkedNow = null, AgentStatus? status = null)
     {
         using (var probe = new TcpListener(IPAddress.Loopback, 0))
         {
@@ -26,7 +26,7 @@ internal sealed class AgentStandIn : IDisposable
 
         _listener.Prefixes.Add($"http://127.0.0.1:{_port}/");
         _listener.Start();
-        _ = ServeAsync(located, checkedNow);
+        _ = ServeAsync(located, checkedNow, status);
     }
 
     /// <summary>Where the kubectl is that forwards to this agent, whatever pod it is told.</summary>
@@ -62,7 +62,7 @@ internal sealed class AgentStandIn : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private async Task ServeAsync(LocateReport? located, CheckReport? checkedNow)
+    private async Task ServeAsync(LocateReport? located, CheckReport? checkedNow, AgentStatus? status)
     {
         while (_listener.IsListening)
         {
@@ -82,6 +82,7 @@ internal sealed class AgentStandIn : IDisposable
                 "/locate" when located is not null => JsonSerializer.Serialize(located, AgentStatusJson.Default.LocateReport),
                 "/check" when checkedNow is not null => JsonSerializer.Serialize(checkedNow, CheckReportJson.Default.CheckReport),
                 "/metrics" => "# TYPE peili_agent_ready gauge\npeili_agent_ready 1\n",
+                "/status" when status is not null => JsonSerializer.Serialize(status, AgentStatusJson.Default.AgentStatus),
                 "/status" => """{"nodeName": "node-a", "registryToken": "MARKER-status"}""",
                 _ => null,
             };

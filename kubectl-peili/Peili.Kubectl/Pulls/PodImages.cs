@@ -1,0 +1,50 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Peili.Kubectl.Api;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.Kubectl.Pulls;
+
+/// <summary>The node and the images of a pod.</summary>
+/// <param name="Node">The node that it is scheduled to.</param>
+/// <param name="Images">The images of its containers and volumes, as containerd resolves them.</param>
+internal sealed record PodImages(string Node, IReadOnlyList<string> Images)
+{
+    private static readonly string[] s_containerFields = ["initContainers", "containers", "ephemeralContainers"];
+
+    /// <summary>Reads a pod, given as <c>NAME</c> or <c>NAMESPACE/NAME</c>.</summary>
+    /// <exception cref="IOException">The pod does not exist, or has no node yet.</exception>
+    public static async Task<PodImages> ReadAsync(Installation installation, string name, CancellationToken cancellationToken)
+    {
+        var key = name.Split('/') switch
+        {
+            [{ Length: > 0 } only] => new NamespacedName("default", only),
+            [{ Length: > 0 } first, { Length: > 0 } second] => new NamespacedName(first, second),
+            _ => throw new UsageException($"--pod must be NAME or NAMESPACE/NAME, not \"{name}\""),
+        };
+        var pod = await installation.Client.GetAsync(ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true), key, cancellationToken)
+            ?? throw new IOException($"pod {key} not found: name it as NAMESPACE/NAME");
+        var spec = JsonSerializer.SerializeToNode(pod, PluginJson.Default.ApiObject)?["spec"];
+        var images = s_containerFields.SelectMany(field => Items(spec, field)).Select(container => container?["image"])
+            .Concat(Items(spec, "volumes").Select(volume => volume?["image"]?["reference"]));
+        return new PodImages(
+            (string?)spec?["nodeName"] ?? throw new IOException($"pod {key} is not scheduled to a node yet"),
+            [.. images.OfType<JsonNode>().Select(image => Normalize((string)image!))]);
+    }
+
+    /// <summary>Returns true if a pull's image is one of the pod's.</summary>
+    public bool Contains(string image) => Images.Contains(Normalize(image), StringComparer.OrdinalIgnoreCase);
+
+    private static JsonArray Items(JsonNode? spec, string field) => spec?[field] as JsonArray ?? [];
+
+    /// <summary>containerd ignores a tag that is followed by a digest.</summary>
+    private static string Normalize(string image)
+    {
+        var parts = image.Split('@', 2);
+        var tagged = ImageName.SpellOut(parts[0]);
+        return parts is [_, var digest] ? $"{tagged[..tagged.LastIndexOf(':')]}@{digest}" : tagged;
+    }
+}
