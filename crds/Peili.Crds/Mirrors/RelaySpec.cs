@@ -12,8 +12,9 @@ public sealed record RelaySpec
     public RelayMode Mode { get; init; }
 
     /// <summary>
-    /// Maximum time that a pull waits for the first byte from another node before it falls back to the upstream registry, for all layers of an image together. A duration between 0s
-    /// and 1m; more than 20s has the same effect as 20s. Defaults to 2s.
+    /// Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. A value below 2s also
+    /// limits the wait for a node that is still downloading. A duration between 0s and 1m; more than 20s has the same effect as 20s.
+    /// Defaults to 2s.
     /// </summary>
     [Length(16, Min = 1)]
     [Pattern(Patterns.Duration, Patterns.DurationMessage)]
