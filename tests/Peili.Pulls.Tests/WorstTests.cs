@@ -38,7 +38,7 @@ public sealed class WorstTests
             cluster.FailedPulls.ShouldBe(0, details);
             Bytes("upstream").ShouldBeGreaterThanOrEqualTo(minUpstreamBytes, details);
             (Bytes("peer") + Bytes("relay") + Bytes("upstream")).ShouldBeInRange(ImageBytes, ImageBytes + (ImageBytes / 10), details);
-            pull.GetProperty("upstreamReasons").EnumerateObject().ShouldNotBeEmpty(details);
+            pull.GetProperty("upstreamReasons").EnumerateObject().ShouldContain(reason => reason.Name != "NotInCluster", details);
         }
     }
 }

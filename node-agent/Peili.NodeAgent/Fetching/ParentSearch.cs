@@ -100,6 +100,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         var holders = _services.Opener.Rank(session.Candidates.Select(name => _named[name]).Where(IsUsable), context.Content);
         var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
         context.Pull.AddDelay(start);
+        context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;
         foreach (var holder in opening.Body is null ? holders : [])
         {
             CountAbsence(holder);
@@ -141,6 +142,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             }
 
             search.Refused(answer.Instead);
+            context.Reason = answer.Outcome == PeerOutcome.Failed ? UpstreamReason.PeerFailed : context.Reason;
             if (answer.Outcome == PeerOutcome.Absent)
             {
                 CountAbsence(peer);

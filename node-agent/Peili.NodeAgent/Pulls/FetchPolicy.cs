@@ -69,7 +69,7 @@ internal sealed class FetchPolicy(RelayOptions options)
 
     /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
     public bool ShouldLeave(in PullState pull, bool isRelay) =>
-        pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.7, isRelay) < TimeSpan.Zero;
+        pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.6, isRelay) < TimeSpan.Zero;
 
     /// <summary>Returns the reason to end the search for a source; null to continue.</summary>
     /// <param name="pull">The pull.</param>

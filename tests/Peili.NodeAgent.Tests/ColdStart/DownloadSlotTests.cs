@@ -1,0 +1,45 @@
+using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Tests.Support;
+
+namespace Peili.NodeAgent.Tests.ColdStart;
+
+/// <summary>containerd 2.1 holds a download slot for each request. Nodes must not fill theirs with waits for each other.</summary>
+[Tier(Tier.Integration)]
+public sealed class DownloadSlotTests
+{
+    private const string Containerd = "User-Agent: containerd/v2.1.0";
+
+    [Fact]
+    public async Task A_request_frees_its_slot_for_a_queued_download_once_and_then_waits_for_the_origin()
+    {
+        var blob = TestBlob.Random(2_000_000);
+        await using var one = await ContainerdProcess.StartAsync();
+        await using var two = await ContainerdProcess.StartAsync(release: "2.1");
+        await using var first = await TestAgent.StartInOverlayAsync(one, "first", []);
+        await using var second = await TestAgent.StartInOverlayAsync(
+            two, "second", [first.Peer], options => options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } });
+        await Eventually.IsTrueAsync(() => Knows(first, "second") && Knows(second, "first"), "they have met");
+        using var origin = new ImitatedIngest(first.Store, blob.Bytes);
+        using var child = new ImitatedIngest(second.Store, blob.Bytes);
+        using var queued = ImitatedIngest.Open(second.Store, 1000);
+        origin.Open();
+        child.Open();
+        (await second.BeginSessionAsync(queued)).BecomeOrigin(wasClosedShort: false);
+        var session = await second.BeginSessionAsync(child);
+        (await first.BeginSessionAsync(origin)).BecomeOrigin(wasClosedShort: false);
+        (await RawClient.GetAsync(first.Registry, blob.Path)).Status.ShouldBe(404);
+
+        var yielded = await RawClient.GetAsync(second.Registry, blob.Path, Containerd);
+        var repeated = RawClient.GetAsync(second.Registry, blob.Path, Containerd);
+        origin.Write(blob.Length);
+
+        (yielded.Status, yielded.Body.Length, yielded.EndedShort).ShouldBe((200, 0, true));
+        (await repeated).Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
+        (session.Yields, session.IsOrigin).ShouldBe((1, false));
+    }
+
+    private static bool Knows(TestAgent agent, string name) =>
+        agent.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember(name) is not null;
+}
