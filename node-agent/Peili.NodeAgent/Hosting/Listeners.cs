@@ -47,9 +47,9 @@ internal static class Listeners
         kestrel.Limits.MinResponseDataRate = null;
 
         Listen(kestrel, options.RegistryAddress, Listener.Registry);
-        Listen(kestrel, options.PeerAddress, Listener.Peer, kestrel.ApplicationServices.GetService<MutualTls>() is { } tls
-            ? endpoint => endpoint.Use(next => connection => TlsServerStream.ServeAsync(connection, tls, HandshakeTimeout, next))
-            : null);
+        var tls = kestrel.ApplicationServices.GetService<MutualTls>();
+        Listen(
+            kestrel, options.PeerAddress, Listener.Peer, tls is null ? null : endpoint => UseMutualTls(endpoint, tls, HandshakeTimeout));
         Listen(kestrel, options.OperationsAddress, Listener.Operations);
         if (options.MetricsAddress is { } address)
         {
@@ -65,6 +65,26 @@ internal static class Listeners
         http.Features.Get<IConnectionItemsFeature>()?.Items[typeof(Listener)] is Listener listener
             ? listener
             : throw new InvalidOperationException("A request came in by no listener of the agent.");
+
+    /// <summary>Serves an endpoint under mutual TLS. A connection ends if its handshake fails or times out.</summary>
+    public static void UseMutualTls(ListenOptions endpoint, MutualTls tls, TimeSpan handshakeTimeout)
+    {
+        endpoint.Use(next => connection =>
+        {
+            SocketOutput.Use(connection);
+            return next(connection);
+        });
+        endpoint.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            HandshakeTimeout = handshakeTimeout,
+            OnConnection = handshake => new(tls.ForServer(handshake.Connection)),
+        });
+        endpoint.Use(next => connection =>
+        {
+            tls.Remember(connection);
+            return next(connection);
+        });
+    }
 
     private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, Listener listener, Action<ListenOptions>? useTls = null) =>
         kestrel.Listen(address, endpoint =>

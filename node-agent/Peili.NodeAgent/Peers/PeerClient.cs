@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Net.Sockets;
 using Peili.AgentApi.Security;
 using Peili.NodeAgent.Protocol;
@@ -181,13 +182,22 @@ internal sealed class PeerClient : IDisposable
         var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bound.CancelAfter(timeout);
+        SslStream? stream = null;
         try
         {
-            return await TlsClientStream.ConnectAsync(context.DnsEndPoint, tls, bound.Token);
+            stream = new SslStream(await WideReadStream.ConnectAsync(context, bound.Token));
+            await stream.AuthenticateAsClientAsync(tls.ForClient(), bound.Token);
+            var authenticated = stream;
+            stream = null;
+            return authenticated;
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
             throw new IOException($"no connection within {timeout.TotalMilliseconds:0} ms", exception);
+        }
+        finally
+        {
+            stream?.Dispose();
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed partial class CredentialsSource
     private readonly string[] _paths;
     private readonly TimeProvider _time;
     private readonly ILogger<CredentialsSource> _logger;
-    private volatile Loaded _loaded;
+    private volatile PeerCredentials _current;
     private string _fingerprint;
 
     /// <summary>Reads the files for the first time.</summary>
@@ -27,7 +27,7 @@ internal sealed partial class CredentialsSource
         _fingerprint = WatchedFiles.Fingerprint(texts);
         try
         {
-            _loaded = Load(texts);
+            _current = PeerCredentials.Parse(texts[0], texts[1], texts[2]);
         }
         catch (CryptographicException exception)
         {
@@ -39,10 +39,7 @@ internal sealed partial class CredentialsSource
     public Action? Looked { get; set; }
 
     /// <summary>What counts for a handshake that begins now.</summary>
-    public PeerCredentials Current => _loaded.Credentials;
-
-    /// <summary>The same, as OpenSSL has it.</summary>
-    public TlsContext Context => _loaded.Context;
+    public PeerCredentials Current => _current;
 
     /// <summary>Follows the files until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -67,7 +64,7 @@ internal sealed partial class CredentialsSource
             }
 
             _fingerprint = fingerprint;
-            _loaded = Load(texts);
+            _current = PeerCredentials.Parse(texts[0], texts[1], texts[2]);
             LogLoaded(Current.ValidUntil);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
@@ -77,17 +74,9 @@ internal sealed partial class CredentialsSource
         }
     }
 
-    private static Loaded Load(string[] texts)
-    {
-        var credentials = PeerCredentials.Parse(texts[0], texts[1], texts[2]);
-        return new Loaded(credentials, new TlsContext(credentials));
-    }
-
     [LoggerMessage(EventId = 600, Level = LogLevel.Information, Message = "Loaded a new certificate, valid until {Until:u}")]
     private partial void LogLoaded(DateTime until);
 
     [LoggerMessage(EventId = 601, Level = LogLevel.Warning, Message = "Could not load the new TLS files, keeping the current certificate: {Reason}")]
     private partial void LogKept(string reason);
-
-    private sealed record Loaded(PeerCredentials Credentials, TlsContext Context);
 }

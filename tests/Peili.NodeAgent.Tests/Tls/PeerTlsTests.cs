@@ -4,12 +4,15 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.AgentApi.Security;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
@@ -17,8 +20,8 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Tls;
 
-/// <summary>Both ends of a peer's connection, each against .NET's own TLS, which agents of 0.1.0 speak.</summary>
-public sealed class TlsStreamTests : IDisposable
+/// <summary>Both ends of a peer's connection, each against a plain SslStream.</summary>
+public sealed class PeerTlsTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
 
@@ -28,8 +31,10 @@ public sealed class TlsStreamTests : IDisposable
     private readonly ProvenConnections _connections;
     private readonly MutualTls _tls;
     private Socket? _client;
+    private volatile bool _wasServed;
+    private WebApplication? _server;
 
-    public TlsStreamTests()
+    public PeerTlsTests()
     {
         _listener.Start();
         var (certificate, key) = _authority.Issue();
@@ -44,8 +49,10 @@ public sealed class TlsStreamTests : IDisposable
 
     private IPEndPoint Address => (IPEndPoint)_listener.LocalEndpoint;
 
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
+        _client?.Dispose();
+        await (_server?.DisposeAsync() ?? ValueTask.CompletedTask);
         _listener.Dispose();
         _authority.Dispose();
         _directory.Dispose();
@@ -71,11 +78,19 @@ public sealed class TlsStreamTests : IDisposable
     [InlineData(3)]
     public async Task A_client_and_a_server_of_dotNET_exchange_every_byte(int seed)
     {
-        var accepted = AcceptAsync(Own(PeerIdentity.Agent));
-        await using var client = await TlsClientStream.ConnectAsync(new DnsEndPoint("127.0.0.1", Address.Port), _tls, Cancellation);
-        await using var server = await accepted;
+        var body = new byte[3_000_001];
+        new Random(seed).NextBytes(body);
+        using var client = new PeerClient(_tls);
+        using var own = Own(PeerIdentity.Agent);
+        RegistryPath.TryParse("/v2/team/app/blobs/sha256:" + new string('a', 64), out var path, out _).ShouldBeTrue();
+        var asking = client.SendAsync(
+            HttpMethod.Get, new Peer("peer", Address), new ContentRequest(path, null), null, Cancellation, handshake: s_patience);
+        await using var server = await AcceptAsync(own);
+        await server.ReadExactlyAsync(new byte[4], Cancellation);
+        await server.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n"), Cancellation);
+        using var answer = await asking;
 
-        await ExchangeAsync(client, server, seed);
+        await Task.WhenAll(SendAsync(server, body, seed), ReceiveAsync(await answer.OpenBodyAsync(Cancellation), body, seed + 1));
     }
 
     [Theory]
@@ -98,7 +113,7 @@ public sealed class TlsStreamTests : IDisposable
         }
     }
 
-    /// <summary>Whoever writes a blob goes on until its request is aborted.</summary>
+    /// <summary>A blob is written until the connection is aborted or its input fails.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -109,7 +124,7 @@ public sealed class TlsStreamTests : IDisposable
             async connection =>
             {
                 Task reading = connection.Transport.Input.ReadAsync(Cancellation).AsTask();
-                while (!connection.ConnectionClosed.IsCancellationRequested)
+                while (!(leaves ? connection.ConnectionClosed.IsCancellationRequested : reading.IsFaulted))
                 {
                     await connection.Transport.Output.WriteAsync(new byte[1 << 20], Cancellation);
                 }
@@ -152,11 +167,11 @@ public sealed class TlsStreamTests : IDisposable
         // In TLS 1.3 a client learns it with its first read.
         await Should.ThrowAsync<Exception>(async () =>
         {
-            await using var client = await ServeAsync(_ => throw new InvalidOperationException("It was served."), own);
+            await using var client = await ServeAsync(NoteServed, own);
             await client.ReadExactlyAsync(new byte[1], Cancellation);
         });
 
-        _connections.Count.ShouldBe(0);
+        (_connections.Count, _wasServed).ShouldBe((0, false));
     }
 
     [Fact]
@@ -167,9 +182,16 @@ public sealed class TlsStreamTests : IDisposable
         using var own = X509Certificate2.CreateFromPem(issued.Certificate, issued.Key);
         var accepted = AcceptAsync(own);
 
-        await Should.ThrowAsync<AuthenticationException>(() => TlsClientStream.ConnectAsync(new DnsEndPoint("127.0.0.1", Address.Port), _tls, Cancellation).AsTask());
+        using var client = new PeerClient(_tls);
 
-        await Should.ThrowAsync<AuthenticationException>(() => accepted);
+        (await client.GetAsync(Address, "/secret", 1024, Cancellation)).ShouldBeNull();
+
+        // SslStream judges the certificate after the handshake, so the server may only see the connection end.
+        await Should.ThrowAsync<Exception>(async () =>
+        {
+            await using var server = await accepted;
+            await server.ReadExactlyAsync(new byte[1], Cancellation);
+        });
     }
 
     [Theory]
@@ -179,40 +201,37 @@ public sealed class TlsStreamTests : IDisposable
     public async Task What_is_no_TLS_is_not_served(string words)
     {
         using var socket = new TcpClient();
-        await socket.ConnectAsync(Address, Cancellation);
-        await using var connection = await AcceptConnectionAsync();
-        await socket.GetStream().WriteAsync(words.Select(letter => (byte)letter).ToArray(), Cancellation);
+        await socket.ConnectAsync(await ListenAsync(NoteServed, s_patience), Cancellation);
+        var stream = socket.GetStream();
+        await stream.WriteAsync(words.Select(letter => (byte)letter).ToArray(), Cancellation);
         socket.Client.Shutdown(SocketShutdown.Send);
 
-        await TlsServerStream.ServeAsync(connection, _tls, s_patience, _ => throw new InvalidOperationException("It was served.")).WaitAsync(s_patience, Cancellation);
+        await stream.CopyToAsync(Stream.Null, Cancellation).WaitAsync(s_patience, Cancellation);
+
+        _wasServed.ShouldBeFalse();
     }
 
     [Fact]
     public async Task A_client_that_says_nothing_is_left()
     {
         using var socket = new TcpClient();
-        await socket.ConnectAsync(Address, Cancellation);
-        await using var connection = await AcceptConnectionAsync();
+        await socket.ConnectAsync(await ListenAsync(NoteServed, TimeSpan.FromMilliseconds(50)), Cancellation);
 
-        await TlsServerStream.ServeAsync(connection, _tls, TimeSpan.FromMilliseconds(50), _ => throw new InvalidOperationException("It was served.")).WaitAsync(s_patience, Cancellation);
+        await socket.GetStream().CopyToAsync(Stream.Null, Cancellation).WaitAsync(s_patience, Cancellation);
+
+        _wasServed.ShouldBeFalse();
+    }
+
+    private Task NoteServed(ConnectionContext connection)
+    {
+        _wasServed = true;
+        return Task.CompletedTask;
     }
 
     private X509Certificate2 Own(string identity)
     {
         var issued = _authority.Issue(identity);
         return X509Certificate2.CreateFromPem(issued.Certificate, issued.Key);
-    }
-
-    /// <summary>Both send at once, each in steps of its own.</summary>
-    private static async Task ExchangeAsync(Stream one, Stream other, int seed)
-    {
-        var random = new Random(seed);
-        var (first, second) = (new byte[3_000_001], new byte[2_000_003]);
-        random.NextBytes(first);
-        random.NextBytes(second);
-
-        await Task.WhenAll(
-            SendAsync(one, first, random.Next()), SendAsync(other, second, random.Next()), ReceiveAsync(one, second, random.Next()), ReceiveAsync(other, first, random.Next()));
     }
 
     private static async Task SendAsync(Stream stream, ReadOnlyMemory<byte> bytes, int seed)
@@ -267,28 +286,26 @@ public sealed class TlsStreamTests : IDisposable
         return stream;
     }
 
-    private async Task<DefaultConnectionContext> AcceptConnectionAsync()
+    /// <summary>Starts a Kestrel with the peer listener's TLS.</summary>
+    private async Task<IPEndPoint> ListenAsync(Func<ConnectionContext, Task> serve, TimeSpan handshakeTimeout)
     {
-        var socket = await _listener.AcceptSocketAsync(Cancellation);
-        var stream = new NetworkStream(socket, ownsSocket: true);
-        var connection = new DefaultConnectionContext { Transport = new Pipes(PipeReader.Create(stream), PipeWriter.Create(stream)), RemoteEndPoint = socket.RemoteEndPoint };
-        connection.Features.Set<IConnectionSocketFeature>(new SocketFeature(socket));
-        return connection;
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().UseSockets(Listeners.Configure);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, endpoint =>
+        {
+            Listeners.UseMutualTls(endpoint, _tls, handshakeTimeout);
+            endpoint.Run(serve);
+        }));
+        _server = builder.Build();
+        await _server.StartAsync(Cancellation);
+        return new IPEndPoint(IPAddress.Loopback, new Uri(_server.Urls.Single()).Port);
     }
 
     /// <summary>Connects as an agent of 0.1.0 does, to somebody who serves one connection by <paramref name="serve"/>.</summary>
     private async Task<SslStream> ServeAsync(Func<ConnectionContext, Task> serve, X509Certificate2? own)
     {
         var socket = _client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(Address, Cancellation);
-        var connection = await AcceptConnectionAsync();
-        _ = Task.Run(
-            async () =>
-            {
-                await TlsServerStream.ServeAsync(connection, _tls, s_patience, context => serve(context));
-                await connection.Transport.Input.CompleteAsync();
-            },
-            Cancellation);
+        await socket.ConnectAsync(await ListenAsync(serve, s_patience), Cancellation);
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         await stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
@@ -300,8 +317,4 @@ public sealed class TlsStreamTests : IDisposable
             Cancellation);
         return stream;
     }
-
-    private sealed record SocketFeature(Socket Socket) : IConnectionSocketFeature;
-
-    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
