@@ -96,6 +96,20 @@ public sealed class ContainerdClient : IDisposable
         return images;
     }
 
+    /// <summary>Returns an image's target; null if there is no such image, or if its target is not named by SHA-256.</summary>
+    public async Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(s_callTimeout, cancellationToken));
+            return Digest.TryParse(response.Image?.Target?.Digest, out var digest) ? digest : null;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the time of an image's last pull or import; null if no image has this name and target.</summary>
     public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(
         string name, Digest target, TimeSpan timeout, CancellationToken cancellationToken = default)

@@ -28,12 +28,12 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
 
     /// <summary>Lists everything.</summary>
     public async Task<(ImageStoreSnapshot Snapshot, ContentChanges Changes)> ListAsync(
-        ContentStore? store, int expectedBlobs, CancellationToken cancellationToken)
+        ContentStore? store, CancellationToken cancellationToken)
     {
         var start = timeProvider.GetTimestamp();
         _listWanted = false;
         Lists++;
-        var builder = new ImageStoreSnapshotBuilder(expectedBlobs);
+        var builder = new ImageStoreSnapshotBuilder();
         builder.SetImages(await client.ListImagesAsync(cancellationToken));
         await foreach (var content in client.ListRawContentAsync(cancellationToken))
         {
@@ -69,15 +69,11 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
 
         if (_listWanted && UntilList == TimeSpan.Zero)
         {
-            return await ListAsync(store, current.Digests.Count, cancellationToken);
+            return await ListAsync(store, cancellationToken);
         }
 
-        if (changes.Images)
-        {
-            var images = await client.ListImagesAsync(cancellationToken);
-            AskForBlobsOf(images.Where(image => !current.TryResolve(image.Name, out var target) || target != image.Target.Digest), store);
-            builder.SetImages(images);
-        }
+        var targets = await ReadImagesAsync(changes.Images, current, builder, cancellationToken);
+        AskForBlobsOf(targets, store);
 
         foreach (var question in _questions.TakeDue(MaxQuestions))
         {
@@ -87,15 +83,41 @@ internal sealed class ImageStoreReader(ContainerdClient client, ManifestGraph ma
         return (builder.Build(manifests, store), builder.Changes);
     }
 
+    /// <summary>Reads the images that changed, one by one unless they are many. Returns their new targets.</summary>
+    private async Task<List<Digest>> ReadImagesAsync(
+        HashSet<string> names, ImageStoreSnapshot current, ImageStoreSnapshotBuilder builder, CancellationToken cancellationToken)
+    {
+        bool IsNew(string name, Digest target) => !current.TryResolve(name, out var known) || known != target;
+        if (names.Count > StoreChanges.MaxImages)
+        {
+            var images = await client.ListImagesAsync(cancellationToken);
+            builder.SetImages(images);
+            return [.. images.Where(image => IsNew(image.Name, image.Target.Digest)).Select(image => image.Target.Digest)];
+        }
+
+        var targets = new List<Digest>();
+        foreach (var name in names)
+        {
+            var target = await client.GetImageTargetAsync(name, cancellationToken);
+            builder.SetImage(name, target);
+            if (target is { } digest && IsNew(name, digest))
+            {
+                targets.Add(digest);
+            }
+        }
+
+        return targets;
+    }
+
     /// <summary>
     /// A new image's blobs may have been labelled since they were committed, or adopted from another namespace, which nothing tells of.
     /// </summary>
-    private void AskForBlobsOf(IEnumerable<Image> images, ContentStore? store)
+    private void AskForBlobsOf(List<Digest> targets, ContentStore? store)
     {
         var reached = new HashSet<Digest>();
-        foreach (var image in images)
+        foreach (var target in targets)
         {
-            manifests.Collect(image.Target.Digest, store, reached);
+            manifests.Collect(target, store, reached);
         }
 
         foreach (var digest in reached.Where(digest => store?.HasBlob(digest) == true))

@@ -8,24 +8,34 @@ public sealed class ImageStoreSnapshot
 {
     private readonly Lazy<HashSet<string>> _registries;
 
-    internal ImageStoreSnapshot(IReadOnlyDictionary<string, Digest> targets, Dictionary<Digest, Blob> blobs)
+    internal ImageStoreSnapshot(
+        ShardedMap<string, Digest> targets, ShardedMap<Digest, Blob> blobs, ShardedMap<Digest, string[]> absentParts)
     {
-        Targets = targets;
+        TargetMap = targets;
         Blobs = blobs;
+        AbsentParts = absentParts;
         _registries = new Lazy<HashSet<string>>(FindRegistries);
     }
+
+    /// <summary>A store without images and blobs.</summary>
+    public static ImageStoreSnapshot Empty { get; } = new(new(), new(), new());
 
     /// <summary>The number of image names.</summary>
     public int Images => Targets.Count;
 
     /// <summary>Every image name, and what it stands for.</summary>
-    public IReadOnlyDictionary<string, Digest> Targets { get; }
+    public IReadOnlyDictionary<string, Digest> Targets => TargetMap;
 
     /// <summary>Every committed blob.</summary>
     public IReadOnlyCollection<Digest> Digests => Blobs.Keys;
 
     /// <summary>What is known of each blob. Not to be changed.</summary>
-    internal Dictionary<Digest, Blob> Blobs { get; }
+    internal ShardedMap<Digest, Blob> Blobs { get; }
+
+    internal ShardedMap<string, Digest> TargetMap { get; }
+
+    /// <summary>The blobs that images refer to but the store lacks, with the names of those images.</summary>
+    internal ShardedMap<Digest, string[]> AbsentParts { get; }
 
     /// <summary>Finds what an image name stands for. Names are containerd's own, spelt out: <c>docker.io/library/x:1</c>.</summary>
     public bool TryResolve(string imageName, out Digest target) => Targets.TryGetValue(imageName, out target);
@@ -55,12 +65,22 @@ public sealed class ImageStoreSnapshot
     /// <summary>The images a blob is a part of; empty when it is not here.</summary>
     public IReadOnlyList<string> ImagesOf(Digest digest) => Blobs.TryGetValue(digest, out var blob) ? blob.ImageNames : [];
 
+    /// <summary>Returns the blobs that were added, removed or renamed since an earlier snapshot.</summary>
+    public IReadOnlyList<Digest> FindChangedBlobs(ImageStoreSnapshot earlier)
+    {
+        ArgumentNullException.ThrowIfNull(earlier);
+        return Blobs.FindDifferences(earlier.Blobs, static (one, other) => one.IsSameAs(other));
+    }
+
+    /// <summary>Returns the image names that were added, removed or retargeted since an earlier snapshot.</summary>
+    public IReadOnlyList<string> FindChangedImages(ImageStoreSnapshot earlier)
+    {
+        ArgumentNullException.ThrowIfNull(earlier);
+        return TargetMap.FindDifferences(earlier.TargetMap, static (one, other) => one == other);
+    }
+
     /// <summary>Whether the other says the same in everything.</summary>
-    internal bool IsSameAs(ImageStoreSnapshot other) =>
-        Targets.Count == other.Targets.Count
-        && Blobs.Count == other.Blobs.Count
-        && Targets.All(image => other.Targets.TryGetValue(image.Key, out var target) && target == image.Value)
-        && Blobs.All(blob => other.Blobs.TryGetValue(blob.Key, out var twin) && twin.IsSameAs(blob.Value));
+    internal bool IsSameAs(ImageStoreSnapshot other) => FindChangedImages(other).Count == 0 && FindChangedBlobs(other).Count == 0;
 
     private HashSet<string> FindRegistries()
     {
@@ -85,6 +105,8 @@ public sealed class ImageStoreSnapshot
     internal readonly record struct Blob(long Size, string[] ImageNames, string[] Sources)
     {
         public bool IsSameAs(Blob other) =>
-            Size == other.Size && ImageNames.SequenceEqual(other.ImageNames) && Sources.SequenceEqual(other.Sources);
+            Size == other.Size && AreSame(ImageNames, other.ImageNames) && AreSame(Sources, other.Sources);
+
+        private static bool AreSame(string[] one, string[] other) => one == other || one.SequenceEqual(other);
     }
 }

@@ -183,7 +183,7 @@ public sealed partial class ImageStoreWatcher
         var pump = PumpAsync(subscription, blobs, ending.Token);
         try
         {
-            Publish(await _reader.ListAsync(_contentStore, _current?.Digests.Count ?? 0, cancellationToken));
+            Publish(await _reader.ListAsync(_contentStore, cancellationToken));
             SetConnected(version, root);
             onListed();
             while (true)
@@ -222,9 +222,9 @@ public sealed partial class ImageStoreWatcher
             {
                 _changes.ReportBlob(digest);
             }
-            else if (blobs?.IsWatching == true)
+            else if (blobs?.IsWatching == true && happened.ImageName is { Length: > 0 } name)
             {
-                _changes.ReportImages();
+                _changes.ReportImage(name);
             }
             else
             {

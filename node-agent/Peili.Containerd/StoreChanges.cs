@@ -8,6 +8,9 @@ namespace Peili.Containerd;
 /// </summary>
 internal sealed class StoreChanges(TimeProvider timeProvider)
 {
+    /// <summary>If more images have changed, one list is cheaper than a call for each.</summary>
+    public const int MaxImages = 128;
+
     // As many as inotify queues by default; what is beyond that is not worth telling apart.
     private const int MaxBlobs = 16_384;
 
@@ -25,7 +28,13 @@ internal sealed class StoreChanges(TimeProvider timeProvider)
     public void ReportEverything() => Report(batch => batch.Everything = true);
 
     /// <summary>An image came, went or stands for something else.</summary>
-    public void ReportImages() => Report(batch => batch.Images = true);
+    public void ReportImage(string name) => Report(batch =>
+    {
+        if (batch.Images.Count <= MaxImages)
+        {
+            batch.Images.Add(name);
+        }
+    });
 
     /// <summary>A blob may have come or gone in the namespace.</summary>
     public void ReportBlob(Digest digest) => Report(digest, gone: false);
@@ -82,7 +91,8 @@ internal sealed class StoreChanges(TimeProvider timeProvider)
     {
         public bool Everything { get; set; }
 
-        public bool Images { get; set; }
+        /// <summary>The names of changed images. Incomplete if there are more than <see cref="MaxImages"/>.</summary>
+        public HashSet<string> Images { get; } = new(StringComparer.Ordinal);
 
         /// <summary>The blobs, and whether the last word of each was that its file is gone.</summary>
         public Dictionary<Digest, bool> Blobs { get; } = [];

@@ -97,7 +97,7 @@ public sealed class ImageStoreSnapshotTests
 
     private static ImageStoreSnapshot Build(Info[] blobs, Image[] images)
     {
-        var builder = new ImageStoreSnapshotBuilder(blobs.Length);
+        var builder = new ImageStoreSnapshotBuilder();
         foreach (var blob in blobs)
         {
             builder.Add(blob.ToByteArray());

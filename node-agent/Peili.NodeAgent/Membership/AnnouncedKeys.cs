@@ -19,26 +19,34 @@ internal static class AnnouncedKeys
     public static DirectoryKey Of(ContentRequest request) =>
         request.Digest is { } digest ? Of(digest) : DirectoryKey.OfName(request.QualifiedName);
 
-    /// <summary>The keys of everything that <paramref name="policy"/> lets out.</summary>
-    public static HashSet<DirectoryKey> Of(ImageStoreSnapshot snapshot, RegistryPolicy policy)
+    /// <summary>Returns the keys that differ between two snapshots, as far as <paramref name="policy"/> lets them out.</summary>
+    public static (List<DirectoryKey> Added, List<DirectoryKey> Removed) Compare(
+        ImageStoreSnapshot earlier, ImageStoreSnapshot later, RegistryPolicy policy)
     {
-        var keys = new HashSet<DirectoryKey>(snapshot.Digests.Count + snapshot.Images);
-        foreach (var digest in snapshot.Digests)
+        List<DirectoryKey> added = [], removed = [];
+        foreach (var digest in later.FindChangedBlobs(earlier))
         {
-            if (policy.Announces(digest, snapshot))
+            var isAnnounced = HasBlob(later, digest);
+            if (isAnnounced != HasBlob(earlier, digest))
             {
-                keys.Add(Of(digest));
+                (isAnnounced ? added : removed).Add(Of(digest));
             }
         }
 
-        foreach (var (name, target) in snapshot.Targets)
+        foreach (var name in later.FindChangedImages(earlier))
         {
-            if (ImageName.IsTagged(name) && policy.Allows(name, target))
+            var isAnnounced = HasTag(later, name);
+            if (isAnnounced != HasTag(earlier, name))
             {
-                keys.Add(DirectoryKey.OfName(name));
+                (isAnnounced ? added : removed).Add(DirectoryKey.OfName(name));
             }
         }
 
-        return keys;
+        return (added, removed);
+
+        bool HasBlob(ImageStoreSnapshot snapshot, Digest digest) => snapshot.Contains(digest) && policy.Announces(digest, snapshot);
+
+        bool HasTag(ImageStoreSnapshot snapshot, string name) =>
+            snapshot.TryResolve(name, out var target) && ImageName.IsTagged(name) && policy.Allows(name, target);
     }
 }

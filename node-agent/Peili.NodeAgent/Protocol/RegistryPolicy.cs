@@ -56,7 +56,7 @@ internal sealed partial class RegistryPolicy
     }
 
     /// <summary>Whether other nodes are told of a blob: one that belongs to no image yet counts by where it was pulled from.</summary>
-    public bool Announces(Digest digest, ImageStoreSnapshot snapshot) => Offers(digest, snapshot.NamesOf(digest));
+    public bool Announces(Digest digest, ImageStoreSnapshot snapshot) => IsUnrestricted || Offers(digest, snapshot.NamesOf(digest));
 
     /// <summary>Whether other nodes may have a blob that this node knows under these names. What they call it does not count.</summary>
     public bool Offers(Digest digest, IEnumerable<string> names) => IsUnrestricted || names.Any(name => Allows(name, digest));

@@ -51,7 +51,13 @@ public sealed class AnnouncedKeysTests
             [.. Whole(_open), .. Blobs(_byDigest)], ignoreOrder: true);
     }
 
-    private static HashSet<DirectoryKey> Announced(ImageStoreSnapshot snapshot, RegistryPolicy policy) => AnnouncedKeys.Of(snapshot, policy);
+    private static HashSet<DirectoryKey> Announced(ImageStoreSnapshot snapshot, RegistryPolicy policy)
+    {
+        var (added, removed) = AnnouncedKeys.Compare(ImageStoreSnapshot.Empty, snapshot, policy);
+        removed.ShouldBeEmpty();
+        AnnouncedKeys.Compare(snapshot, ImageStoreSnapshot.Empty, policy).Removed.ShouldBe(added, ignoreOrder: true);
+        return [.. added];
+    }
 
     private static IEnumerable<DirectoryKey> Blobs(TestImage image) => image.Blobs.Keys.Select(AnnouncedKeys.Of);
 
