@@ -11,7 +11,7 @@ public sealed record AgentSpec
     public string Image { get; init => field = value ?? ""; } = "";
 
     /// <summary>
-    /// Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and no CPU
+    /// Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi and no CPU
     /// limit. A default is adjusted so that no request exceeds its limit.
     /// </summary>
     public ResourceRequirements Resources { get; init => field = value ?? new ResourceRequirements(); } = new();

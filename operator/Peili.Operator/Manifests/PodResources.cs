@@ -11,7 +11,9 @@ internal static class PodResources
     private const string MemoryLimit = "256Mi";
 
     private const string MemoryRequest = "64Mi";
-    private const string CpuRequest = "20m";
+
+    /// <summary>The agent's share of a node whose processors are full. With 20m, pulls there take up to five times as long.</summary>
+    private const string CpuRequest = "100m";
 
     /// <summary>The agent's resources. Each default yields to the spec's other value, so that no request exceeds its limit.</summary>
     public static ResourceRequirements OfAgent(AgentSpec agent)

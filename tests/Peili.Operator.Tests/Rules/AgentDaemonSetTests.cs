@@ -225,11 +225,11 @@ public sealed class AgentDaemonSetTests
     }
 
     [Theory]
-    [InlineData("{}", "cpu=20m memory=64Mi", "memory=256Mi")]
-    [InlineData("""{"requests": {"memory": "512Mi"}}""", "cpu=20m memory=512Mi", "memory=512Mi")]
-    [InlineData("""{"limits": {"memory": "60Mi"}}""", "cpu=20m memory=60Mi", "memory=60Mi")]
+    [InlineData("{}", "cpu=100m memory=64Mi", "memory=256Mi")]
+    [InlineData("""{"requests": {"memory": "512Mi"}}""", "cpu=100m memory=512Mi", "memory=512Mi")]
+    [InlineData("""{"limits": {"memory": "60Mi"}}""", "cpu=100m memory=60Mi", "memory=60Mi")]
     [InlineData("""{"limits": {"cpu": "10m"}}""", "cpu=10m memory=64Mi", "cpu=10m memory=256Mi")]
-    [InlineData("""{"limits": {"cpu": 1}, "requests": {"memory": "0.1Gi"}}""", "cpu=20m memory=0.1Gi", "cpu=1 memory=256Mi")]
+    [InlineData("""{"limits": {"cpu": 1}, "requests": {"memory": "0.1Gi"}}""", "cpu=100m memory=0.1Gi", "cpu=1 memory=256Mi")]
     public void Default_resources_yield_to_those_of_the_spec(string resources, string requests, string limits)
     {
         var agent =
