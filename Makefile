@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test demo bench bench-herd bench-worst bench-large simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test demo bench bench-herd bench-worst bench-large bench-field soak simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -88,6 +88,12 @@ bench-worst: setup native ## Try to prove wrong that no pull is worse for having
 
 bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, and unpacking; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench large $(ARGS)
+
+bench-field: setup native ## Measure pulls over four kinds of network, with agents and without (ARGS="--only edge.layers5")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench field $(ARGS)
+
+soak: setup native ## Pull for 20 minutes while agents, containerds, links and the registry fail (ARGS="--seed 2 --rtt 30 --loss 0.01")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench soak $(ARGS)
 
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json
 	@dotnet run --project tests/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts

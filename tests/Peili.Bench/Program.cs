@@ -1,7 +1,9 @@
 using Peili.Bench;
 using Peili.Bench.Clients;
+using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
+using Peili.Bench.Soak;
 using Peili.Bench.Worst;
 
 return args switch
@@ -10,6 +12,8 @@ return args switch
     [HerdCommand.Name, .. var herd] => await HerdCommand.RunAsync(herd),
     [LargeCommand.Name, .. var large] => await LargeCommand.RunAsync(large),
     [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
+    [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),
+    [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
     [var part, ..] => await BenchCommand.RunAsync(part),
     [] => await BenchCommand.RunAsync(null),
 };

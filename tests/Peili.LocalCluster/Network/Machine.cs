@@ -203,6 +203,13 @@ public sealed class Machine : IAsyncDisposable
         return machine;
     }
 
+    /// <summary>Creates a TUN device here. It is down, and has no route.</summary>
+    internal FileStream CreateTunnel(string name) => _sockets.CreateTunnel(name);
+
+    /// <summary>Runs commands of <c>ip</c> here, one on each line.</summary>
+    internal Task ConfigureNetworkAsync(IEnumerable<string> commands, CancellationToken cancellationToken) =>
+        RunHereAsync("ip", ["-batch", "-"], string.Join('\n', commands) + "\n", cancellationToken);
+
     private IEnumerable<string> EnterArguments => [$"--target={_initProcessId}", "--net", "--mount"];
 
     private async Task PlugInAsync(CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 using Peili.LocalCluster.Processes;
 
@@ -22,15 +23,48 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
     /// <exception cref="Win32Exception">The kernel refused.</exception>
     internal Socket Create(AddressFamily family, int type = NativeMethods.StreamSocketCloseOnExec)
     {
-        var descriptor = -1;
+        const int internet = 2;
+        const int internet6 = 10;
+        var domain = family == AddressFamily.InterNetworkV6 ? internet6 : internet;
+        var descriptor = RunInside(() => NativeMethods.CreateSocket(domain, type, 0) is var created and >= 0
+            ? created
+            : throw new Win32Exception(Marshal.GetLastPInvokeError(), "socket"));
+        return new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));
+    }
+
+    /// <summary>Creates a TUN device. Each read and write of the stream is one IP packet.</summary>
+    /// <exception cref="Win32Exception">The kernel refused.</exception>
+    internal FileStream CreateTunnel(string name) => RunInside(() =>
+    {
+        const nuint tunSetIff = 0x400454CA;
+        const short tunWithoutPacketInfo = 0x1001;
+        var handle = File.OpenHandle("/dev/net/tun", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var request = new byte[40]; // struct ifreq: 16 bytes of name, then the flags
+        Encoding.ASCII.GetBytes(name, request);
+        BitConverter.TryWriteBytes(request.AsSpan(16), tunWithoutPacketInfo);
+        if (NativeMethods.Control(handle, tunSetIff, request) != 0)
+        {
+            var error = Marshal.GetLastPInvokeError();
+            handle.Dispose();
+            throw new Win32Exception(error, "TUNSETIFF");
+        }
+
+        return new FileStream(handle, FileAccess.ReadWrite, bufferSize: 0);
+    });
+
+    private T RunInside<T>(Func<T> create)
+    {
+        T? created = default;
         ExceptionDispatchInfo? failure = null;
         var thread = new Thread(() =>
         {
             try
             {
-                descriptor = CreateHere(family, type);
+                created = NativeMethods.SetNamespace(_networkNamespace, NativeMethods.CloneNewNetwork) == 0
+                    ? create()
+                    : throw new Win32Exception(Marshal.GetLastPInvokeError(), "setns");
             }
-            catch (Win32Exception exception)
+            catch (Exception exception) when (exception is Win32Exception or IOException or UnauthorizedAccessException)
             {
                 failure = ExceptionDispatchInfo.Capture(exception);
             }
@@ -38,20 +72,6 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
         thread.Start();
         thread.Join();
         failure?.Throw();
-        return new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));
-    }
-
-    private int CreateHere(AddressFamily family, int type)
-    {
-        const int internet = 2;
-        const int internet6 = 10;
-        if (NativeMethods.SetNamespace(_networkNamespace, NativeMethods.CloneNewNetwork) != 0)
-        {
-            throw new Win32Exception(Marshal.GetLastPInvokeError(), "setns");
-        }
-
-        var domain = family == AddressFamily.InterNetworkV6 ? internet6 : internet;
-        var descriptor = NativeMethods.CreateSocket(domain, type, 0);
-        return descriptor >= 0 ? descriptor : throw new Win32Exception(Marshal.GetLastPInvokeError(), "socket");
+        return created!;
     }
 }
