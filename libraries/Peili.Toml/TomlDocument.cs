@@ -116,19 +116,6 @@ public sealed class TomlDocument
         Apply(new Insertion(_source, Root).Set(path, value));
     }
 
-    /// <summary>Adds a key before another of the same table, or a table before another.</summary>
-    /// <param name="sibling">The path of what comes after it.</param>
-    /// <param name="key">The key, which the table does not have yet.</param>
-    /// <param name="value">The value; a table where the sibling is one with a header.</param>
-    /// <exception cref="InvalidOperationException">There is no such sibling, the key is there, or the value cannot stand there.</exception>
-    /// <exception cref="TomlException">As for <see cref="Set"/>.</exception>
-    public void InsertBefore(ReadOnlySpan<TomlStep> sibling, string key, TomlValue value)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(value);
-        Apply(new Insertion(_source, Root).Before(sibling, key, value));
-    }
-
     /// <summary>
     /// Removes a value with its key; a table with everything in it, and with the comments between its lines. A table that exists only
     /// because of what is removed goes with it.

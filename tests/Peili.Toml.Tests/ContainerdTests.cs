@@ -119,35 +119,6 @@ public sealed class ContainerdTests
             """);
 
     [Fact]
-    public void A_host_goes_before_those_that_are_there()
-    {
-        var document = TomlDocument.Parse(Hosts);
-
-        document.InsertBefore(["host", "https://proxy.example:5000"], "http://127.0.0.1:30020", new TomlTable(
-            ("capabilities", new TomlArray("pull", "resolve")),
-            ("dial_timeout", "200ms"),
-            ("header", new TomlTable(("x-node", "n1")))));
-
-        document.ToString().ShouldBe(Hosts.Replace(
-            "# the proxy",
-            """
-            [host."http://127.0.0.1:30020"]
-              capabilities = ["pull", "resolve"]
-              dial_timeout = "200ms"
-
-              [host."http://127.0.0.1:30020".header]
-                x-node = "n1"
-
-            # the proxy
-            """,
-            StringComparison.Ordinal));
-        document.Root["host"].AsTable().Keys.ShouldBe(
-            ["http://127.0.0.1:30020", "https://proxy.example:5000", "https://mirror.example"]);
-        document.Remove("host", "http://127.0.0.1:30020");
-        document.ToString().ShouldBe(Hosts);
-    }
-
-    [Fact]
     public void A_host_goes_with_its_headers_and_leaves_the_others()
         => Edited(Hosts, document => document.Remove("host", "https://proxy.example:5000")).ShouldBe(
             """

@@ -24,34 +24,6 @@ internal sealed class Insertion(SourceText source, TomlTable root)
         };
     }
 
-    public List<TextEdit> Before(ReadOnlySpan<TomlStep> sibling, string key, TomlValue value)
-    {
-        var place = Place.Of(root, sibling);
-        if (sibling.IsEmpty || place.Steps < sibling.Length || place.Parent is not TomlTable parent)
-        {
-            throw new InvalidOperationException("there is no such key to insert another before");
-        }
-
-        if (parent.ContainsKey(key))
-        {
-            throw Refuse(parent[key], "its key cannot be inserted again");
-        }
-
-        parent.TryGetEntry(sibling[^1].Key!, out var entry);
-        TomlStep[] path = [.. sibling[..^1], key];
-        if (entry.ExpressionStart >= 0)
-        {
-            return BeforeExpression(entry, Place.Of(root, sibling[..^1]), path, value);
-        }
-
-        var start = value is TomlTable && place.Value is not TomlTable { Definition: TableDefinition.Dotted }
-            ? Layout.SectionsOf(place.Value).Select(section => section.Start).DefaultIfEmpty(-1).Min()
-            : -1;
-        return start < 0
-            ? throw Refuse(place.Value, "only a table can be inserted before it, and only where it has a header")
-            : [BeforeSection(start, path, (TomlTable)value)];
-    }
-
     private static InvalidOperationException Refuse(TomlValue value, string reason)
         => new($"the value at {value.Position} is {value.Describe()}: {reason}");
 
@@ -171,27 +143,6 @@ internal sealed class Insertion(SourceText source, TomlTable root)
         var isLastOnLine = next == source.LineEnd(next) || source.Text[next] == '#';
         edits.Add(Insert(isLastOnLine ? source.LineEnd(next) : behind, _style.Newline + Layout.IndentAt(source, last.Start) + text));
         return edits;
-    }
-
-    private List<TextEdit> BeforeExpression(TomlEntry entry, Place parent, ReadOnlySpan<TomlStep> path, TomlValue value)
-    {
-        var line = LineOf(KeySteps(path[parent.OwnerSteps..]), value);
-        return [Insert(entry.ExpressionStart, parent.Owner.Section is null
-            ? line + ", "
-            : line + _style.Newline + Layout.IndentAt(source, entry.ExpressionStart))];
-    }
-
-    private TextEdit BeforeSection(int start, ReadOnlySpan<TomlStep> path, TomlTable table)
-    {
-        var at = source.LineStart(start);
-        var writer = new TomlWriter(_style, source.Text[at..start]);
-        var end = Layout.SectionsOf(root).Where(section => section.Start < start).Max(section => section.End);
-        var comments = Layout.SkipCommentsUp(source, at, end == source.Start ? end : source.NextLine(end));
-
-        // Comments at the very top are about the file rather than about its first table.
-        at = comments == source.Start ? at : comments;
-        writer.TableWithKeys(table, KeysOf(path));
-        return Insert(at, writer + (_style.HasBlankLines ? _style.Newline : ""));
     }
 
     private TextEdit BehindLine(TomlTable table, Section section, string line)

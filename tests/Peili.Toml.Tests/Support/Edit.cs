@@ -17,11 +17,4 @@ internal static class Edit
         document.Find(path).ShouldBeNull();
         return document.ToString();
     }
-
-    public static string InsertBefore(string toml, ReadOnlySpan<TomlStep> sibling, string key, TomlValue value)
-    {
-        var document = TomlDocument.Parse(toml);
-        document.InsertBefore(sibling, key, value);
-        return document.ToString();
-    }
 }

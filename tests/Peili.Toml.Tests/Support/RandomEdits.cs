@@ -11,16 +11,13 @@ internal sealed class RandomEdits(Random random)
     {
         var paths = PathsOf(document.Root, []).ToList();
         var path = paths[random.Next(paths.Count)];
-        switch (random.Next(4))
+        switch (random.Next(3))
         {
             case 0:
                 Set(document, path);
                 break;
             case 1:
                 Add(document, path);
-                break;
-            case 2:
-                InsertBefore(document, path);
                 break;
             default:
                 Remove(document, path);
@@ -64,29 +61,6 @@ internal sealed class RandomEdits(Random random)
         }
 
         ShouldBeWithin(before, document.ToString());
-    }
-
-    private void InsertBefore(TomlDocument document, TomlStep[] path)
-    {
-        var (before, model, key) = (document.ToString(), Model.Of(document.Root), _values.Text());
-        var parent = path.Length == 0 ? null : document.Find(path.AsSpan()[..^1]) as TomlTable;
-        var value = _values.Table(2);
-        try
-        {
-            document.InsertBefore(path, key, value);
-        }
-        catch (InvalidOperationException)
-        {
-            document.ToString().ShouldBe(before);
-            return;
-        }
-
-        Model.Set(model, [.. path[..^1], key], value);
-        document.ShouldSay(model);
-        ShouldBeWithin(before, document.ToString());
-        parent!.ContainsKey(key).ShouldBeFalse();
-        List<string> keys = [.. document.Find(path.AsSpan()[..^1])!.AsTable().Keys];
-        keys.IndexOf(key).ShouldBe(keys.IndexOf(path[^1].Key!) - 1);
     }
 
     private static void Remove(TomlDocument document, TomlStep[] path)
