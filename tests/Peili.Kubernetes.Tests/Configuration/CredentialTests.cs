@@ -3,9 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Configuration;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Configuration;
 
@@ -13,7 +13,7 @@ public sealed class CredentialTests : IDisposable
 {
     private const string V1 = "client.authentication.k8s.io/v1";
     private readonly string _directory = Directory.CreateTempSubdirectory("peili-credentials-").FullName;
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -163,7 +163,8 @@ public sealed class CredentialTests : IDisposable
     {
         var exec = new ExternalExecution { ApiVersion = V1, Command = "/bin/sh", Arguments = ["-c", $"cd {_directory}; {script}"], EnvironmentVariables = [] };
         change?.Invoke(exec);
-        return new ExecCredentials(exec, new ClusterConfiguration { Host = "https://c", CertificateAuthorityData = "PEM" }, _time, "config:7: users[0].user.exec");
+        return new ExecCredentials(
+            exec, new ClusterConfiguration { Host = "https://c", CertificateAuthorityData = "PEM" }, _time, "config:7: users[0].user.exec");
     }
 
     private string Write(string name, string text)

@@ -126,7 +126,8 @@ public sealed class KubeConfigTests : IDisposable
             Write("config", "users: [{name: u, user: 3}]\nclusters: [{name: c, cluster: {server: 'https://c'}}]\ncontexts: [{name: x, context: {cluster: c}}]"),
             "x").Host.ShouldBe("https://c");
 
-    private static ClusterConfiguration Build(string path, string? context = null) => ClusterConfiguration.Build(KubeConfig.Load(path), context);
+    private static ClusterConfiguration Build(string path, string? context = null) =>
+        ClusterConfiguration.Build(KubeConfig.Load(path), context);
 
     private string Write(string name, string text)
     {

@@ -1,9 +1,9 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Events;
 
@@ -87,7 +87,7 @@ public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(s
     public async Task When_the_server_is_not_there_recording_does_not_wait_and_what_is_too_much_is_dropped()
     {
         using var api = new FakeApi(_ => Task.FromResult(FakeApi.Refusal(503, "ServiceUnavailable")));
-        using var client = api.Client(new ApiClientOptions { TimeProvider = new ManualTimeProvider() });
+        using var client = api.Client(new ApiClientOptions { TimeProvider = new FakeTimeProvider() });
         var failures = 0;
         var recorder = new EventRecorder(client, new EventRecorderOptions { Controller = "peili.dev/test", Failed = _ => Interlocked.Increment(ref failures) });
         for (var index = 0; index < 1500; index++)

@@ -1,18 +1,18 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.LeaderElection;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.LeaderElection;
 
 /// <summary>Electors by a clock that the test moves, and a server that has one Lease.</summary>
 public sealed class LeaderElectorTests : IAsyncDisposable
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly List<IDisposable> _owned = [];

@@ -1,11 +1,11 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.Kubernetes.Queues;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Queues;
 
 public sealed class WorkQueueTests : IDisposable
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly WorkQueue<string> _queue;
 
     public WorkQueueTests() => _queue = new WorkQueue<string>(_time);

@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Rest;
 
@@ -41,7 +41,8 @@ public sealed class ClientFaultTests
         var api = new FakeApi(_ => throw new SocketException((int)SocketError.NotConnected));
         using var client = api.Client();
 
-        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).StatusCode.ShouldBeNull();
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
+            .StatusCode.ShouldBeNull();
     }
 
     [Fact]
@@ -55,7 +56,8 @@ public sealed class ClientFaultTests
         }));
         using var client = api.Client();
 
-        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))).Message.ShouldBe(message);
+        (await Should.ThrowAsync<ApiException>(() => client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation)))
+            .Message.ShouldBe(message);
     }
 
     [Fact]
@@ -80,7 +82,7 @@ public sealed class ClientFaultTests
     [Fact]
     public async Task An_answer_that_does_not_come_is_given_up()
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var api = new FakeApi(_ => new TaskCompletionSource<HttpResponseMessage>().Task);
         using var client = api.Client(new ApiClientOptions { TimeProvider = time });
         var call = client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation);
@@ -97,7 +99,7 @@ public sealed class ClientFaultTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var configuration = new ClusterConfiguration { Host = $"http://{listener.LocalEndpoint}" };
         using var client = new ApiClient(configuration, new ApiClientOptions { TimeProvider = time });
         var call = client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation);
@@ -108,7 +110,8 @@ public sealed class ClientFaultTests
 
         time.Advance(TimeSpan.FromSeconds(30));
 
-        (await Should.ThrowAsync<ApiException>(call.WaitAsync(TimeSpan.FromMinutes(1), Cancellation))).Message.ShouldContain("no answer within 30 s");
+        (await Should.ThrowAsync<ApiException>(call.WaitAsync(TimeSpan.FromMinutes(1), Cancellation)))
+            .Message.ShouldContain("no answer within 30 s");
     }
 
     [Theory]

@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
 using Peili.LocalCluster.Security;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Rest;
 
@@ -42,7 +42,8 @@ public sealed class ConnectionTests : IDisposable
         Mount("3", "nothing\n");
         (await Should.ThrowAsync<ApiException>(() => AskAsync(client))).Message.ShouldContain("no answer");
         File.Delete(At("..data"));
-        (await Should.ThrowAsync<ApiException>(() => AskAsync(client))).Message.ShouldContain("ca.crt: the certificate authority cannot be read");
+        (await Should.ThrowAsync<ApiException>(() => AskAsync(client)))
+            .Message.ShouldContain("ca.crt: the certificate authority cannot be read");
         Mount("4", next.Pem + old.Pem);
         await AskAsync(client);
     }
@@ -52,7 +53,7 @@ public sealed class ConnectionTests : IDisposable
     {
         using var authority = new CertificateAuthority();
         await using var server = await TlsServer.StartAsync(authority);
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         File.WriteAllText(At("ca.crt"), authority.Pem);
         File.WriteAllText(
             At("config"),
@@ -87,7 +88,8 @@ public sealed class ConnectionTests : IDisposable
         both.ShouldAllBe(shown => shown == second);
     }
 
-    private static async Task<string> AskAsync(ApiClient client) => (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))!.Metadata.Uid!;
+    private static async Task<string> AskAsync(ApiClient client) =>
+        (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), Cancellation))!.Metadata.Uid!;
 
     private string At(string name) => Path.Combine(_directory, name);
 

@@ -1,9 +1,9 @@
 using System.Net;
 using k8s.Autorest;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Rest;
 
@@ -21,7 +21,7 @@ public sealed class RetryTests
     [InlineData(503)]
     public async Task A_write_waits_for_Retry_After_even_beyond_its_timeout(int code)
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var sentAt = new List<DateTimeOffset>();
         using var client = Api(request =>
         {

@@ -8,7 +8,8 @@ namespace Peili.Kubernetes.Tests.Support;
 /// <summary>Tests against the real API server, each in a namespace of its own.</summary>
 public abstract class ServerTest(SharedControlPlane shared) : IAsyncLifetime
 {
-    private static readonly ResourceKind<ApiObject> s_namespaces = ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
+    private static readonly ResourceKind<ApiObject> s_namespaces =
+        ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);
 
     private protected ControlPlane ControlPlane { get; private set; } = null!;
 

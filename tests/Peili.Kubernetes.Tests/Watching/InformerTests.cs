@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Tests.Support;
 using Peili.Kubernetes.Watching;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.Kubernetes.Tests.Watching;
 
@@ -126,7 +126,7 @@ public sealed class InformerTests : IAsyncDisposable
     [Fact]
     public async Task When_its_version_is_gone_after_an_outage_it_lists_at_once()
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         Start(time, Patient());
         await WatchesAsync();
         time.Advance(TimeSpan.FromMinutes(1));
@@ -142,7 +142,7 @@ public sealed class InformerTests : IAsyncDisposable
     [Fact]
     public async Task A_server_that_forgets_every_version_at_once_is_asked_less_and_less()
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var start = time.GetTimestamp();
         _server.Forgets = true;
         Start(time, Patient());
@@ -186,7 +186,7 @@ public sealed class InformerTests : IAsyncDisposable
     [Fact]
     public async Task A_watch_that_its_server_does_not_end_is_dead()
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var informer = Start(time, Options() with { WatchTimeout = TimeSpan.FromMinutes(5), WatchGrace = TimeSpan.FromSeconds(30) });
         await WatchesAsync();
         time.Advance(TimeSpan.FromMinutes(5));
@@ -314,7 +314,7 @@ public sealed class InformerTests : IAsyncDisposable
 
     private InformerOptions Patient() => Options() with { FirstDelay = TimeSpan.FromSeconds(0.8), LongestDelay = TimeSpan.FromSeconds(15) };
 
-    private static bool AdvanceUntil(ManualTimeProvider time, Func<bool> condition)
+    private static bool AdvanceUntil(FakeTimeProvider time, Func<bool> condition)
     {
         var isTrue = condition();
         time.Advance(TimeSpan.FromSeconds(isTrue ? 0 : 0.1));
