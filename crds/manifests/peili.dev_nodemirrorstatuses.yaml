@@ -339,6 +339,14 @@ spec:
                     x-kubernetes-validations:
                     - rule: "self.matches(r'^[0-9]+$')"
                       message: "must be a decimal number"
+                  fromUpstream:
+                    description: >-
+                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    type: string
+                    maxLength: 20
+                    x-kubernetes-validations:
+                    - rule: "self.matches(r'^[0-9]+$')"
+                      message: "must be a decimal number"
               keptLayerBytes:
                 description: >-
                   Bytes of the layers that the agent keeps although containerd would discard them, rounded, as a string of digits.

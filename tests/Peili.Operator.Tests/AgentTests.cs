@@ -84,6 +84,7 @@ public sealed class AgentTests(SharedControlPlane shared)
 
         scene.Time.Leap(TimeSpan.FromMinutes(2));
         await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers == 1_200_000, "an hour later they are written");
+        (await scene.StatusAsync("a"))!.Status!.Bytes!.FromUpstream.ShouldBe(7_600_000);
     }
 
     [Fact]

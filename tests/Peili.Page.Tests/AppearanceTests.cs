@@ -19,7 +19,7 @@ public sealed class AppearanceTests(Scenes scenes, Browser browser)
     {
         await using var visit = await browser.OpenAsync((await scenes.OfAsync(nodes)).Page, theme, width);
         await Assertions.Expect(visit["#members-map button"]).ToHaveCountAsync(nodes);
-        await visit.SeesAsync("#transfers-summary", "3 transfers going on");
+        await visit.SeesAsync("#transfers-summary", "3 active transfers");
 
         await visit.PictureAsync($"agent-{nodes}-{theme.ToString().ToLowerInvariant()}-{width}");
 
@@ -37,7 +37,7 @@ public sealed class AppearanceTests(Scenes scenes, Browser browser)
 
         await visit.SeesAsync("#verdict", "Not ready");
         await visit.SeesAsync("#verdict", "containerd is not reachable");
-        await visit.SeesAsync("#members-empty", "edge-7 knows no other node");
+        await visit.SeesAsync("#members-empty", "edge-7 has found no other node");
         await visit.SeesAsync("#transfers-empty", "Nothing is being transferred");
         await visit.SeesAsync("#images-empty", "holds no image here yet");
         await visit.PictureAsync($"agent-alone-{theme.ToString().ToLowerInvariant()}-{width}");

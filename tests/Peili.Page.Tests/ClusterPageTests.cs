@@ -1,6 +1,6 @@
+using Microsoft.Extensions.Time.Testing;
 using Microsoft.Playwright;
 using Peili.Crds;
-using Peili.NodeAgent.Tests.Support;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Page;
 using Peili.Page.Tests.Support;
@@ -22,10 +22,10 @@ public sealed class ClusterPageTests(Browser browser)
         {
             await using var visit = await browser.OpenAsync(cluster.Page, theme, width, Shows);
             await Assertions.Expect(visit["#nodes-map button"]).ToHaveCountAsync(nodes);
-            await visit.SeesAsync("#mirrors-list", "Agents being rolled out");
+            await visit.SeesAsync("#mirrors-list", "Agent rollout");
             await visit.SeesAsync("#image-sets-list", "ErrImagePull: ip-10-40-0-2.eu-north-1.compute.internal: 401 Unauthorized");
             await visit.SeesAsync("#problems-rows", "Watch of the API server failed");
-            await visit.SeesAsync("#cold-starts-list", $"Who gets it from whom: {nodes} nodes");
+            await visit.SeesAsync("#cold-starts-list", $"Relay tree: {nodes} nodes");
 
             await visit.PictureAsync($"cluster-{nodes}-{theme.ToString().ToLowerInvariant()}-{width}");
 
@@ -104,8 +104,48 @@ public sealed class ClusterPageTests(Browser browser)
         await visit.SeesAsync("#facts", "2 of 3");
         await visit.SeesAsync("#kinds-list", "systemctl restart containerd");
         view = new ClusterView([], [], [], [], IsSynced: false);
-        await visit.SeesAsync("#verdict", "The API server does not answer");
+        await visit.SeesAsync("#verdict", "The API server does not respond");
         visit.Faults.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(700L, "20 % of all pulled bytes", "800 B")]
+    [InlineData(null, "", "unknown")]
+    public async Task Share_from_other_nodes_counts_the_bytes_from_upstream(long? secondFromUpstream, string share, string upstream)
+    {
+        var view = ClusterScene.Cluster(2);
+        long?[] fromUpstream = [100, secondFromUpstream];
+        view = view with
+        {
+            Statuses = [.. view.Statuses.Zip(fromUpstream, (node, bytes) => node with
+            {
+                Status = node.Status! with { Bytes = new ByteCounters { FromPeers = 100, FromUpstream = bytes } },
+            })],
+        };
+        var savings = new SavingsHistory(() => view, TimeProvider.System);
+        savings.Add();
+        await using var cluster = await ClusterScene.StartAsync(() => view, savings);
+        await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
+
+        await Assertions.Expect(visit["#facts div:has(dt:text('From other nodes')) dd"]).ToHaveTextAsync($"200 B{share}");
+        await Assertions.Expect(visit["#savings-body .facts dd"].First).ToHaveTextAsync($"200 B{share}");
+        await Assertions.Expect(visit["#savings-body .facts dd"].Last).ToContainTextAsync(upstream);
+        visit.Faults.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Stalled_is_a_warning_only_when_true()
+    {
+        var view = ClusterScene.Cluster(1);
+        await using var cluster = await ClusterScene.StartAsync(() => view);
+        await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
+        await Assertions.Expect(visit["#mirrors-list .badge:text('Stalled: False')"]).ToHaveClassAsync("badge good");
+
+        var mirror = view.Mirrors.Single();
+        var stalled = mirror.Status!.Conditions.Single(condition => condition.Type == "Stalled") with { Status = "True" };
+        view = view with { Mirrors = [mirror with { Status = mirror.Status with { Conditions = [stalled] } }] };
+
+        await Assertions.Expect(visit["#mirrors-list .badge:text('Stalled: True')"]).ToHaveClassAsync("badge warn");
     }
 
     [Fact]
@@ -125,7 +165,7 @@ public sealed class ClusterPageTests(Browser browser)
     [Fact]
     public void Savings_are_what_counters_went_on_by_in_five_minutes_each()
     {
-        var (time, round) = (new ManualTimeProvider(), 1);
+        var (time, round) = (new FakeTimeProvider(), 1);
         var history = new SavingsHistory(() => ClusterScene.Cluster(1, round), time);
 
         history.Add();
@@ -155,7 +195,7 @@ public sealed class ClusterPageTests(Browser browser)
     [Fact]
     public void Another_replica_goes_on_with_what_was_added_up_before_it()
     {
-        var (time, round) = (new ManualTimeProvider(), 1);
+        var (time, round) = (new FakeTimeProvider(), 1);
         var before = new SavingsHistory(() => ClusterScene.Cluster(1, round), time);
         before.Add();
         round = 2;
@@ -181,7 +221,7 @@ public sealed class ClusterPageTests(Browser browser)
 
     private static Task<ClusterScene> StartAsync(int nodes)
     {
-        var (time, round) = (new ManualTimeProvider(), 0);
+        var (time, round) = (new FakeTimeProvider(), 0);
         var savings = new SavingsHistory(() => ClusterScene.Cluster(nodes, round), time);
         for (; round < 40; round++)
         {

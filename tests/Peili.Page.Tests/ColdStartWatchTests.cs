@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Containerd;
@@ -26,7 +27,7 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
     private readonly TestDirectory _files = new();
     private readonly Authority _authority = Authority.Create(DateTimeOffset.UtcNow);
     private readonly List<PageNode> _nodes = [];
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly CancellationTokenSource _stopping = new();
     private int _rounds;
 

@@ -2,8 +2,8 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
-using Peili.NodeAgent.Tests.Support;
 using Peili.Pages;
 
 namespace Peili.Page.Tests;
@@ -11,7 +11,7 @@ namespace Peili.Page.Tests;
 /// <summary>What an open page is told, and when, on a clock that the tests move.</summary>
 public sealed class EventStreamTests : IDisposable
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(1767225600000));
     private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
     private readonly MemoryStream _body = new();
     private volatile int _reads;

@@ -4,6 +4,7 @@ using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Page.Tests.Support;
 
@@ -126,7 +127,7 @@ public sealed class UseTests(Scenes scenes, Browser browser)
 
         (await visit.Page.EvaluateAsync<string>("navigator.clipboard.readText()")).ShouldBe(scenes.Redis.Target.ToString());
         await visit["#images-filter"].FillAsync("nothing like that");
-        await visit.SeesAsync("#images-empty", "No image of this node has that");
+        await visit.SeesAsync("#images-empty", "No image matches");
         visit.Faults.ShouldBeEmpty();
     }
 
@@ -177,8 +178,24 @@ public sealed class UseTests(Scenes scenes, Browser browser)
         await node.StopAsync();
 
         await visit.SeesAsync("#connection", "Stale");
-        await visit.SeesAsync("#stale", "What you see is from");
+        await visit.SeesAsync("#stale", "Last update at");
         await visit.PictureAsync("agent-stale");
+    }
+
+    [Fact]
+    public async Task Share_from_other_nodes_counts_the_bytes_from_upstream()
+    {
+        await using var node = await PageNode.StartAsync(options => options with { NodeName = "node-9" });
+        var traffic = node.Services.GetRequiredService<TransferStatistics>().Registries;
+        traffic.Of("docker.io").Add(TransferSource.Peer, 100);
+        traffic.Of("docker.io").Add(TransferSource.None, 200);
+        traffic.Of("quay.io").Add(TransferSource.None, 700);
+
+        await using var visit = await browser.OpenAsync(node.Page);
+
+        await visit.SeesAsync("#sources .keyed.from-peers", "10 % of all pulled bytes");
+        await visit.SeesAsync("#sources .keyed.from-upstream", "900 B");
+        visit.Faults.ShouldBeEmpty();
     }
 
     private static Task<string> FocusAsync(Visit visit) =>

@@ -33,4 +33,10 @@ public sealed record ByteCounters
     [Pattern(Patterns.DecimalNumber, Patterns.DecimalNumberMessage)]
     [JsonNumberHandling(AsString)]
     public long FromLocal { get; init; }
+
+    /// <summary>Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.</summary>
+    [Length(20)]
+    [Pattern(Patterns.DecimalNumber, Patterns.DecimalNumberMessage)]
+    [JsonNumberHandling(AsString)]
+    public long? FromUpstream { get; init; }
 }

@@ -331,6 +331,12 @@ spec:
                     type: string
                     maxLength: 20
                     pattern: "^[0-9]+$"
+                  fromUpstream:
+                    description: >-
+                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    type: string
+                    maxLength: 20
+                    pattern: "^[0-9]+$"
               keptLayerBytes:
                 description: >-
                   Bytes of the layers that the agent keeps although containerd would discard them, rounded, as a string of digits.

@@ -6,5 +6,5 @@ export function showConnection({ live, since, reason }) {
   document.documentElement.dataset.connection = live ? 'live' : 'stale';
   setText(byId('connection'), live ? 'Live' : 'Stale');
   byId('stale').hidden = live;
-  setText(byId('stale-text'), live ? '' : `Stale: ${reason}. What you see is from ${clock(since)}; trying again by itself.`);
+  setText(byId('stale-text'), live ? '' : `Stale: ${reason}. Last update at ${clock(since)}. Reconnecting.`);
 }

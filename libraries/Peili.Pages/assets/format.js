@@ -19,6 +19,12 @@ export const number = (count) => count.toLocaleString('en-US');
 /** Rounded down: 100 % is all of it. */
 export const percent = (part, whole) => `${whole > 0 ? Math.floor((100 * part) / whole) : 0} %`;
 
+/** Formats a share of all pulled bytes. Empty if nothing was pulled, or if the bytes from upstream are unknown. */
+export function shareOfPulled(part, { fromPeers, fromLocal, fromUpstream }) {
+  const pulled = fromUpstream == null ? 0 : fromPeers + fromLocal + fromUpstream;
+  return pulled ? `${percent(part, pulled)} of all pulled bytes` : '';
+}
+
 export const plural = (count, one, many = `${one}s`) => `${number(count)} ${count === 1 ? one : many}`;
 
 /** 42 s, 3 min, 2 h, 5 d. */

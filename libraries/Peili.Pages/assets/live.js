@@ -35,7 +35,7 @@ export function listen(url, parts, state) {
   function watch() {
     heard = Date.now();
     clearTimeout(timer);
-    timer = setTimeout(() => stop('nothing was heard from it', true), silence);
+    timer = setTimeout(() => stop('the connection timed out', true), silence);
   }
 
   function start() {
@@ -52,7 +52,7 @@ export function listen(url, parts, state) {
         show(JSON.parse(event.data));
       });
     }
-    source.addEventListener('error', () => stop('the connection broke', true));
+    source.addEventListener('error', () => stop('the connection was lost', true));
     watch();
   }
 

@@ -5,7 +5,7 @@ const levels = { warning: 'warn', error: 'bad', critical: 'bad' };
 
 /** The warnings and errors that the program logged last. */
 export function showProblems(problems, now) {
-  setText(byId('problems-summary'), problems.length ? `${plural(problems.length, 'message')}; each once, with how often it came` : '');
+  setText(byId('problems-summary'), problems.length ? plural(problems.length, 'distinct message') : '');
   byId('problems-table').hidden = problems.length === 0;
   byId('problems-empty').hidden = problems.length > 0;
   renderList(byId('problems-rows'), problems, (problem) => `${problem.level} ${problem.component} ${problem.message}`, make, (row, problem) => update(row, problem, now));
@@ -13,11 +13,11 @@ export function showProblems(problems, now) {
 
 function make({ level, component, message }) {
   return h('tr', {},
-    h('td', { 'data-label': 'Last' }, h('time')),
+    h('td', { 'data-label': 'Last seen' }, h('time')),
     h('td', { 'data-label': 'Level' }, h('span', {}, h('span', { class: `badge ${levels[level] ?? ''}` }, level))),
-    h('td', { 'data-label': 'From' }, component),
+    h('td', { 'data-label': 'Component' }, component),
     h('td', { 'data-label': 'Message', class: 'message' }, message),
-    h('td', { 'data-label': 'Times', class: 'count' }));
+    h('td', { 'data-label': 'Count', class: 'count' }));
 }
 
 function update(row, { first, last, count }, now) {

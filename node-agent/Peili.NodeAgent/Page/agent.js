@@ -4,9 +4,10 @@ import { showChecks } from './checks.js';
 import { imagesChanged } from './images.js';
 import { showMembers } from './members.js';
 import { ownNode } from './node.js';
-import { showCheckVerdict, showOverview, showOverviewMembers, tick } from './overview.js';
+import { showCheckVerdict, showOverview, showOverviewMembers, showUpstreamBytes, tick } from './overview.js';
 import { showProblems } from './problems.js';
 import { showTransfers } from './transfers.js';
+import { readUpstreamBytes } from './upstream-bytes.js';
 import './locate.js';
 
 let summary = null;
@@ -14,6 +15,7 @@ let others = null;
 
 const server = listen('/events', {
   summary: (shown) => {
+    if (!summary) refreshUpstreamBytes();
     summary = shown;
     ownNode(shown.agent);
     if (others) showMembers(others);
@@ -35,3 +37,8 @@ const server = listen('/events', {
 
 // Times that are told as "3 min ago" go on by themselves.
 setInterval(() => summary && tick(summary, server.now()), 5000);
+setInterval(() => !document.hidden && document.documentElement.dataset.connection === 'live' && refreshUpstreamBytes(), 5000);
+
+async function refreshUpstreamBytes() {
+  showUpstreamBytes(await readUpstreamBytes());
+}

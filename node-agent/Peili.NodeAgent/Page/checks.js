@@ -6,13 +6,13 @@ const verdicts = {
   Compatible: ['good', 'Compatible'],
   NeedsConfiguration: ['warn', 'Needs configuration'],
   Unsupported: ['bad', 'Unsupported'],
-  Unknown: ['', 'Could not tell'],
+  Unknown: ['', 'Unknown'],
 };
 
 /** What peili-agent check says, with remedies. */
 export function showChecks(report) {
   if (!report) return;
-  setText(byId('checks-summary'), 'As peili-agent check does them, every few seconds');
+  setText(byId('checks-summary'), 'The findings of peili-agent check');
   render(byId('checks-body'), report, draw);
 }
 
@@ -20,8 +20,8 @@ function draw(report) {
   const [level, word] = verdicts[report.verdict] ?? ['', report.verdict];
   const facts = [
     ['Verdict', h('span', { class: `badge ${level}` }, word)],
-    ['Kind of node', report.flavorTitle],
-    ['containerd', report.containerdVersion ?? 'not known'],
+    ['Flavor', report.flavorTitle],
+    ['containerd', report.containerdVersion ?? 'unknown'],
     ['Socket', h('code', {}, report.socket)],
     ['Configuration', report.configFiles.length ? h('code', {}, report.configFiles.join(', ')) : 'not read'],
     ['config_path', report.configPath ? h('code', {}, report.configPath) : 'not set'],
@@ -30,6 +30,6 @@ function draw(report) {
     drawFacts(facts, 'six'),
     report.findings.length
       ? h('ul', { class: 'findings' }, ...report.findings.map(drawFinding))
-      : h('p', { class: 'empty' }, 'Nothing stands between containerd and the agent.'),
+      : h('p', { class: 'empty' }, 'No findings.'),
   ];
 }

@@ -42,7 +42,7 @@ async function load() {
     const report = await answer.json();
     if (number === asked) show(report);
   } catch (error) {
-    if (number === asked) setText(byId('images-summary'), `The list cannot be had: ${error.message}`);
+    if (number === asked) setText(byId('images-summary'), `Loading the images failed: ${error.message}`);
   }
 }
 
@@ -53,7 +53,7 @@ function show({ total, matching, images, next: following }) {
   renderList(byId('images-list'), images, (image) => image.name, make, update);
   const empty = byId('images-empty');
   empty.hidden = images.length > 0;
-  setText(empty, total === 0 ? 'containerd holds no image here yet.' : 'No image of this node has that in a name or digest.');
+  setText(empty, total === 0 ? 'containerd holds no image here yet.' : 'No image matches.');
   byId('images-pager').hidden = !after && !next;
   byId('images-first').disabled = !after;
   byId('images-next').disabled = !next;

@@ -15,7 +15,7 @@ byId('locate-form').addEventListener('submit', async (event) => {
     if (number !== asked) return;
     show(...(answer.ok ? draw(await answer.json()) : [failure((await answer.text()).trim())]));
   } catch (error) {
-    if (number === asked) show(failure(`The agent does not answer: ${error.message}`));
+    if (number === asked) show(failure(`The agent does not respond: ${error.message}`));
   }
 });
 
@@ -25,7 +25,7 @@ const failure = (text) => h('p', { class: 'note bad' }, text);
 
 function draw({ reference, complete, holders }) {
   const holding = holders.filter((holder) => holder.holds).length;
-  const remark = complete ? 'Every live node was asked.' : 'In a cluster this large the candidates that the directory names were asked; there may be more.';
+  const remark = complete ? 'Every live node was asked.' : 'Only announced holders were asked, because the cluster is large. There may be more.';
   const head = h('p', {}, h('strong', {}, holding ? `${plural(holding, 'node')} ${holding === 1 ? 'holds' : 'hold'} it` : 'No node holds it'), ' ', h('span', { class: 'muted' }, `${remark}`));
   const name = h('p', { class: 'muted' }, copyable(reference, reference, 'the reference'));
   return holders.length === 0 ? [head, name] : [head, name, table(holders)];
@@ -46,5 +46,5 @@ function table(holders) {
 function word({ holds, announced, lacks }) {
   if (lacks) return h('span', { class: 'badge warn' }, `no, lacks ${lacks}`);
   if (holds) return h('span', { class: 'badge good' }, announced ? 'yes' : 'yes, not announced yet');
-  return h('span', { class: 'badge warn' }, holds === false ? 'no more' : 'does not answer');
+  return h('span', { class: 'badge warn' }, holds === false ? 'no longer' : 'no response');
 }

@@ -12,7 +12,7 @@ export const refreshMember = (members) => refreshDialog((name) => members.find((
 function draw(member) {
   const state = stateOf(member);
   const level = state.trouble ? (state.name === 'dead' ? 'bad' : 'warn') : state.name === 'alive' ? 'good' : '';
-  const believed = member.self ? [] : [['This agent believes', member.state], ['It says of itself', member.status]];
+  const believed = member.self ? [] : [['Observed state', member.state], ['Reported status', member.status]];
   const facts = [
     ['Name', copyable(member.name, member.name, 'the name')],
     ['Address', copyable(member.address, member.address, 'the address')],
@@ -22,7 +22,7 @@ function draw(member) {
     ...(member.condition ? [['Condition', member.condition]] : []),
   ];
   return [
-    h('p', {}, h('span', { class: `badge ${level}` }, dot(state), member.self ? 'this node' : state.title), ' ', member.self ? 'The agent that this page comes from.' : state.meaning),
+    h('p', {}, h('span', { class: `badge ${level}` }, dot(state), member.self ? 'this node' : state.title), ' ', member.self ? 'This agent serves the page.' : state.meaning),
     drawFacts(facts),
   ];
 }

@@ -29,8 +29,8 @@ function show() {
   const empty = byId('members-empty');
   empty.hidden = members.length > 1 && filtered.length > 0;
   setText(empty, members.length === 1
-    ? `${node.name || 'This node'} knows no other node. It serves what it has, and goes on looking: is --seed right, and are UDP and TCP of the peer port open?`
-    : 'No node is like that.');
+    ? `${node.name || 'This node'} has found no other node yet. Check --seed, and that the peer port is open for UDP and TCP.`
+    : 'No node matches.');
 }
 
 function takes(member) {

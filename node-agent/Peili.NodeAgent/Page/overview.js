@@ -1,16 +1,17 @@
 import { byId, h, render, setAttribute, setText } from './dom.js';
-import { ago, bytes, moment, number, plural } from './format.js';
+import { ago, bytes, moment, number, plural, shareOfPulled } from './format.js';
 import { drawVerdict } from './verdict.js';
 
 let members = null;
 let check = null;
 let last = null;
+let fromUpstream = null;
 
 const verdicts = {
   Compatible: 'compatible',
   NeedsConfiguration: 'needs configuration',
   Unsupported: 'unsupported',
-  Unknown: 'could not tell',
+  Unknown: 'unknown',
 };
 
 export function showOverview(summary, now) {
@@ -21,13 +22,18 @@ export function showOverview(summary, now) {
   setAttribute(byId('node-name'), 'title', agent.nodeName);
   render(byId('verdict'), verdictOf(summary), drawVerdict);
   render(byId('facts'), factsOf(summary, now), (facts) => facts.map(drawFact));
-  render(byId('sources'), agent.transfers, drawSources);
+  render(byId('sources'), { ...agent.transfers, fromUpstream }, drawSources);
 }
 
 export const tick = showOverview;
 
 export function showOverviewMembers(shown) {
   members = shown;
+  if (last) showOverview(last.summary, last.now);
+}
+
+export function showUpstreamBytes(count) {
+  fromUpstream = count;
   if (last) showOverview(last.summary, last.now);
 }
 
@@ -42,9 +48,9 @@ function verdictOf({ agent, hosts, hostsFailure }) {
   if (agent.overlay.nameTakenBy) {
     return { level: 'bad', title: 'The node’s name is taken', text: `The agent at ${agent.overlay.nameTakenBy} has this node’s name too; give one of them another --node-name.` };
   }
-  if (hosts === 'Failed') return { level: 'bad', title: 'containerd’s hosts cannot be written', text: hostsFailure ?? 'the reason is not known' };
+  if (hosts === 'Failed') return { level: 'bad', title: 'The hosts files cannot be written', text: hostsFailure ?? 'The reason is unknown.' };
   if (hosts === 'Reverted') return { level: 'bad', title: 'The hosts files were reverted', text: hostsFailure };
-  if (hosts === 'Released') return { level: 'warn', title: 'Left by the operator', text: 'containerd’s hosts are as they were found; this node pulls from upstream.' };
+  if (hosts === 'Released') return { level: 'warn', title: 'Released by the operator', text: 'The hosts files are restored. This node pulls from upstream.' };
   const outages = agent.upstreams?.filter((registry) => !registry.isUp) ?? [];
   if (outages.length) {
     const text = outages.map(({ registry, since, reason, message }) => `${registry} since ${moment(since)}, ${reason}: ${message}`).join(' | ');
@@ -54,8 +60,8 @@ function verdictOf({ agent, hosts, hostsFailure }) {
   if (findings.length) {
     return {
       level: 'warn',
-      title: findings.some((finding) => finding.severity === 'Error') ? 'Serves the others, but this node does not pull from them' : 'Works, with something missing',
-      text: `${plural(findings.length, 'finding')} below ${findings.length === 1 ? 'says' : 'say'} what stands in the way, and what to do.`,
+      title: findings.some((finding) => finding.severity === 'Error') ? 'This node serves other nodes, but cannot pull from them' : 'Working, with warnings',
+      text: `The checks have ${plural(findings.length, 'finding')} with a remedy.`,
       link: '#checks',
       linkText: 'Go to the checks',
     };
@@ -71,12 +77,12 @@ function factsOf({ agent }, now) {
     ['Agent', agent.version.split('+')[0], agent.started ? `started ${ago(agent.started, now)}` : ''],
     ['containerd', containerd.connected ? containerd.version ?? 'connected' : 'not connected',
       containerd.connected ? `${plural(containerd.images, 'image name')}, ${plural(containerd.digests, 'blob')}` : containerd.lastError ?? ''],
-    ['Kind of node', check ? check.flavorTitle : '…', check ? verdicts[check.verdict] ?? check.verdict : 'not checked yet'],
-    ['Last mirrored byte', agent.lastMirrored ? ago(agent.lastMirrored, now) : 'none yet', agent.lastMirrored ? '' : 'since the agent started'],
-    ['Cluster', other, trouble ? `${number(trouble)} of them with trouble` : members?.length ? 'all well' : 'it goes on looking'],
-    ['Address', overlay.address ?? 'not yet', [overlay.zone ? `zone ${overlay.zone}` : '', overlay.sealed ? 'sealed' : 'INSECURE'].filter(Boolean).join(', ')],
-    ['Announced', plural(overlay.announced, 'blob and tag', 'blobs and tags'), 'that the others are told of'],
-    ['Refused or dropped', number(sum(overlay.refused) + sum(overlay.dropped)), reasons({ ...overlay.refused, ...overlay.dropped }) || 'no peer, no datagram'],
+    ['Flavor', check ? check.flavorTitle : '…', check ? verdicts[check.verdict] ?? check.verdict : 'not checked yet'],
+    ['Last peer transfer', agent.lastMirrored ? ago(agent.lastMirrored, now) : 'none yet', agent.lastMirrored ? '' : 'since the agent started'],
+    ['Cluster', other, trouble ? `${number(trouble)} with problems` : members?.length ? 'all healthy' : 'still searching'],
+    ['Address', overlay.address ?? 'not yet', [overlay.zone ? `zone ${overlay.zone}` : '', overlay.sealed ? 'encrypted' : 'INSECURE'].filter(Boolean).join(', ')],
+    ['Announced', plural(overlay.announced, 'blob and tag', 'blobs and tags'), 'offered to other nodes'],
+    ['Refused or dropped', number(sum(overlay.refused) + sum(overlay.dropped)), reasons({ ...overlay.refused, ...overlay.dropped }) || 'connections and datagrams'],
   ];
 }
 
@@ -86,22 +92,26 @@ const reasons = (counts) => Object.entries(counts).map(([reason, count]) => `${n
 
 const drawFact = ([name, value, remark]) => h('div', {}, h('dt', {}, name), h('dd', {}, value, remark ? h('small', {}, remark) : null));
 
-/** Where this node's containerd got its bytes from: the share that peers saved is the answer to "what is it good for". */
+/** Draws the pulled bytes by source. Shares need the bytes from upstream, and are omitted without them. */
 function drawSources(totals) {
-  const given = totals.localBytes + totals.peerBytes;
-  const share = given ? Math.round((100 * totals.peerBytes) / given) : 0;
-  const meter = h('div', { class: 'meter', role: 'img', 'aria-label': `${share} % from other nodes, ${100 - share} % from this node` },
-    part('from-peers', totals.peerBytes), part('from-local', totals.localBytes));
+  const pulled = { fromPeers: totals.peerBytes, fromLocal: totals.localBytes, fromUpstream: totals.fromUpstream };
+  const sources = [
+    ['from-peers', 'From other nodes', pulled.fromPeers],
+    ['from-local', 'From this node', pulled.fromLocal],
+    ['from-upstream', 'From upstream', pulled.fromUpstream],
+  ];
+  const share = shareOfPulled(pulled.fromPeers, pulled);
+  const meter = h('div', { class: 'meter', role: 'img', 'aria-label': `From other nodes: ${share}` },
+    ...sources.filter(([, , size]) => size > 0).map(([key, , size]) => part(key, size)));
   return h('div', { class: 'sources' },
-    h('h3', {}, 'Bytes since the agent started'),
-    given ? meter : null,
-    h('dl', { class: 'facts six' },
-      keyed('from-peers', 'From other nodes', bytes(totals.peerBytes), given ? `${share} % of what containerd got here` : 'nothing asked for yet'),
-      keyed('from-local', 'From this node', bytes(totals.localBytes), ''),
+    h('h3', {}, 'Traffic since the agent started'),
+    share ? meter : null,
+    h('dl', { class: 'facts four' },
+      ...sources.map(([key, name, size]) => keyed(key, name, size === null ? 'unknown' : bytes(size), shareOfPulled(size, pulled))),
       keyed('to-peers', 'To other nodes', bytes(totals.uploadedBytes), ''),
-      keyed('', 'Left to upstream', plural(totals.misses, 'request'), 'nobody had it'),
-      keyed('', 'Went on elsewhere', plural(totals.resumptions, 'transfer'), 'a node failed in the middle'),
-      keyed(totals.wrongDigests ? 'bad-key' : '', 'Wrong bytes', plural(totals.wrongDigests, 'content'), 'refused, never committed')));
+      keyed('', 'Misses', plural(totals.misses, 'request'), 'fell back to upstream'),
+      keyed('', 'Resumed', plural(totals.resumptions, 'transfer'), 'continued from another node'),
+      keyed(totals.wrongDigests ? 'bad-key' : '', 'Digest mismatches', plural(totals.wrongDigests, 'blob'), 'rejected')));
 }
 
 function part(name, size) {

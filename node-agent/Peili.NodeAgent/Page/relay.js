@@ -11,8 +11,8 @@ export function showRelay(relay) {
 function draw({ origins, children, roles }) {
   if (!roles?.length && !children) return null;
   return h('div', { class: 'relay' },
-    h('h3', {}, 'Fetched together with other nodes'),
-    h('p', { class: 'muted' }, `Origin of ${plural(origins, 'blob')}; ${plural(children, 'stream')} to other nodes while it comes in`),
+    h('h3', {}, 'Cold starts'),
+    h('p', { class: 'muted' }, `Origin of ${plural(origins, 'blob')}; ${plural(children, 'stream')} to other nodes`),
     h('ul', {}, ...(roles ?? []).map(drawRole)));
 }
 
@@ -20,10 +20,10 @@ function drawRole(role) {
   const path = [...role.path, `${node.name} (this node)`];
   return h('li', {},
     h('p', { class: 'role-head' },
-      h('span', { class: role.isOrigin ? 'badge good' : 'badge' }, role.isOrigin ? 'origin' : role.path.length ? 'relay' : 'asking'),
+      h('span', { class: role.isOrigin ? 'badge good' : 'badge' }, role.isOrigin ? 'origin' : role.path.length ? 'relay' : 'waiting'),
       copyable(role.digest, shortDigest(role.digest), 'the digest'),
       h('span', { class: 'muted' }, role.total ? `${bytes(role.bytes)} of ${bytes(role.total)}` : bytes(role.bytes))),
-    h('ol', { class: 'path', 'aria-label': 'The way of the bytes' },
+    h('ol', { class: 'path', 'aria-label': 'Relay path' },
       h('li', {}, role.registry || 'upstream'),
       ...path.map((name) => h('li', {}, name)),
       ...(role.children.length ? [h('li', {}, role.children.slice(0, 6).join(', ') + (role.children.length > 6 ? ` and ${role.children.length - 6} more` : ''))] : [])));

@@ -7,7 +7,7 @@ import { showRelay } from './relay.js';
 let before = new Map();
 
 export function showTransfers({ count, active, relay }) {
-  setText(byId('transfers-summary'), count === 0 ? '' : `${plural(count, 'transfer')} going on${count > active.length ? `, the ${active.length} oldest shown` : ''}`);
+  setText(byId('transfers-summary'), count === 0 ? '' : `${plural(count, 'active transfer')}${count > active.length ? `, the ${active.length} oldest shown` : ''}`);
   byId('transfers-table').hidden = count === 0;
   byId('transfers-empty').hidden = count > 0;
   const now = new Map(active.map((transfer) => [keyOf(transfer), transfer]));
@@ -24,7 +24,7 @@ function makeRow(transfer) {
     h('td', { 'data-label': 'From and to' }),
     h('td', { 'data-label': 'Progress', class: 'progress' }, h('div', {}, h('progress', { 'aria-label': `Progress of ${shortDigest(transfer.digest)}` }), h('small'))),
     h('td', { 'data-label': 'Rate', class: 'count' }),
-    h('td', { 'data-label': 'For', class: 'count' }));
+    h('td', { 'data-label': 'Duration', class: 'count' }));
 }
 
 function updateRow(row, transfer) {

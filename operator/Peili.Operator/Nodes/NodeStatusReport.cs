@@ -39,6 +39,7 @@ internal static class NodeStatusReport
                     FromRelay = Rounded(bytes.FromRelay),
                     ToPeers = Rounded(bytes.ToPeers),
                     FromLocal = Rounded(bytes.FromLocal),
+                    FromUpstream = bytes.HasFromUpstream ? Rounded(bytes.FromUpstream) : null,
                 }
                 : before?.Bytes,
             LastMirroredAt = reply is { LastMirrored: > 0 } ? ToMinute(reply.LastMirrored) : before?.LastMirroredAt,

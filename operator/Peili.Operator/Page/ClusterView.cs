@@ -33,6 +33,15 @@ internal sealed record ClusterView(
 
     private static NodeMirrorStatus WithCounters(NodeMirrorStatus status, Bytes? bytes) => status.Status is null ? status : status with
     {
-        Status = status.Status with { Bytes = bytes is null ? null : new ByteCounters { FromPeers = bytes.FromPeers, FromRelay = bytes.FromRelay, ToPeers = bytes.ToPeers, FromLocal = bytes.FromLocal } },
+        Status = status.Status with { Bytes = bytes is null ? null : CountersOf(bytes) },
+    };
+
+    private static ByteCounters CountersOf(Bytes bytes) => new()
+    {
+        FromPeers = bytes.FromPeers,
+        FromRelay = bytes.FromRelay,
+        ToPeers = bytes.ToPeers,
+        FromLocal = bytes.FromLocal,
+        FromUpstream = bytes.HasFromUpstream ? bytes.FromUpstream : null,
     };
 }

@@ -1,3 +1,5 @@
+using Peili.Crds;
+
 namespace Peili.Operator.Page;
 
 /// <summary>Adds up what the nodes' counters went on by, in buckets of five minutes; <see cref="SavingsStore"/> has them outlive this process.</summary>
@@ -10,14 +12,20 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<DateTimeOffset, SavingsBucket> _buckets = [];
-    private Dictionary<string, (long FromPeers, long FromLocal)> _counters = new(StringComparer.Ordinal);
+    private Dictionary<string, ByteCounters> _counters = new(StringComparer.Ordinal);
 
     /// <summary>How things stand.</summary>
     public SavingsReport Read()
     {
         lock (_lock)
         {
-            return new SavingsReport(_counters.Values.Sum(counter => counter.FromPeers), _counters.Values.Sum(counter => counter.FromLocal), [.. Buckets()]);
+            // A partial sum of upstream's bytes would overstate the savings.
+            var nodes = _counters.Values;
+            return new SavingsReport(
+                nodes.Sum(node => node.FromPeers),
+                nodes.Sum(node => node.FromLocal),
+                nodes.All(node => node.FromUpstream is not null) ? nodes.Sum(node => node.FromUpstream) : null,
+                [.. Buckets()]);
         }
     }
 
@@ -76,8 +84,8 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
         }
     }
 
-    private Dictionary<string, (long FromPeers, long FromLocal)> Counters() => read().Statuses.Where(status => status.Status?.Bytes is not null)
-        .ToDictionary(status => status.Metadata.Name ?? "", status => (status.Status!.Bytes!.FromPeers, status.Status.Bytes.FromLocal), StringComparer.Ordinal);
+    private Dictionary<string, ByteCounters> Counters() => read().Statuses.Where(status => status.Status?.Bytes is not null)
+        .ToDictionary(status => status.Metadata.Name ?? "", status => status.Status!.Bytes!, StringComparer.Ordinal);
 
     /// <summary>An agent that was started anew counts from zero.</summary>
     private static long Gain(long before, long now) => now >= before ? now - before : now;

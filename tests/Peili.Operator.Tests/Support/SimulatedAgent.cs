@@ -78,7 +78,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
-            Bytes = new Bytes { FromPeers = FromPeers },
+            Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
         reply.Watched = Watched.Version;
         reply.WatchedDigests = ByteString.CopyFrom([.. Watched.Images.SelectMany(image => Convert.FromHexString(new string(Images.GetValueOrDefault(image, '0'), 64)))]);

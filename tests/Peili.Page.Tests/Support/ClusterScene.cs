@@ -80,6 +80,7 @@ internal sealed class ClusterScene : IAsyncDisposable
                 Conditions =
                 [
                     Make("Ready", "False", "RollingOut", $"{nodes / 3} of {nodes} agents of peili-default-kubeadm are available."),
+                    Make("Stalled", "False", "Accepted", "The spec is valid."),
                     Make("Progressing", "True", "RollingOut", $"{nodes / 3} of {nodes} agents of peili-default-kubeadm are available."),
                     Make("Degraded", "True", "NeedsConfiguration", "containerd needs configuration on ip-10-40-0-2; status.flavors says what to do."),
                     Make("Conflicted", "False", "NoConflict", "No other RegistryMirror has nodes that this one selects."),
@@ -169,7 +170,12 @@ internal sealed class ClusterScene : IAsyncDisposable
                     ]
                     : [],
                 Agent = new AgentStatus { Version = "0.1.0", Ready = ready == "True", Address = "10.40.0.2:29951" },
-                Bytes = new ByteCounters { FromPeers = 40_000_000L * round * (round + number % 7), FromLocal = 9_000_000L * round * (number % 5) },
+                Bytes = new ByteCounters
+                {
+                    FromPeers = 40_000_000L * round * (round + number % 7),
+                    FromLocal = 9_000_000L * round * (number % 5),
+                    FromUpstream = 600_000_000L * round,
+                },
             },
         };
     }

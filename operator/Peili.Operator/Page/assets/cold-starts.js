@@ -6,7 +6,7 @@ import { drawTree } from './relay-tree.js';
 /** What several nodes fetch together, and who gets it from whom. */
 export function showColdStarts(blobs) {
   const list = byId('cold-starts-list');
-  setText(byId('cold-starts-summary'), blobs.length ? `${plural(blobs.length, 'blob')} that several nodes fetch together` : '');
+  setText(byId('cold-starts-summary'), blobs.length ? `${plural(blobs.length, 'blob')} being pulled by several nodes` : '');
   byId('cold-starts-empty').hidden = blobs.length > 0;
   renderList(list, blobs, (blob) => blob.digest, make, update);
 }
@@ -30,18 +30,18 @@ function update(article, blob) {
   setAttribute(bar, 'aria-label', `${nameOf(blob)} ${blob.digest}, on all nodes`);
   setAttribute(bar, 'max', Math.max(whole, 1));
   setAttribute(bar, 'value', blob.bytes);
-  setText(summary, `Who gets it from whom: ${plural(blob.treeNodes, 'node')}`);
+  setText(summary, `Relay tree: ${plural(blob.treeNodes, 'node')}`);
   drawTree(tree, blob);
   const hidden = blob.treeNodes - blob.tree.length;
-  setText(rest, hidden > 0 ? `The ${number(blob.tree.length)} nodes nearest to the origin are shown; the other ${number(hidden)} are counted as "below" those that they get it through.` : '');
+  setText(rest, hidden > 0 ? `The ${number(blob.tree.length)} nodes nearest to the origin are shown; the other ${number(hidden)} are counted as "below".` : '');
   rest.hidden = hidden === 0;
 }
 
 const nameOf = ({ registry, repository }) => [registry, repository].filter(Boolean).join('/') || 'a blob';
 
 function textOf(blob, whole) {
-  const size = blob.total ? bytes(blob.total) : 'size not known';
+  const size = blob.total ? bytes(blob.total) : 'size unknown';
   const done = `${number(blob.done)} of ${plural(blob.nodes, 'node')} ${blob.nodes === 1 ? 'has' : 'have'} it`;
-  const slowest = blob.slowest && blob.total ? `; fewest bytes: ${blob.slowest}, ${percent(blob.slowestBytes, blob.total)}` : '';
+  const slowest = blob.slowest && blob.total ? `; slowest: ${blob.slowest}, ${percent(blob.slowestBytes, blob.total)}` : '';
   return `${size}; ${done}, ${whole ? percent(blob.bytes, whole) : bytes(blob.bytes)} of all bytes${slowest}`;
 }

@@ -4,7 +4,7 @@ import { number, plural } from './format.js';
 import { drawUpstreams } from './upstreams.js';
 
 /** Conditions of which True is bad. */
-const negative = ['Degraded', 'Conflicted'];
+const negative = ['Degraded', 'Conflicted', 'Stalled'];
 
 export function showMirrors(mirrors) {
   setText(byId('mirrors-summary'), mirrors.length ? plural(mirrors.length, 'RegistryMirror') : '');
@@ -16,11 +16,11 @@ function draw({ name, conditions, nodes, rollouts, outages }) {
   return [
     h('h3', {}, name),
     drawFacts([
-      ['Selected', number(nodes.selected)], ['Mirror', number(nodes.ready)], ['Compatible', number(nodes.compatible)],
-      ['Need configuration', number(nodes.needsConfiguration)], ['Unsupported', number(nodes.unsupported)], ['Not known yet', number(nodes.unknown)],
+      ['Selected', number(nodes.selected)], ['Ready', number(nodes.ready)], ['Compatible', number(nodes.compatible)],
+      ['Need configuration', number(nodes.needsConfiguration)], ['Unsupported', number(nodes.unsupported)], ['Unknown', number(nodes.unknown)],
     ], 'six'),
-    rollouts.some((rollout) => !rollout.isDone) ? h('div', { class: 'rollouts' }, h('h4', {}, 'Agents being rolled out'), ...rollouts.map(drawRollout)) : null,
-    conditions.length ? h('ul', { class: 'conditions' }, ...conditions.map(drawCondition)) : h('p', { class: 'muted' }, 'The operator has not looked at it yet.'),
+    rollouts.some((rollout) => !rollout.isDone) ? h('div', { class: 'rollouts' }, h('h4', {}, 'Agent rollout'), ...rollouts.map(drawRollout)) : null,
+    conditions.length ? h('ul', { class: 'conditions' }, ...conditions.map(drawCondition)) : h('p', { class: 'muted' }, 'Not reconciled yet.'),
     drawUpstreams(outages.map((outage) => ({ ...outage, state: 'Down' }))),
   ].filter(Boolean);
 }
@@ -28,7 +28,7 @@ function draw({ name, conditions, nodes, rollouts, outages }) {
 function drawRollout({ flavor, desired, updated, available, isDone }) {
   const done = Math.min(updated, available);
   return h('div', { class: 'rollout' },
-    h('p', {}, h('strong', {}, flavor), ' ', h('span', { class: 'muted' }, isDone ? 'done' : `${number(updated)} of ${number(desired)} are of the newest revision, ${number(available)} serve`)),
+    h('p', {}, h('strong', {}, flavor), ' ', h('span', { class: 'muted' }, isDone ? 'done' : `${number(updated)} of ${number(desired)} updated, ${number(available)} available`)),
     h('progress', { max: Math.max(desired, 1), value: done, 'aria-label': `Rollout of ${flavor}: ${done} of ${desired}` }));
 }
 

@@ -26,10 +26,10 @@ function draw({ node, status }) {
     drawFacts([
       ['Node', copyable(node.name, node.name, 'the name')],
       ['Zone', node.zone || 'none'],
-      ['Kind', status.flavor || 'not known'],
-      ['containerd', status.containerdVersion || 'not known'],
+      ['Flavor', status.flavor || 'unknown'],
+      ['containerd', status.containerdVersion || 'unknown'],
       ['Agent', status.agent?.address ? copyable(status.agent.address, status.agent.address, 'the address') : 'none', status.agent?.version?.split('+')[0]],
-      ['Other agents alive', status.overlay ? number(Math.max(0, status.overlay.alive - 1)) : 'not known'],
+      ['Live peers', status.overlay ? number(Math.max(0, status.overlay.alive - 1)) : 'unknown'],
       ['From other nodes', bytes(Number(status.bytes?.fromPeers ?? 0))],
       ['To other nodes', bytes(Number(status.bytes?.toPeers ?? 0))],
     ]),

@@ -24,7 +24,7 @@ function show() {
   map.show(filtered, nodes.length);
   const empty = byId('nodes-empty');
   empty.hidden = filtered.length > 0;
-  setText(empty, nodes.length === 0 ? 'No node is selected by a RegistryMirror, or none was looked at yet.' : 'No node is like that.');
+  setText(empty, nodes.length === 0 ? 'No node is selected by a RegistryMirror, or none is checked yet.' : 'No node matches.');
 }
 
 function takes(node) {

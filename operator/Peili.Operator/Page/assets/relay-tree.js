@@ -48,5 +48,5 @@ function updateRow(row, node) {
 
 const roles = {
   Origin: ({ registry }) => `origin, from ${registry || 'upstream'}`,
-  Source: () => 'has it',
+  Source: () => 'complete',
 };

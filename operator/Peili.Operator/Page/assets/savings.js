@@ -1,6 +1,6 @@
 import { byId, h, render } from './dom.js';
 import { drawFacts } from './facts.js';
-import { bytes, clock } from './format.js';
+import { bytes, clock, shareOfPulled } from './format.js';
 
 /** Six hours of five minutes each. */
 const most = 72;
@@ -10,23 +10,26 @@ export function showSavings(savings) {
   render(byId('savings-body'), savings, draw);
 }
 
-function draw({ fromPeers, fromLocal, buckets }) {
-  const given = fromPeers + fromLocal;
+function draw(savings) {
+  const { fromPeers, fromLocal, fromUpstream, buckets } = savings;
   const facts = drawFacts([
-    [key('from-peers', 'From other nodes'), bytes(fromPeers), given ? `${Math.round((100 * fromPeers) / given)} % of what the agents gave` : 'nothing asked for yet'],
-    [key('from-local', 'From the node’s own store'), bytes(fromLocal), ''],
-  ]);
+    [key('from-peers', 'From other nodes'), bytes(fromPeers), shareOfPulled(fromPeers, savings)],
+    [key('from-local', 'From the node’s own store'), bytes(fromLocal), shareOfPulled(fromLocal, savings)],
+    fromUpstream == null
+      ? ['From upstream', 'unknown', 'not reported by every agent']
+      : ['From upstream', bytes(fromUpstream), shareOfPulled(fromUpstream, savings)],
+  ], 'four');
   const highest = Math.max(...buckets.map(sum), 1);
   const total = buckets.reduce((all, bucket) => all + sum(bucket), 0);
-  if (total === 0) return [facts, h('p', { class: 'empty map-empty' }, `Nothing moved ${buckets.length ? `since ${clock(buckets[0].start)}` : 'yet'}. A chart of the last six hours begins with the first byte.`)];
+  if (total === 0) return [facts, h('p', { class: 'empty map-empty' }, `No bytes saved ${buckets.length ? `since ${clock(buckets[0].start)}` : 'yet'}.`)];
   const highestText = `highest: ${bytes(highest)} in five minutes`;
   return [
     facts,
     h('figure', { class: 'chart' },
       chart(buckets, highest, `${bytes(total)} since ${clock(buckets[0].start)}, ${highestText}`),
-      h('figcaption', {}, h('span', {}, `since ${clock(buckets[0].start)}, kept for six hours`), h('span', {}, highestText))),
-    h('details', {}, h('summary', {}, 'The same as a table'), table(buckets)),
-    h('p', { class: 'muted' }, 'Counters are read about once a minute. The six hours outlive a restart of the operator, but for its last minute; what an agent gave between the last reading and its own restart is missing.'),
+      h('figcaption', {}, h('span', {}, `saved bytes since ${clock(buckets[0].start)}`), h('span', {}, highestText))),
+    h('details', {}, h('summary', {}, 'Show as a table'), table(buckets)),
+    h('p', { class: 'muted' }, 'The chart covers six hours, and is updated about once a minute. A restart of an agent or the operator can lose that minute.'),
   ];
 }
 
@@ -58,7 +61,7 @@ function element(tag, attributes) {
 function table(buckets) {
   return h('table', {},
     h('caption', {}, 'Bytes in five minutes, the newest first'),
-    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'From'), h('th', { scope: 'col', class: 'count' }, 'Other nodes'), h('th', { scope: 'col', class: 'count' }, 'Own store'))),
+    h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Start'), h('th', { scope: 'col', class: 'count' }, 'Other nodes'), h('th', { scope: 'col', class: 'count' }, 'Own store'))),
     h('tbody', {}, ...buckets.toReversed().map((bucket) => h('tr', {},
       h('th', { scope: 'row' }, clock(bucket.start)), h('td', { class: 'count' }, bytes(bucket.fromPeers)), h('td', { class: 'count' }, bytes(bucket.fromLocal))))));
 }
