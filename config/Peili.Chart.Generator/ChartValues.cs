@@ -49,7 +49,8 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("commonLabels", "Additional labels of all objects.", Schemas.Marks(OwnLabels), new JsonObject()),
         Own("commonAnnotations", "Additional annotations of all objects.", Schemas.Marks(HelmsAnnotations), new JsonObject()),
         Own("networkPolicy.enabled",
-            "Whether to create a NetworkPolicy for the operator's pods and the Jobs. It allows probes and metrics as ingress, and all egress.",
+            "Whether to create a NetworkPolicy for the operator's pods and the Jobs. "
+            + "It allows probes and metrics as ingress, and all egress.",
             Schemas.Switch, true),
         Own("podDisruptionBudget.enabled", "Whether to create a PodDisruptionBudget for the operator.", Schemas.Switch, true),
         Of("podDisruptionBudget.maxUnavailable", "Maximum number or percentage of the operator's pods that can be evicted at the same time.", new JsonObject { ["type"] = new JsonArray("integer", "string"), ["minimum"] = 0, ["pattern"] = "^[0-9]+%$" }),

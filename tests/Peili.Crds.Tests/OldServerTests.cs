@@ -105,7 +105,10 @@ public sealed class OldServerTests(Servers servers)
         await SetStatusAsync(kubectl, $"nodemirrorstatus/{name}", JsonSerializer.SerializeToNode(new NodeMirrorStatus { Status = FullStatus.OfNode }, CrdKinds.NodeMirrorStatus.TypeInfo)!);
 
         (await TableAsync(kubectl, "nodemirrorstatus", name)).ShouldBe(
-            ["NAME|MIRROR|FLAVOR|VERDICT|READY|PEERS|DIGESTS|RESTART|PENDING|AGE", $"{name}|default|k3s|Compatible|True|3|812|true|[\"a\"]|*"]);
+            [
+                "NAME|MIRROR|FLAVOR|VERDICT|READY|PEERS|DIGESTS|RESTART|PENDING|AGE",
+                $"{name}|default|k3s|Compatible|True|3|812|true|[\"a\"]|*",
+            ]);
         (await TableAsync(kubectl, "nms", name, "-o", "wide")).ShouldBe(
         [
             "NAME|MIRROR|FLAVOR|VERDICT|READY|PEERS|DIGESTS|RESTART|PENDING|REASON|AGE",

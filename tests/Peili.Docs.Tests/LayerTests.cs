@@ -15,7 +15,8 @@ public sealed class LayerTests
     [Theory]
     [MemberData(nameof(Programs))]
     public void The_drawing_names_every_folder_once(string project) =>
-        ReadLayers(project).SelectMany(layer => layer).ShouldBe(ReadSources(project).Select(file => file.Folder).Distinct(), ignoreOrder: true);
+        ReadLayers(project).SelectMany(layer => layer)
+            .ShouldBe(ReadSources(project).Select(file => file.Folder).Distinct(), ignoreOrder: true);
 
     [Theory]
     [MemberData(nameof(Programs))]

@@ -15,7 +15,10 @@ public sealed class SavingsTests(SharedControlPlane shared)
     public async Task The_next_leader_goes_on_with_the_savings_of_the_last_one_and_writes_nothing_while_no_byte_comes()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        await Eventually.IsTrueAsync(() => scene.Services.GetRequiredService<LeaderState>().IsLeading && scene.Services.GetRequiredService<SavingsHistory>().Read().Buckets.Count > 0, "it leads, and counts");
+        await Eventually.IsTrueAsync(
+            () => scene.Services.GetRequiredService<LeaderState>().IsLeading
+            && scene.Services.GetRequiredService<SavingsHistory>().Read().Buckets.Count > 0,
+            "it leads, and counts");
         var saved = scene.Services.GetRequiredService<SavingsHistory>();
         await scene.Services.GetRequiredService<SavingsStore>().CountAsync(Cancellation);
         var start = saved.Read().Buckets[^1].Start;

@@ -11,8 +11,9 @@ public sealed record ImageSetStatus
     public long? ObservedGeneration { get; init; }
 
     /// <summary>
-    /// Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image later do not change it. Degraded: a pull fails,
-    /// or layers are missing; the message has the error of the registry or the node. Stalled: the spec is invalid or has no images. At most 16.
+    /// Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image later
+    /// do not change it. Degraded: a pull fails, or layers are missing; the message has the error of the registry or the node. Stalled: the
+    /// spec is invalid or has no images. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];

@@ -27,7 +27,9 @@ public sealed record ImageStatus
     /// <summary>Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.</summary>
     public DateTimeOffset? DeletedAt { get; init; }
 
-    /// <summary>Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is none.</summary>
+    /// <summary>
+    /// Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is none.
+    /// </summary>
     [Length(64)]
     public string Reason { get; init => field = Bounded.Text(value, 64); } = "";
 

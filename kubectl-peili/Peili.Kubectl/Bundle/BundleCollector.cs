@@ -98,7 +98,8 @@ internal sealed class BundleCollector(Installation installation, BundleArchive a
         var items = new JsonArray();
         foreach (var item in await source.ReadAsync(installation.Client, cancellationToken))
         {
-            var json = JsonSerializer.SerializeToNode(item with { ApiVersion = source.Kind.ApiVersion, Kind = source.Kind.Kind }, PluginJson.Default.ApiObject)!.AsObject();
+            var json = JsonSerializer.SerializeToNode(
+                item with { ApiVersion = source.Kind.ApiVersion, Kind = source.Kind.Kind }, PluginJson.Default.ApiObject)!.AsObject();
 
             // A node's images are many, and here nobody asks for them.
             (json["status"] as JsonObject)?.Remove("images");

@@ -95,7 +95,8 @@ internal static class ProblemFinder
         from outage in mirror.Status?.Outages ?? []
         select new Problem(
             true,
-            $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes of RegistryMirror {mirror.Metadata.Name}, "
+            $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes "
+            + $"of RegistryMirror {mirror.Metadata.Name}, "
             + $"since {Age.Of(outage.Since, now)} ago, {outage.Reason}. {outage.Message.ReplaceLineEndings(" ")}",
             "docs/operations.md, PeiliUpstreamDown");
 

@@ -20,7 +20,8 @@ namespace Peili.Kubernetes.Configuration;
 /// <param name="cluster">What it is told of the cluster, where it wants to know.</param>
 /// <param name="time">The clock of credentials.</param>
 /// <param name="place">Where the kubeconfig names it.</param>
-internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfiguration cluster, TimeProvider time, string place) : ICredentialSource, IDisposable
+internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfiguration cluster, TimeProvider time, string place)
+    : ICredentialSource, IDisposable
 {
     private const string Kind = "ExecCredential";
 

@@ -13,7 +13,8 @@ public sealed partial class ApiClient
     /// version. Of the server's errors, those that it sends as an event come as one.
     /// </summary>
     /// <exception cref="ApiException">
-    /// The server refused (<see cref="ApiException.IsExpired"/>: the version is too old), the connection broke or is dead, or an event cannot be read.
+    /// The server refused (<see cref="ApiException.IsExpired"/>: the version is too old), the connection broke or is dead, or an event
+    /// cannot be read.
     /// </exception>
     public async IAsyncEnumerable<WatchEvent<T>> WatchAsync<T>(
         ResourceKind<T> kind, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -9,7 +9,8 @@ using Peili.Kubernetes.Serialization;
 namespace Peili.Kubernetes.Rest;
 
 /// <summary>
-/// Calls to one API server. Safe for use by many threads. Every call throws <see cref="ApiException"/> where the server refuses it or does not answer it,
+/// Calls to one API server. Safe for use by many threads. Every call throws <see cref="ApiException"/> where the server refuses it or does
+/// not answer it,
 /// <see cref="KubeConfigException"/> where credentials are not to be had, and <see cref="OperationCanceledException"/> where the
 /// caller's token fires; what is not there is no exception but null or false.
 /// </summary>
@@ -48,11 +49,15 @@ public sealed partial class ApiClient : IDisposable
             cancellationToken);
 
     /// <summary>Replaces an object, or a subresource such as <c>status</c>.</summary>
-    /// <exception cref="ApiException">It is no longer of the given resourceVersion (<see cref="ApiException.IsConflict"/>), among other reasons.</exception>
+    /// <exception cref="ApiException">
+    /// It is no longer of the given resourceVersion (<see cref="ApiException.IsConflict"/>), among other reasons.
+    /// </exception>
     public Task<T> ReplaceAsync<T>(ResourceKind<T> kind, T changed, CancellationToken cancellationToken, string? subresource = null)
         where T : ApiObject =>
         CallAsync(
-            new ApiRequest(HttpMethod.Put, kind.PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) }, kind, cancellationToken);
+            new ApiRequest(HttpMethod.Put, kind.PathOf(changed.Key, subresource)) { Body = ToJson(kind, changed) },
+            kind,
+            cancellationToken);
 
     /// <summary>
     /// Server-side apply: the object is to have these fields, and no others that this manager applied before. It is created where it is not there.

@@ -29,7 +29,10 @@ internal sealed class AgentAddresses(ClusterCache cache, FlavorCatalog flavors)
     private int PortOf(string mirror) =>
         cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, mirror))?.Spec.Ports.Peer
         ?? cache.DaemonSets.Items.Values.Where(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror)
-            .Select(set => int.TryParse(set.Metadata.Annotations?.GetValueOrDefault(DaemonSet.PeerPort), CultureInfo.InvariantCulture, out var port) ? port : default(int?))
+            .Select(set =>
+                int.TryParse(set.Metadata.Annotations?.GetValueOrDefault(DaemonSet.PeerPort), CultureInfo.InvariantCulture, out var port)
+                ? port
+                : default(int?))
             .FirstOrDefault(port => port is not null)
         ?? s_ports.Peer;
 }

@@ -53,5 +53,6 @@ internal static class WaitCommand
         }
     }
 
-    private static bool MayPass(Exception? exception) => exception is ApiException { IsNotFound: true } or ApiException { IsTransient: true };
+    private static bool MayPass(Exception? exception) =>
+        exception is ApiException { IsNotFound: true } or ApiException { IsTransient: true };
 }

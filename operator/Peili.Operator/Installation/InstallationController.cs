@@ -65,7 +65,8 @@ internal sealed partial class InstallationController(
             {
                 await step();
             }
-            catch (Exception exception) when (exception is ApiException { IsTransient: false } or InvalidDataException or CryptographicException)
+            catch (Exception exception)
+                when (exception is ApiException { IsTransient: false } or InvalidDataException or CryptographicException)
             {
                 failures.Add(exception);
             }

@@ -39,7 +39,8 @@ internal static class AgentDaemonSet
         var paths = AgentPaths.Of(spec.Containerd, flavor, unknown);
         (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, flavor.Name)];
         var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, flavor.Name), labels);
-        rendered["metadata"]!["annotations"] = new JsonObject { [DaemonSet.PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
+        rendered["metadata"]!["annotations"] =
+            new JsonObject { [DaemonSet.PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
         var set = rendered["spec"]!;
         set["selector"] = new JsonObject { ["matchLabels"] = Manifest.Labels(labels) };
         set["updateStrategy"]!["rollingUpdate"] = new JsonObject { ["maxUnavailable"] = IntOrString(spec.UpdateStrategy.MaxUnavailable) };

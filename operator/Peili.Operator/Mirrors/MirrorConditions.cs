@@ -23,7 +23,8 @@ internal static class MirrorConditions
         IReadOnlyList<Condition> conditions = seen.Mirror.Status?.Conditions ?? [];
         var (degraded, progressing, conflicted, security) = (DegradedOf(seen), ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
         var upstream = RegistryOutages.ConditionOf(seen.Outages);
-        foreach (var condition in new[] { ReadyOf(seen, degraded, now), StalledOf(seen), progressing, degraded, conflicted, security, upstream })
+        var ready = ReadyOf(seen, degraded, now);
+        foreach (var condition in new[] { ready, StalledOf(seen), progressing, degraded, conflicted, security, upstream })
         {
             conditions = (condition with { ObservedGeneration = seen.Mirror.Metadata.Generation }).In(conditions, now);
         }

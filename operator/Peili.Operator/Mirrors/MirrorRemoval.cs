@@ -28,7 +28,8 @@ internal sealed class MirrorRemoval(ApiClient client, TimeProvider time, TextWri
             .AddRetry(new RetryStrategyOptions<bool>
             {
                 ShouldHandle = attempt => new(
-                    attempt.Outcome is { Exception: null, Result: false } or { Exception: ApiException { IsTransient: true } } && time.GetElapsedTime(begun) < timeout),
+                    attempt.Outcome is { Exception: null, Result: false } or { Exception: ApiException { IsTransient: true } }
+                        && time.GetElapsedTime(begun) < timeout),
                 MaxRetryAttempts = int.MaxValue,
                 Delay = s_interval,
             })

@@ -64,5 +64,6 @@ internal static class RegistryOutages
 
     private static string Describe(RegistryOutage outage) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{outage.Host} is down for {outage.Nodes} {(outage.Nodes == 1 ? "node" : "nodes")} since {outage.Since?.UtcDateTime:s}Z: {outage.Reason}.");
+        $"{outage.Host} is down for {outage.Nodes} {(outage.Nodes == 1 ? "node" : "nodes")} "
+        + $"since {outage.Since?.UtcDateTime:s}Z: {outage.Reason}.");
 }

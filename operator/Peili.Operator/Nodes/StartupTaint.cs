@@ -14,7 +14,13 @@ namespace Peili.Operator.Nodes;
 
 /// <summary>Takes the startup taint off a node that waits for nothing any more.</summary>
 internal sealed class StartupTaint(
-    ClusterWriter writer, ApiClient client, Refusals refusals, StartupImages images, EventRecorder events, OperatorOptions options, TimeProvider time)
+    ClusterWriter writer,
+    ApiClient client,
+    Refusals refusals,
+    StartupImages images,
+    EventRecorder events,
+    OperatorOptions options,
+    TimeProvider time)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_whileRefused = TimeSpan.FromSeconds(30);

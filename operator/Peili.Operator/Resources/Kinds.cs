@@ -21,7 +21,8 @@ internal static class Kinds
 
     public static ResourceKind<ApiObject> Service { get; } = ResourceKinds.Any("", "v1", "services", "Service", isNamespaced: true);
 
-    public static ResourceKind<ApiObject> ServiceAccount { get; } = ResourceKinds.Any("", "v1", "serviceaccounts", "ServiceAccount", isNamespaced: true);
+    public static ResourceKind<ApiObject> ServiceAccount { get; } =
+        ResourceKinds.Any("", "v1", "serviceaccounts", "ServiceAccount", isNamespaced: true);
 
     /// <summary>Events as Kubernetes' own controllers write them.</summary>
     public static ResourceKind<ApiObject> CoreEvent { get; } = ResourceKinds.Any("", "v1", "events", "Event", isNamespaced: true);

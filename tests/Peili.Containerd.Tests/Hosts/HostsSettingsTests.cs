@@ -229,7 +229,8 @@ public sealed class HostsSettingsTests : IDisposable
         _certs.Configure(s_all with { Registries = ["docker.io"] });
         var text = _certs.Read("docker.io/hosts.toml");
         text.Replace(MadeMark.Find(text)!.Line, "", StringComparison.Ordinal).ShouldBe(
-            $"# peili: copied from {_certs.File("_default")}, which this folder hides.\nca = [\"{_certs.File("_default/ca.pem")}\"]\n{OurTable}{CertsTrees.Mirror}");
+            $"# peili: copied from {_certs.File("_default")}, which this folder hides.\n"
+            + $"ca = [\"{_certs.File("_default/ca.pem")}\"]\n{OurTable}{CertsTrees.Mirror}");
 
         _certs.Write("_default/hosts.toml", "[host.\"https://new.example\"]\n");
         _certs.Configure(s_all with { Registries = ["docker.io"] }).Count.ShouldBe(1);

@@ -26,7 +26,8 @@ internal sealed class ServerClient(ClusterConfiguration configuration) : IDispos
     {
         foreach (var definition in new[] { Manifests.Of(CrdKinds.RegistryMirror), Manifests.Of(CrdKinds.NodeMirrorStatus), Manifests.Of(CrdKinds.ImageSet) })
         {
-            await Client.CreateAsync(s_definitions, definition.ToJson().Deserialize<ApiObject>(JsonSerializerOptions.Web)!, CancellationToken.None);
+            await Client.CreateAsync(
+                s_definitions, definition.ToJson().Deserialize<ApiObject>(JsonSerializerOptions.Web)!, CancellationToken.None);
         }
     }
 

@@ -29,7 +29,8 @@ public sealed class Scene : IAsyncLifetime
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private static ResourceKind<ApiObject> Nodes => Any(CrdKinds.Group, CrdKinds.Version, "nodemirrorstatuses", "NodeMirrorStatus", isNamespaced: false);
+    private static ResourceKind<ApiObject> Nodes =>
+        Any(CrdKinds.Group, CrdKinds.Version, "nodemirrorstatuses", "NodeMirrorStatus", isNamespaced: false);
 
     /// <summary>Does nothing where there is no API server: a fixture cannot skip a test.</summary>
     public async ValueTask InitializeAsync()

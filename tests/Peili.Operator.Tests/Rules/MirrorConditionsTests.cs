@@ -19,7 +19,9 @@ public sealed class MirrorConditionsTests
     };
 
     [Fact]
-    public void All_is_well() => Of(Seen()).ShouldBe("Ready=True/Mirroring Stalled=False/Accepted Progressing=False/RolledOut Degraded=False/AsExpected Conflicted=False/NoConflict PodSecurityReady=True/Privileged UpstreamAvailable=True/NoOutage");
+    public void All_is_well() => Of(Seen()).ShouldBe(
+        "Ready=True/Mirroring Stalled=False/Accepted Progressing=False/RolledOut Degraded=False/AsExpected "
+        + "Conflicted=False/NoConflict PodSecurityReady=True/Privileged UpstreamAvailable=True/NoOutage");
 
     [Fact]
     public void A_rollout_goes_on()
@@ -127,7 +129,9 @@ public sealed class MirrorConditionsTests
     public void What_is_refused_to_one_node_is_told_and_keeps_the_others_ready()
     {
         var seen = Seen() with { Refused = [new Refusal("Pod peili-system/peili-remediate-a: no", IsOfNodes: true)] };
-        Of(seen).ShouldBe("Ready=True/Mirroring Stalled=False/Accepted Progressing=False/RolledOut Degraded=True/Refused Conflicted=False/NoConflict PodSecurityReady=True/Privileged UpstreamAvailable=True/NoOutage");
+        Of(seen).ShouldBe(
+            "Ready=True/Mirroring Stalled=False/Accepted Progressing=False/RolledOut Degraded=True/Refused "
+            + "Conflicted=False/NoConflict PodSecurityReady=True/Privileged UpstreamAvailable=True/NoOutage");
         MessageOf(seen, "Degraded").ShouldStartWith("The API server rejected Pod peili-system/peili-remediate-a: no. Exempt namespace");
         var waiting = seen with { DaemonSets = [SetOf("kubeadm", 2, 0)] };
         Of(waiting).ShouldStartWith("Ready=False/Refused", customMessage: "it is why nothing is rolled out");
