@@ -445,8 +445,8 @@ spec:
                         must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...
                   resources:
                     description: >-
-                      Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and
-                      no CPU limit. A default is adjusted so that no request exceeds its limit.
+                      Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
+                      and no CPU limit. A default is adjusted so that no request exceeds its limit.
                     type: object
                     properties:
                       limits:
@@ -849,8 +849,9 @@ spec:
                     default: "On"
                   wait:
                     description: >-
-                      Maximum time that a pull waits for the first byte from another node before it falls back to the upstream registry, for all
-                      layers of an image together. A duration between 0s and 1m; more than 20s has the same effect as 20s. Defaults to 2s.
+                      Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. A value below 2s
+                      also limits the wait for a node that is still downloading. A duration between 0s and 1m; more than 20s has the same effect
+                      as 20s. Defaults to 2s.
                     type: string
                     minLength: 1
                     maxLength: 16

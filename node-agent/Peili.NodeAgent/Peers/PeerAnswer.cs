@@ -62,10 +62,10 @@ internal sealed class PeerAnswer : IDisposable
             404 => Of(peer, PeerOutcome.Absent),
             503 when response.Headers.Contains(RelayHeaders.Instead) =>
                 new PeerAnswer(peer, PeerOutcome.Refused, null)
-            {
-                Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead),
-                Received = RelayHeaders.ReadReceived(response),
-            },
+                {
+                    Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead),
+                    Received = RelayHeaders.ReadReceived(response),
+                },
             416 when range is not null => new PeerAnswer(peer, PeerOutcome.RangeNotSatisfiable, null) { TotalLength = response.Content.Headers.ContentRange?.Length ?? 0 },
             var status => Of(peer, PeerOutcome.Failed, $"unexpected answer, HTTP status {status}"),
         };

@@ -1,6 +1,5 @@
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 

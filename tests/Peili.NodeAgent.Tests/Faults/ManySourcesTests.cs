@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Faults;
 

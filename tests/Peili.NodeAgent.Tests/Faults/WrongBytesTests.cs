@@ -6,7 +6,6 @@ using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Faults;
 

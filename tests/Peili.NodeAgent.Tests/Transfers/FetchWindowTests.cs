@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Transfers;
 
