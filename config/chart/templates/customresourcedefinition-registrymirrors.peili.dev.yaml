@@ -456,8 +456,8 @@ spec:
                         must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...
                   resources:
                     description: >-
-                      Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and
-                      no CPU limit. A default is adjusted so that no request exceeds its limit.
+                      Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
+                      and no CPU limit. A default is adjusted so that no request exceeds its limit.
                     type: object
                     properties:
                       limits:
@@ -1597,8 +1597,8 @@ spec:
                     pattern: "^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$"
                   resources:
                     description: >-
-                      Resource requests and limits of the agent container. Defaults to requests of 20m CPU and 64Mi, a memory limit of 256Mi and
-                      no CPU limit. A default is adjusted so that no request exceeds its limit.
+                      Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
+                      and no CPU limit. A default is adjusted so that no request exceeds its limit.
                     type: object
                     properties:
                       limits:
