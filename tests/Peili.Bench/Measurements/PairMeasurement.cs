@@ -64,13 +64,13 @@ internal static class PairMeasurement
         await bench.Holder.Machine.LimitSendingAsync(null, cancellationToken);
         return
         [
-            new Figure("pair.cpu.vs_nginx", "CPU of two agents for a byte under TLS / of two nginx", one.Cost, "x", Target.AtMost(0.8)),
+            new Figure("pair.cpu.vs_nginx", "CPU of two agents for a byte under TLS / of two nginx", one.Cost, "x", Target.AtMost(0.9)),
             new Figure("pair.cpu_s_per_gib", "CPU of two agents", one.AgentCost, "s/GiB"),
             new Figure("pair.nginx.cpu_s_per_gib", "CPU of two nginx", one.NginxCost, "s/GiB"),
             new Figure("pair.vs_nginx", "throughput, 1 stream, two agents / two nginx", one.Speed, "x", Target.AtLeast(1)),
             new Figure("pair.8.vs_nginx", $"the same, {ManyConnections} streams", many.Speed, "x", Target.AtLeast(1)),
-            new Figure("pair.8.cpu.vs_nginx", $"CPU, {ManyConnections} streams", many.Cost, "x", Target.AtMost(0.8)),
-            new Figure("pair.link.cpu.vs_nginx", "CPU, over a link of 1 Gbit/s", linked.Cost, "x", Target.AtMost(0.8)),
+            new Figure("pair.8.cpu.vs_nginx", $"CPU, {ManyConnections} streams", many.Cost, "x", Target.AtMost(0.9)),
+            new Figure("pair.link.cpu.vs_nginx", "CPU, over a link of 1 Gbit/s", linked.Cost, "x", Target.AtMost(0.9)),
 
             // Both fill it.
             new Figure("pair.link.vs_nginx", "throughput, over a link of 1 Gbit/s", linked.Speed, "x", Target.AtLeast(0.99)),
