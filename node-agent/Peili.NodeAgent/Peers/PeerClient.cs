@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
 using Peili.AgentApi.Security;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Security;
 
@@ -24,12 +25,14 @@ internal sealed class PeerClient : IDisposable
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(50);
 
     private readonly MutualTls? _tls;
+    private readonly MemoryBudget _memory;
     private volatile Connections _connections;
 
     /// <param name="tls">How peers prove themselves; null to talk in the clear.</param>
-    public PeerClient(MutualTls? tls = null)
+    /// <param name="memory">The budget for read buffers; null for one of its own.</param>
+    public PeerClient(MutualTls? tls = null, MemoryBudget? memory = null)
     {
-        _tls = tls;
+        (_tls, _memory) = (tls, memory ?? new MemoryBudget());
         _connections = Connect();
     }
 
@@ -177,7 +180,7 @@ internal sealed class PeerClient : IDisposable
         return new Connections(credentials, new HttpMessageInvoker(handler));
     }
 
-    private static async ValueTask<Stream> ShakeHandsAsync(SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ShakeHandsAsync(SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
     {
         var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -185,7 +188,7 @@ internal sealed class PeerClient : IDisposable
         SslStream? stream = null;
         try
         {
-            stream = new SslStream(await WideReadStream.ConnectAsync(context, bound.Token));
+            stream = new SslStream(await WideReadStream.ConnectAsync(context, _memory, bound.Token));
             await stream.AuthenticateAsClientAsync(tls.ForClient(), bound.Token);
             var authenticated = stream;
             stream = null;

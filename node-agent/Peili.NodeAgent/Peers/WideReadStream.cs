@@ -1,14 +1,15 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Peers;
 
 /// <summary>
 /// Reads all that a socket has at once. SslStream asks for one record of 16 KiB at a time, and each read that finds the socket empty
-/// puts the process to sleep.
+/// puts the process to sleep. While the memory budget is used up, it reads no more than it is asked for.
 /// </summary>
-internal sealed class WideReadStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : NetworkStream(socket, ownsSocket: true)
 {
     private const int Width = 256 * 1024;
 
@@ -18,15 +19,17 @@ internal sealed class WideReadStream(Socket socket) : NetworkStream(socket, owns
     private byte[]? _buffer;
     private int _start;
     private int _end;
+    private int _reserved;
 
     /// <summary>Connects as the HTTP client would.</summary>
-    public static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    public static async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, MemoryBudget memory, CancellationToken cancellationToken)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
-            return new WideReadStream(socket);
+            return new WideReadStream(socket, memory);
         }
         catch
         {
@@ -47,11 +50,25 @@ internal sealed class WideReadStream(Socket socket) : NetworkStream(socket, owns
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        Release();
+    }
+
+    private void Release() => memory.Release(Interlocked.Exchange(ref _reserved, 0));
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         // A connection that waits holds no memory.
         var read = await base.ReadAsync(Memory<byte>.Empty, cancellationToken);
+        if (!memory.TryReserve(Width))
+        {
+            return await base.ReadAsync(buffer, cancellationToken);
+        }
+
+        Volatile.Write(ref _reserved, Width);
         var wide = ArrayPool<byte>.Shared.Rent(Width);
         try
         {
@@ -62,6 +79,7 @@ internal sealed class WideReadStream(Socket socket) : NetworkStream(socket, owns
             if (read == 0)
             {
                 ArrayPool<byte>.Shared.Return(wide);
+                Release();
             }
         }
 
@@ -83,6 +101,7 @@ internal sealed class WideReadStream(Socket socket) : NetworkStream(socket, owns
         {
             ArrayPool<byte>.Shared.Return(_buffer!);
             _buffer = null;
+            Release();
         }
 
         return count;

@@ -1,8 +1,11 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Transfers;
@@ -20,6 +23,31 @@ public sealed class MemoryBudgetTests(Nodes nodes)
 
         memory.ReturnWindow(blobs[0]);
         memory.TryRentWindow(blobs[^1])!.Length.ShouldBe(MemoryBudget.WindowSize);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 900)]
+    public async Task A_connection_reads_ahead_only_within_the_budget_and_returns_it_when_closed(bool isUsedUp, int leftInSocket)
+    {
+        var (memory, cancellation) = (new MemoryBudget(), TestContext.Current.CancellationToken);
+        var taken = isUsedUp ? MemoryBudget.MaxBytes : 0;
+        memory.TryReserve(taken).ShouldBeTrue();
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(listener.LocalEndpoint, cancellation);
+        using var sender = await listener.AcceptSocketAsync(cancellation);
+        await sender.SendAsync(new byte[1000], cancellation);
+
+        await using (var stream = new WideReadStream(socket, memory))
+        {
+            await stream.ReadExactlyAsync(new byte[100], cancellation);
+            socket.Available.ShouldBe(leftInSocket);
+        }
+
+        memory.Release(taken);
+        memory.TryReserve(MemoryBudget.MaxBytes).ShouldBeTrue();
     }
 
     /// <summary>A buffered blob has no headers before its last byte, and the holder sends its second half only after the headers.</summary>
