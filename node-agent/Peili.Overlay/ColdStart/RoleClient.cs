@@ -98,7 +98,7 @@ internal sealed class RoleClient
         }
 
         var to = operation.Trackers[operation.Place];
-        var step = to == view.Self ? operation.Step : view.TimeoutOf(to, TimeSpan.FromTicks(operation.Step)) << operation.Tries;
+        var step = to == view.Self ? operation.Step : Math.Max(operation.Step, view.TimeoutOf(to, TimeSpan.Zero) << operation.Tries);
         operation.NextAt = Math.Min(timers.Now + step, operation.Deadline);
         timers.Add(operation.NextAt, TimerKind.Role, number);
         var question = operation.Request;
