@@ -13,6 +13,9 @@ internal sealed class PeerClient : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>For requests that no pull waits for. TCP and TLS take two round trips, which is 600 ms between continents.</summary>
+    private static readonly TimeSpan BulkHandshakeTimeout = TimeSpan.FromSeconds(5);
+
     private static readonly HttpRequestOptionsKey<TimeSpan> HandshakeTimeout = new(nameof(HandshakeTimeout));
 
     /// <summary>A handshake costs milliseconds of processor on both sides; the listener of the other side waits longer still.</summary>
@@ -119,6 +122,7 @@ internal sealed class PeerClient : IDisposable
 
     private async Task<byte[]?> ReadAsync(HttpRequestMessage request, int maxReply, CancellationToken cancellationToken)
     {
+        request.Options.Set(HandshakeTimeout, BulkHandshakeTimeout);
         try
         {
             using var response = await Http.SendAsync(request, cancellationToken);

@@ -113,6 +113,22 @@ public sealed class PeerTlsTests : IAsyncDisposable
         }
     }
 
+    /// <summary>The overlay joins by such requests, and a handshake over 300 ms takes more than half a second.</summary>
+    [Fact]
+    public async Task A_bulk_request_outlasts_a_slow_handshake()
+    {
+        using var client = new PeerClient(_tls);
+        using var own = Own(PeerIdentity.Agent);
+        var asking = client.PostAsync(Address, "/bulk", new byte[1], 1, Cancellation);
+        await Task.Delay(TimeSpan.FromMilliseconds(650), Cancellation);
+
+        await using var server = await AcceptAsync(own);
+        await server.ReadExactlyAsync(new byte[4], Cancellation);
+        await server.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n!"u8.ToArray(), Cancellation);
+
+        (await asking).ShouldBe("!"u8.ToArray());
+    }
+
     /// <summary>A blob is written until the connection is aborted or its input fails.</summary>
     [Theory]
     [InlineData(true)]
