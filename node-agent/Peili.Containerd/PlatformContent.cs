@@ -34,6 +34,23 @@ public sealed class PlatformContent(ContentStore store, Func<Digest, bool> conta
         }
     }
 
+    /// <summary>Returns true if a manifest or index is there, but no image in it for this node's platform.</summary>
+    public static bool LacksOwnPlatform(ContentStore store, ImageStoreSnapshot snapshot, Digest target)
+    {
+        ArgumentNullException.ThrowIfNull(snapshot);
+        try
+        {
+            var content = new PlatformContent(store, snapshot.Contains, NodeArchitecture);
+            using var root = content.Read(target);
+            return root is not null && content.Find(target) == PlatformImage.None;
+        }
+        catch (IOException)
+        {
+            // The watcher logs manifests that it cannot read.
+            return false;
+        }
+    }
+
     /// <summary>Checks the image of a manifest or index.</summary>
     /// <exception cref="IOException">A blob cannot be read.</exception>
     public ImageCompleteness Check(Digest target) => Find(target).Completeness;

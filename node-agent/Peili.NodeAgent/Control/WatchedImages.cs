@@ -43,7 +43,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
         status.Watched = request.Version;
         status.WatchedDigests = seen.Digests;
         status.WatchedSizes.AddRange(seen.Sizes);
-        status.WatchedLayers.AddRange(seen.Incomplete.Select(name => name is null ? LayerState.Complete : filler.StateOf(name)));
+        status.WatchedLayers.AddRange(seen.Layers.Select(image => image.State ?? filler.StateOf(image.Name)));
     }
 
     private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot, ContentStore? store)
@@ -62,24 +62,31 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
         }
 
         var digests = new byte[names.Length * DigestLength];
-        var incomplete = new string?[names.Length];
+        var layers = names.Select(name => (Name: name, State: (LayerState?)LayerState.Complete)).ToArray();
         foreach (var (position, name) in names.Index())
         {
             if (snapshot.TryResolve(name, out var digest))
             {
                 digest.CopyTo(digests.AsSpan(position * DigestLength, DigestLength));
-                var isComplete = store is not null
-                    && PlatformContent.FindOwn(store, snapshot, digest).Completeness == ImageCompleteness.Complete;
-                incomplete[position] = isComplete ? null : name;
+                layers[position].State = store is null ? null : StateOf(store, snapshot, digest);
             }
         }
 
         long[] totals = [.. names.Select(name => snapshot.TryResolve(name, out _) ? sizes[name] : 0)];
-        return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, incomplete);
+        return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, layers);
     }
 
-    /// <summary>The lists have the order of the request. Incomplete has the name of each image that lacks layers, otherwise null.</summary>
+    /// <summary>Returns null if layers of this node's platform are missing: then the filler knows the state.</summary>
+    private static LayerState? StateOf(ContentStore store, ImageStoreSnapshot snapshot, Digest digest)
+    {
+        var isComplete = PlatformContent.FindOwn(store, snapshot, digest).Completeness == ImageCompleteness.Complete;
+        return !PlatformContent.LacksOwnPlatform(store, snapshot, digest) ? isComplete ? LayerState.Complete : null
+            : isComplete ? LayerState.OtherPlatform
+            : LayerState.PlatformMissing;
+    }
+
+    /// <summary>The lists have the order of the request.</summary>
     private sealed record Seen(
         WatchRequest Request, ImageStoreSnapshot Snapshot, ByteString Digests, IReadOnlyList<long> Sizes,
-        IReadOnlyList<string?> Incomplete);
+        IReadOnlyList<(string Name, LayerState? State)> Layers);
 }

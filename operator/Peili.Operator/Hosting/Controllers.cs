@@ -39,19 +39,22 @@ internal sealed partial class Controllers(
     private readonly WorkQueue<string> _installations = new(time);
     private readonly WorkQueue<string> _mirrors = new(time);
     private readonly WorkQueue<string> _nodes = new(time);
+    private readonly WorkQueue<string> _imageSets = new(time);
     private readonly Dictionary<NamespacedName, (string? Uid, long? Generation, bool IsDeleted, bool IsPaused)> _mirrorsSeen = [];
 
     /// <summary>Changes come in bursts, and a look at all nodes for each of them would be waste; of 5,000, a look and a write of what they come to every 2 s.</summary>
     private TimeSpan Gather => TimeSpan.FromMilliseconds(Math.Max(300, cache.Nodes.Items.Count * 0.4));
 
     /// <summary>What waits for each controller.</summary>
-    public IEnumerable<(string Controller, WorkQueue<string> Queue)> Queues => [("installation", _installations), ("mirror", _mirrors), ("node", _nodes)];
+    public IEnumerable<(string Controller, WorkQueue<string> Queue)> Queues =>
+        [("installation", _installations), ("mirror", _mirrors), ("node", _nodes), ("imageset", _imageSets)];
 
     /// <summary>Works until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         Subscribe();
         _installations.Add(InstallationController.Key);
+        _imageSets.Add(ImageSetController.WatchKey);
         await Together.RunAsync(
             cancellationToken,
             Work("installation", _installations, 1, _ => ("the installation", null), (_, token) => installation.ReconcileAsync(token)),
@@ -67,7 +70,7 @@ internal sealed partial class Controllers(
                 NodeWorkers,
                 key => ($"Node {key}", cache.Nodes.Items.GetValueOrDefault(key)?.Mirror),
                 (key, token) => nodes.ReconcileAsync(cache.Nodes, key, token)),
-            images.RunAsync,
+            Work("imageset", _imageSets, 1, key => (ImageSetController.SubjectOf(key.Name), null), images.ReconcileAsync),
             PollAsync,
             TellWhenCaughtUpAsync);
     }
@@ -77,6 +80,7 @@ internal sealed partial class Controllers(
         _installations.Dispose();
         _mirrors.Dispose();
         _nodes.Dispose();
+        _imageSets.Dispose();
     }
 
     /// <summary>The workers of one queue. They measure each reconcile, and track its failures under the item's subject.</summary>
@@ -89,8 +93,9 @@ internal sealed partial class Controllers(
         workers,
         async (item, token) =>
         {
-            var again = await meter.MeasureAsync(controller, () => reconcile(new NamespacedName(null, item), token));
-            failures.Clear(describe(new NamespacedName(null, item)).Subject);
+            var key = new NamespacedName(null, item);
+            var again = await meter.MeasureAsync(controller, () => reconcile(key, token));
+            failures.Clear(describe(key).Subject);
             return again;
         },
         (item, exception) => Failed(item, describe(new NamespacedName(null, item)), exception),
@@ -140,6 +145,7 @@ internal sealed partial class Controllers(
         {
             _nodes.Add(key.Name);
             LookAtAllSoon();
+            LookAtImageSetsSoon();
         });
         cache.Statuses.Subscribe(key =>
         {
@@ -163,13 +169,24 @@ internal sealed partial class Controllers(
                 _nodes.Add(node);
             }
 
+            if (cache.Pods.Items.GetValueOrDefault(key)?.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) is { } set)
+            {
+                _imageSets.AddAfter(set, Gather);
+            }
+
             LookAtMirrorsSoon();
+        });
+        cache.ImageSets.Subscribe(key =>
+        {
+            _imageSets.AddAfter(ImageSetController.WatchKey, Gather);
+            _imageSets.AddAfter(key.Name, Gather);
         });
         cache.Secrets.Subscribe(_ => LookAtAllSoon());
         cache.ConfigMaps.Subscribe(_ => LookAtAllSoon());
         cache.Services.Subscribe(_ => LookAtAllSoon());
         cache.ServiceAccounts.Subscribe(_ => LookAtAllSoon());
         cache.Namespaces.Subscribe(_ => LookAtAllSoon());
+        images.NodesChanged = LookAtImageSetsSoon;
         reports.Changed = _nodes.Add;
         reports.OutagesChanged = LookAtMirrorsSoon;
         refusals.Changed = LookAtMirrorsSoon;
@@ -201,6 +218,14 @@ internal sealed partial class Controllers(
         foreach (var mirror in cache.Mirrors.Items.Keys)
         {
             _mirrors.AddAfter(mirror.Name, Gather);
+        }
+    }
+
+    private void LookAtImageSetsSoon()
+    {
+        foreach (var set in cache.ImageSets.Items.Keys)
+        {
+            _imageSets.AddAfter(set.Name, Gather);
         }
     }
 

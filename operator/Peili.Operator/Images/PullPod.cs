@@ -32,10 +32,13 @@ internal static class PullPod
     }
 
     /// <summary>The name of the pod of a set on a node.</summary>
-    public static string NameOf(string set, string node) => $"{PrefixOf(set)}{HashOf(node)}";
+    public static string NameOf(string set, string node) => $"peili-pull-{set}-{HashOf(node)}";
 
-    /// <summary>The beginning of the names of all pods of a set.</summary>
-    public static string PrefixOf(string set) => $"peili-pull-{set}-";
+    /// <summary>The name of the container, and of the volume, for an image.</summary>
+    public static string ContainerOf(string image) => $"image-{HashOf(image)}";
+
+    /// <summary>The name of a pod's node.</summary>
+    public static string NodeOf(Pod pod) => pod.Spec?.NodeName ?? "";
 
     /// <summary>Renders a pod. It goes with its ImageSet.</summary>
     /// <param name="set">The ImageSet.</param>
@@ -77,7 +80,7 @@ internal static class PullPod
 
             return pulled;
         })]);
-        spec["volumes"]![0]!["configMap"]!["items"] = new JsonArray(new JsonObject { ["key"] = ArchitectureOf(node), ["path"] = Program });
+        spec["volumes"]![0]!["configMap"]!["items"] = new JsonArray(new JsonObject { ["key"] = node.Architecture, ["path"] = Program });
         if (mounter is not null)
         {
             foreach (var image in images)
@@ -139,10 +142,6 @@ internal static class PullPod
         { Waiting: { Reason: not (null or "" or "ContainerCreating" or "PodInitializing") } waiting } => new PullResult(image, IsPulled: false, waiting.Reason, waiting.Message ?? ""),
         _ => new PullResult(image, IsPulled: false),
     };
-
-    private static string ArchitectureOf(Node node) => node.Status?.NodeInfo?.Architecture is { Length: > 0 } architecture ? architecture : "amd64";
-
-    private static string ContainerOf(string image) => $"image-{HashOf(image)}";
 
     private static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..12];
 }

@@ -7,6 +7,21 @@ namespace Peili.Operator.Images;
 /// <param name="Message">The error of the registry or the node.</param>
 internal sealed record PullResult(string Image, bool IsPulled, string? Reason = null, string Message = "")
 {
+    public const string ImageGone = "ImageGone";
+    public const string OtherDigest = "OtherDigest";
+    public const string PlatformMissing = "PlatformMissing";
+    public const string PodRefused = "PodRefused";
+
+    /// <summary>What the failure says about other nodes.</summary>
+    public FailureKind Kind => Reason switch
+    {
+        OtherDigest => FailureKind.OtherDigest,
+        _ when Reason == PlatformMissing || Mentions("no match for platform") => FailureKind.Platform,
+        _ when Mentions("no space left on device") || Mentions("read-only file system") => FailureKind.Node,
+        "ErrImagePull" or "ImagePullBackOff" or "InvalidImageName" or "RegistryUnavailable" or PodRefused => FailureKind.Shared,
+        _ => FailureKind.Node,
+    };
+
     /// <summary>Whether nothing more is to be expected of this pod.</summary>
     public bool IsSettled => IsPulled || Reason is not null;
 
@@ -14,7 +29,9 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     /// Whether the registry does not have the image, in the words of containerd. If a download fails after the name was resolved,
     /// containerd reports the agent's 404 whatever the registry's reason was.
     /// </summary>
-    public bool IsNotFound => Reason is not null && Message.Contains("failed to resolve", StringComparison.Ordinal)
+    public bool IsNotFound => Reason is not null && Kind == FailureKind.Shared && Message.Contains("failed to resolve", StringComparison.Ordinal)
         && (Message.Contains("code = NotFound", StringComparison.Ordinal)
             || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
+
+    private bool Mentions(string text) => Message.Contains(text, StringComparison.Ordinal);
 }

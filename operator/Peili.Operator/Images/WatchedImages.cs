@@ -16,6 +16,7 @@ namespace Peili.Operator.Images;
 /// has to be asked for it again and again.
 /// </summary>
 internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, TimeProvider time)
+    : INodeImages
 {
     private const int DigestLength = 32;
     private const int AtOnce = 32;
@@ -37,9 +38,10 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
     /// <summary>Whether it is known of every node that answers what it has. Before, a node might get what it has.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>Takes what agents report, and tells those what to watch that do not know it.</summary>
-    public async Task TellAsync(CancellationToken cancellationToken)
+    /// <summary>Takes what agents report, and tells those what to watch that do not know it. Returns true if there is news.</summary>
+    public async Task<bool> TellAsync(CancellationToken cancellationToken)
     {
+        var (wasSettled, watchBefore) = (IsSettled, _watch);
         ImageStatus[] all = [.. cache.ImageSets.Items.Values.SelectMany(SetObservation.ImagesOf)];
         string[] images = [.. all.Select(ImageReferences.Of).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         string[] kept = [.. all.Where(image => image.DeletedAt is not null).SelectMany(NamesOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
@@ -52,7 +54,7 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         }
 
         Node[] nodes = [.. cache.Nodes.Items.Values.Where(node => node.Mirror is not null)];
-        Learn(nodes, now);
+        var hasNews = Learn(nodes, now);
         var behind = nodes.Where(node => reports.Of(node.Name) is { IsReachable: true, Reply: { } reply } && reply.Watched != version).ToArray();
         IsSettled = now - _changedAt >= s_patience
             || (behind.All(node => IsOutdated(node.Name)) && nodes.All(node => reports.Of(node.Name) is not null || addresses.Of(node) is null));
@@ -80,9 +82,9 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
 
             _told[node.Name] = (version, now, isOutdated);
         });
+        return hasNews || IsSettled != wasSettled || _watch != watchBefore;
     }
 
-    /// <summary>Whether agents were told to watch an image of this name.</summary>
     public bool IsWatched(string image) => _watch.Positions.ContainsKey(image);
 
     /// <summary>Why a node cannot have images; null if it can, or its agent may be about to start.</summary>
@@ -92,16 +94,12 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         : reports.Of(node.Name)?.UnreachableSince is { } since && time.GetUtcNow() - since > s_memory ? "the agent does not respond"
         : null;
 
-    /// <summary>Whether a node reports what it has of the images of now.</summary>
     public bool IsKnown(string node) => IsReachable(node) && _known.TryGetValue(node, out var holdings) && holdings.Watch == _watch;
 
-    /// <summary>Whether the agent of a node answers.</summary>
     public bool IsReachable(string node) => reports.Of(node)?.IsReachable == true;
 
-    /// <summary>When a node was last asked what it has.</summary>
     public DateTimeOffset SeenAt(string node) => _known.TryGetValue(node, out var holdings) ? holdings.At : default;
 
-    /// <summary>The digest that an image stands for on a node; empty if the image is not there, or nothing is known.</summary>
     public ReadOnlySpan<byte> DigestOf(string node, string image)
     {
         if (!_known.TryGetValue(node, out var holdings) || !holdings.Watch.Positions.TryGetValue(image, out var position) || holdings.Digests.Length < (position + 1) * DigestLength)
@@ -113,18 +111,16 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         return digest.ContainsAnyExcept((byte)0) ? digest : [];
     }
 
-    /// <summary>The digest that an image stands for on most of the nodes that have it, those about to go included; null if none has it.</summary>
-    public string? MostHeld(string image) => _known.Keys.Select(node => TextOf(DigestOf(node, image))).OfType<string>()
+    public string? MostHeld(string image) => _known.Keys.Where(node => LayersOf(node, image) != LayerState.PlatformMissing)
+        .Select(node => TextOf(DigestOf(node, image))).OfType<string>()
         .CountBy(digest => digest, StringComparer.Ordinal).OrderByDescending(digest => digest.Value).FirstOrDefault().Key;
 
     /// <summary>A digest as text; null for none.</summary>
     public static string? TextOf(ReadOnlySpan<byte> digest) => digest.IsEmpty ? null : $"sha256:{Convert.ToHexStringLower(digest)}";
 
-    /// <summary>The compressed size of an image on a node in bytes; 0 if it is not there.</summary>
     public long SizeOf(string node, string image) =>
         _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position) && position < holdings.Sizes.Count ? holdings.Sizes[position] : 0;
 
-    /// <summary>Returns the state of an image's layers on a node. Agents before 0.3.0 report none, and count as complete.</summary>
     public LayerState LayersOf(string node, string image) =>
         _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position)
             ? holdings.Layers.ElementAtOrDefault(position)
@@ -136,8 +132,9 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
 
     private bool IsOutdated(string node) => _told.TryGetValue(node, out var told) && told.IsOutdated;
 
-    private void Learn(Node[] nodes, DateTimeOffset now)
+    private bool Learn(Node[] nodes, DateTimeOffset now)
     {
+        var hasNews = false;
         var names = nodes.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var gone in _told.Keys.Where(node => !names.Contains(node)))
         {
@@ -146,7 +143,7 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
 
         foreach (var gone in _known.Where(node => !names.Contains(node.Key) || (now - node.Value.At > s_memory && reports.Of(node.Key)?.IsReachable != true)))
         {
-            _known.TryRemove(gone);
+            hasNews |= _known.TryRemove(gone);
             _told.TryRemove(gone.Key, out _);
         }
 
@@ -154,9 +151,13 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         {
             if (reports.Of(name) is { IsReachable: true, Reply: { } reply } report && reply.Watched == _watch.Version && reply.Watched != 0)
             {
+                hasNews |= !_known.TryGetValue(name, out var before) || before.Watch != _watch || before.Digests != reply.WatchedDigests
+                    || !before.Layers.SequenceEqual(reply.WatchedLayers);
                 _known[name] = new Holdings(_watch, reply.WatchedDigests, reply.WatchedSizes, reply.WatchedLayers, report.AskedAt);
             }
         }
+
+        return hasNews;
     }
 
     private sealed record Watch(ulong Version, IReadOnlyDictionary<string, int> Positions);

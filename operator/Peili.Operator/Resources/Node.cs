@@ -31,6 +31,16 @@ internal sealed record Node : ApiObject
     public string? Flavor => Metadata.Labels?.GetValueOrDefault(FlavorLabel);
 
     /// <summary>The zone that it stands in; empty where it is not known.</summary>
+    public string Architecture => Status?.NodeInfo?.Architecture is { Length: > 0 } architecture ? architecture : "amd64";
+
+    /// <summary>The platform of the images that it runs. Agents run only on Linux.</summary>
+    public string Platform => Architecture switch
+    {
+        "amd64" => "linux/amd64",
+        "arm64" => "linux/arm64",
+        var other => $"linux/{other}",
+    };
+
     public string Zone => Metadata.Labels?.GetValueOrDefault("topology.kubernetes.io/zone") ?? "";
 
     /// <summary>Whether it could run an agent at all, whatever its containerd is: a Linux machine of an architecture that there are images for.</summary>

@@ -59,6 +59,7 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         (await SentAsync(cluster) - sent).ShouldBeLessThan(size / 20, "the fourth node gets everything from the others");
 
         await LoseAsync(cluster);
+        await MoveAsync(cluster);
         await FailAsync(cluster, images[0]);
         await cluster.KubectlAsync("delete", "imageset", "--all");
         await RealCluster.IsTrueAsync(async () => (await cluster.KubectlAsync("get", "pods", "-n", Namespace, "-l", "peili.dev/imageset", "-o", "name")).Length == 0, "the pods go");
@@ -141,6 +142,31 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         }
 
         (await StatusAsync(cluster, "kept")).Images[0].DeletedAt.ShouldNotBeNull();
+    }
+
+    /// <summary>A tag moves to an index that has nothing for the nodes' platform.</summary>
+    private async Task MoveAsync(RealCluster cluster)
+    {
+        var working = await PublishAsync(cluster, "team/moving", 100_000);
+        await ApplyAsync(cluster, "moving", new JsonObject { ["images"] = Names(working) });
+        await IsReadyAsync(cluster, "moving");
+        var foreign = ImageRecipe.OneLayer(seed: 38, 100_000) with { Platforms = ["linux/s390x", "linux/ppc64le"] };
+        await cluster.Machines.PublishAsync(foreign, "team/moving", "v1", Cancellation);
+
+        // A tag without the time of its last check is checked at once.
+        const string Forget = """[{"op": "remove", "path": "/status/images/0/checkedAt"}]""";
+        await cluster.KubectlAsync("patch", "imageset", "moving", "--subresource=status", "--type=json", "-p", Forget);
+        ImageSetStatus status = new();
+        await RealCluster.IsTrueAsync(
+            async () => (status = await StatusAsync(cluster, "moving")) is { Images: [{ Reason.Length: > 0 }], Nodes.Pulling: 0 },
+            "the check fails");
+
+        var holders = (await HoldersAsync(cluster, working)).Length;
+        output.WriteLine($"{holders} nodes keep the working image, {status.Images[0].Nodes} are counted: {status.Images[0].Message}");
+        status.Images[0].Message.ShouldMatch("no match for platform|no image for linux/");
+        (status.Images[0].Digest, status.Images[0].DeletedAt).ShouldBe((working.Image.Root.Digest, null));
+        holders.ShouldBeGreaterThanOrEqualTo(cluster.Nodes.Count - 1);
+        await cluster.KubectlAsync("delete", "imageset", "moving");
     }
 
     /// <summary>Wrong credentials, a missing tag and a full disk are named, and the other image arrives.</summary>

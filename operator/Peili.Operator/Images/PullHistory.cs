@@ -1,0 +1,163 @@
+using Peili.Operator.Resources;
+
+namespace Peili.Operator.Images;
+
+/// <summary>
+/// The pods, failed pulls and lost images of one ImageSet, and the backoff that follows from them. An operator that has just started
+/// has no history, and finds out by pulling again.
+/// </summary>
+internal sealed class PullHistory
+{
+    /// <summary>After so many failures in a row, the nodes of a platform pull an image one at a time.</summary>
+    private const int ManyFailures = 3;
+
+    /// <summary>The failed nodes may be at fault, so the backoff doubles only so often for a node that has not tried yet.</summary>
+    private const int MaxDoublingsForUntried = 2;
+
+    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromMinutes(10);
+
+    /// <summary>The longest backoff for an image that a kubelet keeps removing, and the time after which a kept one starts anew.</summary>
+    private static readonly TimeSpan s_lossPeriod = TimeSpan.FromHours(1);
+
+    /// <summary>Time in which the informer has a pod that was created.</summary>
+    private static readonly TimeSpan s_informTime = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<(string Node, string Image), PullFailure> _failures = [];
+    private readonly Dictionary<(string Platform, string Image), Streak> _streaks = [];
+    private readonly Dictionary<(string Node, string Image), Delivery> _deliveries = [];
+    private readonly (string? Uid, long? Generation) _spec;
+
+    public PullHistory()
+    {
+    }
+
+    /// <summary>Copies what still applies: nothing about another spec, or about nodes and pods that are gone.</summary>
+    public PullHistory(PullHistory before, SetObservation seen)
+    {
+        _spec = (seen.Set.Metadata.Uid, seen.Set.Metadata.Generation);
+        Pods = before.Pods.Where(pod => pod.Value.Uid is null && seen.Now - pod.Value.CreatedAt <= s_informTime)
+            .ToDictionary(StringComparer.Ordinal);
+        foreach (var pod in seen.Pods)
+        {
+            var (node, uid) = (PullPod.NodeOf(pod), pod.Metadata.Uid);
+            Pods[node] = before.Pods.TryGetValue(node, out var known) && (known.Uid ?? uid) == uid
+                ? known with { Uid = uid }
+                : new PodProgress(seen.Now, [], []) { Uid = uid };
+        }
+
+        if (before._spec != _spec)
+        {
+            return;
+        }
+
+        _streaks = new(before._streaks);
+        _failures = before._failures.Where(failure => seen.FindNode(failure.Key.Node) is not null).ToDictionary();
+        foreach (var (key, delivery) in before._deliveries.Where(delivery => seen.FindNode(delivery.Key.Node) is not null))
+        {
+            if (seen.Watched.IsKnown(key.Node) && seen.DigestOn(key.Node, seen.PositionOf(key.Image)) is null)
+            {
+                _deliveries[key] = delivery with { LostAt = delivery.LostAt ?? seen.Now };
+            }
+            else if (delivery.LostAt is not null || seen.Now - delivery.At < s_lossPeriod)
+            {
+                _deliveries[key] = delivery;
+            }
+        }
+    }
+
+    /// <summary>The pod on each node that has one.</summary>
+    public Dictionary<string, PodProgress> Pods { get; } = new(StringComparer.Ordinal);
+
+    public IReadOnlyDictionary<(string Node, string Image), PullFailure> Failures => _failures;
+
+    public PullFailure? FailureOf(Node node, string image) => _failures.GetValueOrDefault((node.Name, image));
+
+    /// <summary>Whether a node cannot be relied on to pull an image: it is at fault, or has failed more than once.</summary>
+    public bool IsBroken(Node node, string image) =>
+        FailureOf(node, image) is { Kind: FailureKind.Node } or { Kind: FailureKind.Shared, Attempts: > 1 };
+
+    /// <summary>Records a failure of a pull whose pod may still run. Returns true if it differs from the last one.</summary>
+    public bool Fail(Node node, PullResult result, DateTimeOffset now)
+    {
+        var before = FailureOf(node, result.Image);
+
+        // Between its attempts the kubelet only says that it waits.
+        var failure = result.Reason == "ImagePullBackOff" && before is not null
+            ? before with { At = now }
+            : new PullFailure(result.Kind, result.Reason!, result.Message, now, before?.Attempts ?? 0, before?.RetryAt ?? now);
+        _failures[(node.Name, result.Image)] = failure;
+        return before?.Reason != failure.Reason || before.Message != failure.Message;
+    }
+
+    /// <summary>Ends a failed attempt. The next one comes later each time.</summary>
+    public void BackOff(Node node, string image, DateTimeOffset now)
+    {
+        var failure = _failures[(node.Name, image)];
+        _failures[(node.Name, image)] = failure with { Attempts = failure.Attempts + 1, RetryAt = now + Backoff(failure.Attempts) };
+        if (failure.Kind is FailureKind.Shared or FailureKind.Platform)
+        {
+            // Pulls that ran side by side are one round.
+            var key = (node.Platform, image);
+            var streak = _streaks.GetValueOrDefault(key);
+            var isNewRound = streak.Failures > 0 && Pods[node.Name].CreatedAt >= streak.At;
+            _streaks[key] = new Streak(streak.Failures + 1, streak.Rounds + (isNewRound ? 1 : 0), now);
+        }
+    }
+
+    /// <summary>Records a successful pull. Nodes that may have failed for a common cause try again at once.</summary>
+    public void Succeed(Node node, string image, SetObservation seen)
+    {
+        _failures.Remove((node.Name, image));
+        _streaks.Remove((node.Platform, image));
+        foreach (var (key, failure) in _failures.Where(failure => failure.Key.Image == image).ToArray())
+        {
+            if (failure.Kind is FailureKind.Shared or FailureKind.Platform && seen.FindNode(key.Node)?.Platform == node.Platform)
+            {
+                _failures[key] = failure with { RetryAt = seen.Now };
+            }
+        }
+
+        var before = _deliveries.GetValueOrDefault((node.Name, image));
+        if (before is not { LostAt: null } && !Pods[node.Name].Checks.Contains(image))
+        {
+            _deliveries[(node.Name, image)] = new Delivery((before?.Count ?? 0) + 1, seen.Now, LostAt: null);
+        }
+    }
+
+    /// <summary>Forgets the pulls that disagreed with a digest that the set no longer has.</summary>
+    public void ForgetOtherDigests(string image)
+    {
+        foreach (var key in _failures.Keys.Where(key => key.Image == image && _failures[key].Kind == FailureKind.OtherDigest).ToArray())
+        {
+            _failures.Remove(key);
+        }
+    }
+
+    /// <summary>Whether the nodes of a platform pull an image one at a time.</summary>
+    public bool IsThrottled(string platform, string image) => _streaks.GetValueOrDefault((platform, image)).Failures >= ManyFailures;
+
+    /// <summary>Whether every backoff for an image on a node is over.</summary>
+    public bool IsDue(Node node, string image, DateTimeOffset now)
+    {
+        var own = FailureOf(node, image);
+        var streak = _streaks.GetValueOrDefault((node.Platform, image));
+        var doublings = own is null ? Math.Min(streak.Rounds, MaxDoublingsForUntried) : streak.Rounds;
+
+        // The first loss is repaired at once.
+        var lossEnd = _deliveries.GetValueOrDefault((node.Name, image)) is { Count: > 1, LostAt: { } lostAt } delivery
+            ? lostAt + Backoff(delivery.Count - 2, s_lossPeriod)
+            : now;
+        return (own is null || own.RetryAt <= now) && lossEnd <= now
+            && (streak.Failures < ManyFailures || streak.At + Backoff(doublings) <= now);
+    }
+
+    private static TimeSpan Backoff(int doublings, TimeSpan? max = null) =>
+        TimeSpan.FromTicks(Math.Min(s_firstBackoff.Ticks << Math.Min(doublings, 10), (max ?? s_maxBackoff).Ticks));
+
+    /// <summary>The failures since the last success, and the end of the last one.</summary>
+    private readonly record struct Streak(int Failures, int Rounds, DateTimeOffset At);
+
+    /// <summary>How often in a row an image was pulled to a node, when last, and since when it is gone again.</summary>
+    private sealed record Delivery(int Count, DateTimeOffset At, DateTimeOffset? LostAt);
+}

@@ -1,0 +1,163 @@
+using Peili.Crds;
+using Peili.Operator.Resources;
+
+namespace Peili.Operator.Images;
+
+/// <summary>Reads the results of a set's pull pods into the history, and into the digests that the set's tags stand for.</summary>
+internal sealed class PullOutcomes
+{
+    /// <summary>Time in which an agent reports an image that its kubelet has pulled.</summary>
+    private static readonly TimeSpan s_reportTime = TimeSpan.FromSeconds(30);
+
+    private readonly PullHistory _history;
+    private readonly ImageStatus[] _images;
+    private readonly List<(bool IsWarning, string Reason, string Message)> _events = [];
+    private readonly List<Node> _unreported = [];
+
+    public PullOutcomes(SetObservation seen, PullHistory history)
+    {
+        _history = history;
+        _images = [.. seen.Images];
+        Seen = seen with { Images = _images };
+        foreach (var pod in seen.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null))
+        {
+            var name = PullPod.NodeOf(pod);
+            if (!history.Pods[name].IsFinished && (seen.FindNode(name) is not { } node || TryFinish(pod, node)))
+            {
+                history.Pods[name] = history.Pods[name] with { IsFinished = true };
+            }
+        }
+
+        foreach (var (position, image) in _images.Index().Where(image => image.Item.Digest.Length == 0 && !seen.MayMove(image.Index)))
+        {
+            _images[position] = image with { Digest = seen.Watched.MostHeld(ImageReferences.Of(image)) ?? "" };
+        }
+    }
+
+    /// <summary>The observation, with the images as the pulls have left them.</summary>
+    public SetObservation Seen { get; }
+
+    public IReadOnlyList<(bool IsWarning, string Reason, string Message)> Events => _events;
+
+    /// <summary>The nodes whose last report is older than the end of their pull.</summary>
+    public IReadOnlyList<Node> Unreported => _unreported;
+
+    /// <summary>The time as the API has it, in whole seconds.</summary>
+    private DateTimeOffset Now => DateTimeOffset.FromUnixTimeSeconds(Seen.Now.ToUnixTimeSeconds());
+
+    private bool TryFinish(Pod pod, Node node)
+    {
+        // Failures are reported at once, also while other images of the pod are still being pulled.
+        var results = PullPod.Read(pod, Seen.Set.Spec, Seen.Now);
+        foreach (var result in results.Where(result => result.Reason is not null))
+        {
+            Fail(node, result with { Message = $"{result.Message}{Seen.MissingSecrets}" });
+        }
+
+        if (!results.All(result => result.IsSettled) || !IsReported(node, [.. results.Where(result => result.IsPulled)]))
+        {
+            return false;
+        }
+
+        foreach (var result in results)
+        {
+            var image = Seen.PositionOf(result.Image);
+            if (!result.IsPulled)
+            {
+                _history.BackOff(node, result.Image, Seen.Now);
+                KeepIfDeleted(image, result);
+            }
+            else if (Accept(node, image) is var (reason, message))
+            {
+                Fail(node, result with { Reason = reason, Message = message });
+                _history.BackOff(node, result.Image, Seen.Now);
+            }
+        }
+
+        return true;
+    }
+
+    private bool IsReported(Node node, PullResult[] pulled)
+    {
+        var settledAt = _history.Pods[node.Name].SettledAt ?? Seen.Now;
+        _history.Pods[node.Name] = _history.Pods[node.Name] with { SettledAt = settledAt };
+        if (pulled.Length == 0 || Seen.Now - settledAt >= s_reportTime)
+        {
+            return true;
+        }
+
+        if (Seen.Watched.SeenAt(node.Name) <= settledAt)
+        {
+            _unreported.Add(node);
+            return false;
+        }
+
+        return pulled.All(result => Seen.DigestOn(node.Name, Seen.PositionOf(result.Image)) is not null);
+    }
+
+    private void Fail(Node node, PullResult result)
+    {
+        // A first disagreement on the digest is usually a tag that has moved, which the check that follows reports.
+        if (_history.Fail(node, result, Seen.Now) && result.Kind != FailureKind.OtherDigest)
+        {
+            _events.Add((true, result.Reason!, $"{result.Image} on {node.Name}: {result.Message}"));
+        }
+    }
+
+    /// <summary>Takes a pull that the kubelet has completed. Returns the reason if it does not count.</summary>
+    private (string Reason, string Message)? Accept(Node node, int image)
+    {
+        var before = _images[image];
+        if (Seen.DigestOn(node.Name, image) is not { } digest)
+        {
+            return (PullResult.ImageGone, "the kubelet pulled the image, but containerd does not have it");
+        }
+
+        if (Seen.HasUnusable(node, image))
+        {
+            return (PullResult.PlatformMissing, $"{digest} has no image for {node.Platform}");
+        }
+
+        var isMoved = before.Digest.Length > 0 && before.Digest != digest;
+        if (isMoved && Seen.MayMove(image) && !ProvesMove(node, image))
+        {
+            _images[image] = before with { CheckedAt = null };
+            return (PullResult.OtherDigest, $"the pull delivered {digest}, not {before.Digest}. The registry may be down");
+        }
+
+        if (isMoved)
+        {
+            _events.Add((false, "TagMoved", $"{before.Name} moved from {before.Digest} to {digest}"));
+            _history.ForgetOtherDigests(before.Name);
+        }
+
+        _history.Succeed(node, before.Name, Seen);
+        _images[image] = before with
+        {
+            Digest = digest,
+            CheckedAt = Seen.MayMove(image) ? Now : null,
+            DeletedAt = isMoved ? null : before.DeletedAt,
+            Reason = "",
+            Message = "",
+        };
+        return null;
+    }
+
+    /// <summary>
+    /// In an outage, a node that lacks the set's digest may get an older one from its own store or from a peer. A node that had the
+    /// set's digest does not. Any other node's pull counts only if no such node can check.
+    /// </summary>
+    private bool ProvesMove(Node node, int image) => _history.Pods[node.Name].Checks.Contains(_images[image].Name)
+        || !Seen.Nodes.Any(other => Seen.Has(other, image) && !_history.IsBroken(other, _images[image].Name));
+
+    /// <summary>If the registry has deleted what nodes hold, agents serve it to each other's kubelets from now on.</summary>
+    private void KeepIfDeleted(int position, PullResult result)
+    {
+        if (result.IsNotFound && _images[position] is { DeletedAt: null } image
+            && Seen.Watched.MostHeld(ImageReferences.Of(image)) is { } held)
+        {
+            _images[position] = image = image with { DeletedAt = Now, Digest = image.Digest.Length > 0 ? image.Digest : held };
+            _events.Add((true, "DeletedAtRegistry", $"The registry no longer has {image.Name}; the nodes keep {image.Digest}"));
+        }
+    }
+}
