@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Net.Sockets;
 using Peili.AgentApi.Security;
 using Peili.NodeAgent.Protocol;
@@ -11,6 +12,9 @@ namespace Peili.NodeAgent.Peers;
 internal sealed class PeerClient : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>For requests that no pull waits for. TCP and TLS take two round trips, which is 600 ms between continents.</summary>
+    private static readonly TimeSpan BulkHandshakeTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly HttpRequestOptionsKey<TimeSpan> HandshakeTimeout = new(nameof(HandshakeTimeout));
 
@@ -118,6 +122,7 @@ internal sealed class PeerClient : IDisposable
 
     private async Task<byte[]?> ReadAsync(HttpRequestMessage request, int maxReply, CancellationToken cancellationToken)
     {
+        request.Options.Set(HandshakeTimeout, BulkHandshakeTimeout);
         try
         {
             using var response = await Http.SendAsync(request, cancellationToken);
@@ -181,13 +186,22 @@ internal sealed class PeerClient : IDisposable
         var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         bound.CancelAfter(timeout);
+        SslStream? stream = null;
         try
         {
-            return await TlsClientStream.ConnectAsync(context.DnsEndPoint, tls, bound.Token);
+            stream = new SslStream(await WideReadStream.ConnectAsync(context, bound.Token));
+            await stream.AuthenticateAsClientAsync(tls.ForClient(), bound.Token);
+            var authenticated = stream;
+            stream = null;
+            return authenticated;
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
             throw new IOException($"no connection within {timeout.TotalMilliseconds:0} ms", exception);
+        }
+        finally
+        {
+            stream?.Dispose();
         }
     }
 
