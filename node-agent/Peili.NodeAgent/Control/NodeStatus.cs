@@ -62,6 +62,7 @@ internal sealed class NodeStatus(
         };
         status.Overlay.UdpBlocked.AddRange(members.Where(member => member.UdpBlocked).Select(member => member.Name).Take(MostBlocked));
         status.Bytes = new Bytes { FromPeers = transfers.PeerBytes, FromRelay = transfers.RelayBytes, ToPeers = transfers.UploadedBytes, FromLocal = transfers.LocalBytes };
+        status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;

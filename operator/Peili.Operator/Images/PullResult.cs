@@ -29,7 +29,7 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     /// Whether the registry does not have the image, in the words of containerd. If a download fails after the name was resolved,
     /// containerd reports the agent's 404 whatever the registry's reason was.
     /// </summary>
-    public bool IsNotFound => Reason is not null && Kind == FailureKind.Shared && Message.Contains("failed to resolve", StringComparison.Ordinal)
+    public bool IsNotFound => Kind == FailureKind.Shared && Mentions("failed to resolve")
         && (Message.Contains("code = NotFound", StringComparison.Ordinal)
             || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
 

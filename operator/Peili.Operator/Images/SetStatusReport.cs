@@ -13,6 +13,8 @@ internal static class SetStatusReport
     public const string Degraded = "Degraded";
     public const string Stalled = "Stalled";
 
+    private const string NoNodes = "NoNodes";
+
     private static readonly string[] s_units = ["", "k", "M", "G", "T"];
 
     /// <summary>The status of a set whose spec breaks rules that its server does not enforce.</summary>
@@ -82,7 +84,7 @@ internal static class SetStatusReport
         if (seen.Nodes.Count == 0)
         {
             return seen.Unavailable.Count == 0
-                ? (Ready, "False", "NoNodes", "No selected node belongs to a RegistryMirror.")
+                ? (Ready, "False", NoNodes, "No selected node belongs to a RegistryMirror.")
                 : (Ready, "False", "NoAvailableNodes", $"None of the selected nodes can have images.{unavailable}");
         }
 
@@ -92,7 +94,8 @@ internal static class SetStatusReport
             return (Ready, "False", "TooFewNodes", $"{shortage}{unavailable}");
         }
 
-        var wasRolledOut = seen.Set.Status?.Conditions.Any(condition => condition is { Type: Ready, Status: "True", Reason: not "NoNodes" } && condition.ObservedGeneration == seen.Set.Metadata.Generation) == true;
+        var wasRolledOut = seen.Set.Status?.Conditions.Any(condition => condition is { Type: Ready, Status: "True", Reason: not NoNodes }
+            && condition.ObservedGeneration == seen.Set.Metadata.Generation) == true;
         var message = $"{ready} of {seen.Copies} nodes have every image.{unavailable}{(wrong is null ? "" : $" {wrong.Name}: {wrong.Message}")}";
         return ready == seen.Copies ? (Ready, "True", "Complete", message)
             : wasRolledOut || seen.Copies - ready <= seen.Copies / 10 ? (Ready, "True", "RolledOut", message)

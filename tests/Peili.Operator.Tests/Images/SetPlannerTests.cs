@@ -162,7 +162,8 @@ public sealed class SetPlannerTests
             cluster.Run(TimeSpan.FromSeconds(random.Next(5, 240)), () =>
             {
                 var image = cluster.Status.Images[0];
-                image.Nodes.ShouldBe(cluster.Nodes.Count(each => each.CanRun && (image.Digest == "" || each.Image!.Digest == image.Digest)));
+                var runnable = cluster.Nodes.Where(each => each.CanRun);
+                image.Nodes.ShouldBe(runnable.Count(each => image.Digest.Length == 0 || each.Image!.Digest == image.Digest));
                 image.DeletedAt.ShouldBeNull();
             });
         }
