@@ -162,10 +162,11 @@ public sealed class ImageSetTests(ITestOutputHelper output)
             "the check fails");
 
         var holders = (await HoldersAsync(cluster, working)).Length;
-        output.WriteLine($"{holders} nodes keep the working image, {status.Images[0].Nodes} are counted: {status.Images[0].Message}");
+        output.WriteLine($"{holders} nodes keep the working image: {status.Images[0].Message}");
         status.Images[0].Message.ShouldMatch("no match for platform|no image for linux/");
         (status.Images[0].Digest, status.Images[0].DeletedAt).ShouldBe((working.Image.Root.Digest, null));
         holders.ShouldBeGreaterThanOrEqualTo(cluster.Nodes.Count - 1);
+        await RealCluster.IsTrueAsync(async () => (await StatusAsync(cluster, "moving")).Images[0].Nodes == holders, "only they count");
         await cluster.KubectlAsync("delete", "imageset", "moving");
     }
 
