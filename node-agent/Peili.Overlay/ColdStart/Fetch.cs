@@ -112,7 +112,7 @@ internal sealed class Fetch
     /// <param name="isUsable">Whether a member can be asked at all.</param>
     /// <param name="sources">Filled; what is left over is not.</param>
     /// <returns>How many there are; none, when its place is below a holder.</returns>
-    /// <remarks>Each zone has its own tree. Without an origin or holder there, only its first child streams from another zone.</remarks>
+    /// <remarks>Each zone has its own tree. Without an origin or holder there, its first child is the gateway to other zones.</remarks>
     public int ChooseSources(Participant me, int holders, Func<ulong, bool> isUsable, Span<ulong> sources)
     {
         var roots = origins.FindAll(origin => origin.Zone == me.Zone);
@@ -124,9 +124,14 @@ internal sealed class Fetch
 
         members.Remove(gateway);
         var found = gateway == me ? 0 : ChooseInTree(me, [gateway], members, 0, isUsable, sources);
-        foreach (var origin in origins.Where(origin => isUsable(origin.Member)).Take(sources.Length - found))
+
+        // The gateways form a chain. Otherwise the origin's link would be shared by all zones.
+        var previous = children.TakeWhile(child => child != gateway)
+            .Where(child => isUsable(child.Member) && !origins.Exists(origin => origin.Zone == child.Zone))
+            .DistinctBy(child => child.Zone).TakeLast(gateway == me ? 1 : 0);
+        foreach (var source in previous.Concat(origins.Where(origin => isUsable(origin.Member))).Take(sources.Length - found))
         {
-            sources[found++] = origin.Member;
+            sources[found++] = source.Member;
         }
 
         return found;

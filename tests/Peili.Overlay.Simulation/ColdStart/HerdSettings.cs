@@ -16,6 +16,9 @@ internal sealed record HerdSettings(int Nodes, long Size, double LinkRate, doubl
     /// <summary>What a single stream gets, in bytes a second, however fast the links are: clouds hold flows to 5 Gbit/s.</summary>
     public double FlowRate { get; init; } = double.PositiveInfinity;
 
+    /// <summary>The number of zones that the nodes are spread over.</summary>
+    public int Zones { get; init; } = 3;
+
     public ulong Seed { get; init; } = 1;
 
     /// <summary>What no scheme can beat: upstream's link, a node's, or the one stream in which containerd fetches a blob from upstream.</summary>

@@ -34,7 +34,7 @@ internal sealed class SimulatedHerd
     public static HerdResult Run(HerdSettings settings)
     {
         using var simulation = new Simulation(settings.Seed);
-        simulation.AddSettled(settings.Nodes);
+        simulation.AddSettled(settings.Nodes, settings.Zones);
         return new SimulatedHerd(simulation, settings).Run();
     }
 

@@ -12,7 +12,7 @@ internal static class ColdStarts
     /// <summary>Megabytes from which on a bound is one: what is small is there in a fraction of a second, most of it steps of 1 MiB.</summary>
     private const long Large = 1000;
 
-    /// <summary>An origin and the chain below it. If upstream is as fast as the links, they need as long as one link.</summary>
+    /// <summary>An origin and the chain below it, in one zone. If upstream is as fast as the links, they need as long as one link.</summary>
     private const int Few = 10;
 
     /// <summary>All sizes, with a slow upstream and a fast one, and with a part of the nodes dying in the middle.</summary>
@@ -27,7 +27,12 @@ internal static class ColdStarts
                 var isLarge = size >= Large;
                 var slow = Add(figures, $"{name}.slow", settings, makespan: isLarge ? 1.10 : null, upstream: 1.01);
                 var fastSettings = settings with { UpstreamRate = 10 * Gigabit };
-                var fast = Add(figures, $"{name}.fast", fastSettings, makespan: isLarge ? count <= Few ? 1.1 : 2.2 : null, upstream: null);
+                var fast = Add(figures, $"{name}.fast", fastSettings, makespan: isLarge ? 2.2 : null, upstream: null);
+                if (isLarge && count <= Few)
+                {
+                    Add(figures, $"{name}.fast.one_zone", fastSettings with { Zones = 1 }, makespan: 1.1, upstream: null);
+                }
+
                 figures.Add($"{name}.fast.deaths.more_s", SimulatedHerd.Run(fastSettings with { Deaths = 0.05 }).Makespan - fast.Makespan);
                 var deaths = SimulatedHerd.Run(settings with { Deaths = 0.05 });
                 figures.Add($"{name}.deaths.more_s", deaths.Makespan - slow.Makespan, isLarge ? Math.Max(2, 0.3 * slow.Makespan) : null);
