@@ -114,7 +114,8 @@ internal sealed partial class PeerOpener(
         var digest = request.Content.Digest ?? default;
         _streams.Begin(digest, peer);
         var answer = await client.SendAsync(
-            request.Method, peer, request.Content, request.Range, either.Token, request.Relay, TransferTiming.Attempt, request.Architecture);
+            request.Method, peer, request.Content, request.Range, either.Token, request.Relay, TransferTiming.Attempt,
+            request.Architecture);
         answer.OnEnd(() => _streams.End(digest, peer));
         return (answer, timeout);
     }

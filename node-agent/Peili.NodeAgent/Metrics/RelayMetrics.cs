@@ -16,7 +16,8 @@ internal static class RelayMetrics
         meter.CreateObservableCounter(
             "peili.agent.relay.stalls", () => Labels.Each<RelayStall>("reason", relay.Stalls), "{stall}", "Sources of a blob on its way that did not go on.");
         meter.CreateObservableGauge(
-            "peili.agent.relay.origins", () => sessions.Origins, "{blob}", "Blobs that this node fetches from upstream for others to stream.");
+            "peili.agent.relay.origins", () => sessions.Origins, "{blob}",
+            "Blobs that this node fetches from upstream for others to stream.");
         meter.CreateObservableGauge("peili.agent.relay.children", () => admission.Count, "{node}", "Nodes that stream a blob from this one at this moment.");
     }
 }

@@ -184,7 +184,8 @@ internal sealed class PeerClient : IDisposable
         return new Connections(credentials, new HttpMessageInvoker(handler));
     }
 
-    private async ValueTask<Stream> ShakeHandsAsync(SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ShakeHandsAsync(
+        SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
     {
         var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -100,7 +100,8 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
         {
             var reasons = pull.UpstreamReasons.Count > 0 ? pull.DescribeReasons() : "none";
             LogPull(
-                pull.Image, pull.Seconds, pull.PeerBytes, pull.RelayBytes, pull.UpstreamBytes, reasons, pull.WaitedSeconds, pull.LostSeconds);
+                pull.Image, pull.Seconds, pull.PeerBytes, pull.RelayBytes, pull.UpstreamBytes, reasons, pull.WaitedSeconds,
+                pull.LostSeconds);
         }
     }
 

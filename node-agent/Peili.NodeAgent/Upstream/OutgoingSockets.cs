@@ -69,7 +69,7 @@ internal sealed partial class OutgoingSockets
         return sockets;
     }
 
-    /// <summary>A <c>nlmsghdr</c> and an <c>inet_diag_req_v2</c> that ask for all established TCP sockets with their <c>tcp_info</c>.</summary>
+    /// <summary>A <c>nlmsghdr</c> and an <c>inet_diag_req_v2</c> that ask for each established TCP socket's <c>tcp_info</c>.</summary>
     private static byte[] CreateRequest(byte family)
     {
         const ushort requestAndDump = 0x301;

@@ -29,6 +29,7 @@ public sealed class ChainTests
         await Eventually.IsTrueAsync(
             () => agents.All(agent => names.Count(name => agent.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember(name) is not null) == 2), "they have met");
         var blob = TestBlob.Random(Length);
+        await Task.WhenAll(agents.Select(agent => agent.WaitForTrackersAsync(blob)));
         using var origin = await OpenAsync(first, blob);
         using var late = await OpenAsync(second, blob);
         using var last = await OpenAsync(third, blob);

@@ -21,6 +21,7 @@ public sealed class DownloadSlotTests
         await using var second = await TestAgent.StartInOverlayAsync(
             two, "second", [first.Peer], options => options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } });
         await Eventually.IsTrueAsync(() => Knows(first, "second") && Knows(second, "first"), "they have met");
+        await Task.WhenAll(first.WaitForTrackersAsync(blob), second.WaitForTrackersAsync(blob));
         using var origin = new ImitatedIngest(first.Store, blob.Bytes);
         using var child = new ImitatedIngest(second.Store, blob.Bytes);
         using var queued = ImitatedIngest.Open(second.Store, 1000);

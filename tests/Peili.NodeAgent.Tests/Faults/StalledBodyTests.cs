@@ -17,9 +17,9 @@ public sealed class StalledBodyTests(Nodes nodes)
 
         answer.Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
 
-        // Once for the rest, and before that for all of it where a busy machine had the first request hedged.
-        second.Gets.Count.ShouldBe(1 + (int)scenario.Agent.Statistics.Hedges);
-        second.Gets[^1].Range.ShouldBe($"bytes={blob.Length / 2}-{blob.Length - 1}");
+        // Once for the rest. On a busy machine either request is hedged: the first to this holder, the second to the other.
+        second.Gets.Count(get => get.Range == $"bytes={blob.Length / 2}-{blob.Length - 1}").ShouldBe(1);
+        second.Gets.Count.ShouldBeLessThanOrEqualTo(1 + (int)scenario.Agent.Statistics.Hedges);
         scenario.Agent.Statistics.Resumptions.ShouldBe(1);
     });
 

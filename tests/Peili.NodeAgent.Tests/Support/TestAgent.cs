@@ -16,6 +16,7 @@ using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
+using Peili.Overlay;
 using Peili.Prometheus.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Support;
@@ -115,6 +116,12 @@ internal sealed class TestAgent : IAsyncDisposable
         await Eventually.IsTrueAsync(() => blobs.Find(ingest.Digest)?.Length == ingest.Written, "the ingest is seen");
         return Services.GetRequiredService<BlobSessions>().Begin(blobs.Find(ingest.Digest)!);
     }
+
+    /// <summary>Waits until the trackers of a blob that nobody holds are sure of that. Just after a join they assign no roles.</summary>
+    public Task WaitForTrackersAsync(TestBlob blob) => Eventually.IsTrueAsync(
+        async () => Services.GetRequiredService<ClusterOverlay>().Node is { } node
+            && (await node.LookupAsync(AnnouncedKeys.Of(blob.Digest), CancellationToken.None)).Outcome == LookupOutcome.NotFound,
+        "the trackers are sure");
 
     public Task StopAsync() => _agent.StopAsync(CancellationToken.None);
 

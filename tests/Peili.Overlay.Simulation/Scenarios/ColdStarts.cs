@@ -12,7 +12,7 @@ internal static class ColdStarts
     /// <summary>Megabytes from which on a bound is one: what is small is there in a fraction of a second, most of it steps of 1 MiB.</summary>
     private const long Large = 1000;
 
-    /// <summary>An origin and the chain below it, in one zone. If upstream is as fast as the links, they need as long as one link.</summary>
+    /// <summary>An origin and its chain, in one zone. If upstream is as fast as the links, they need as long as one link.</summary>
     private const int Few = 10;
 
     /// <summary>All sizes, with a slow upstream and a fast one, and with a part of the nodes dying in the middle.</summary>
