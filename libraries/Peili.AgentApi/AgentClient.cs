@@ -66,6 +66,11 @@ public sealed class AgentClient : IDisposable
     public Task WatchAsync(IPEndPoint agent, WatchRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
+    /// <summary>Replaces the images that the agent is to stage. Its status tells how far they are.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    public Task StageAsync(IPEndPoint agent, StageRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.Stage, request, StageReply.Parser, cancellationToken);
+
     /// <inheritdoc/>
     public void Dispose() => _current?.Http.Dispose();
 

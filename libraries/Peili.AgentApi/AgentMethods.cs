@@ -21,13 +21,19 @@ public static class AgentMethods
     /// <summary>Of <see cref="WatchRequest"/>.</summary>
     public const string Watch = "/peili/v1/Watch";
 
+    /// <summary>Of <see cref="StageRequest"/>.</summary>
+    public const string Stage = "/peili/v1/Stage";
+
+    /// <summary>The most images of a <see cref="StageRequest"/>.</summary>
+    public const int MaxStagedImages = 1000;
+
     /// <summary>The content type of requests and replies.</summary>
     public const string ContentType = "application/x-protobuf";
 
     /// <summary>Of a request, in bytes.</summary>
     public const int MaxRequest = 4 * 1024;
 
-    /// <summary>Of a <see cref="WatchRequest"/>, in bytes: a thousand images.</summary>
+    /// <summary>Of a <see cref="WatchRequest"/> or a <see cref="StageRequest"/>, in bytes: a thousand images.</summary>
     public const int MaxWatchRequest = 512 * 1024;
 
     /// <summary>Of a reply, in bytes: a table of 60,000 members.</summary>
