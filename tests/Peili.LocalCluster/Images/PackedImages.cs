@@ -2,13 +2,18 @@ using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Images;
 
-/// <summary>Peili's own images, as scripts/build-images packs them from what make programs made.</summary>
+/// <summary>
+/// Peili's own images, as scripts/build-images packs them. After <c>make programs</c> and in <c>make test</c> they are those that users get.
+/// After <c>make build</c> they carry this machine's .NET, which saves the minutes of the native compiler.
+/// </summary>
 /// <param name="WhyNot">Why they cannot be had here, in one line, or null.</param>
 /// <param name="Archives">OCI archives, of the agent and of the operator.</param>
 public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives)
 {
     /// <summary>sysexits' EX_UNAVAILABLE: the script says so where Debian's packages cannot be had.</summary>
     private const int Unavailable = 69;
+
+    private static readonly string[] s_programs = ["peili-agent", "peili-operator"];
 
     /// <summary>That takes 15 s of processor, and the programs stay the same while this process runs.</summary>
     private static readonly Lazy<Task<PackedImages>> s_packed = new(PackOnceAsync);
@@ -19,19 +24,21 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
 
     private static async Task<PackedImages> PackOnceAsync()
     {
-        if (new FileInfo(Path.Combine(Checkout.Programs, "peili-agent")) is not { Exists: true, LinkTarget: null })
+        var areNative = s_programs.All(name => new FileInfo(Path.Combine(Checkout.Programs, name)) is { Exists: true, LinkTarget: null });
+        if (s_programs.FirstOrDefault(name => !File.Exists(Path.Combine(Checkout.Programs, name))) is { } missing)
         {
-            return new PackedImages("artifacts/bin has no native programs (make programs)", []);
+            return new PackedImages($"artifacts/bin has no {missing} (make build)", []);
         }
 
-        var folder = Checkout.PathOf("artifacts", "images");
-        var result = await Command.RunAsync(Checkout.PathOf("scripts", "build-images"), [folder], "", CancellationToken.None);
+        var folder = Checkout.PathOf("artifacts", areNative ? "images" : "quick-images");
+        var result = await Command.RunAsync(
+            Checkout.PathOf("scripts", "build-images"), areNative ? [folder] : ["--quick", folder], "", CancellationToken.None);
         if (result.ExitCode == Unavailable)
         {
             return new PackedImages(result.Error.Trim(), []);
         }
 
         result.OutputOrThrow("build-images");
-        return new PackedImages(null, [Path.Combine(folder, "peili-agent.tar"), Path.Combine(folder, "peili-operator.tar")]);
+        return new PackedImages(null, [.. s_programs.Select(name => Path.Combine(folder, $"{name}.tar"))]);
     }
 }
