@@ -38,9 +38,12 @@ internal static partial class ImageName
         }
 
         var slash = reference.IndexOf('/');
-        var named = slash > 0 && IsRegistry(reference[..slash])
-            ? reference
-            : $"{DefaultRegistry}/{(slash < 0 ? Official : string.Empty)}{reference}";
+        var (registry, path) = slash > 0 && IsRegistry(reference[..slash])
+            ? (reference[..slash], reference[(slash + 1)..])
+            : (DefaultRegistry, reference);
+        var named = registry is DefaultRegistry or $"index.{DefaultRegistry}"
+            ? $"{DefaultRegistry}/{(path.Contains('/') ? string.Empty : Official)}{path}"
+            : reference;
         return named.LastIndexOf(':') > named.LastIndexOf('/') ? named : $"{named}:{DefaultTag}";
     }
 
