@@ -36,6 +36,18 @@ public sealed record EffectiveConfiguration
     /// <summary>Why its CRI plugin would not load; null when it would.</summary>
     public required Setting<string>? CriRefusal { get; init; }
 
+    /// <summary>The image of every pod's sandbox container. A distribution may have built containerd with another default.</summary>
+    public string SandboxImage => Images.SandboxImage is { Length: > 0 } named ? named : Release switch
+    {
+        { Major: 1, Minor: < 6 } => "k8s.gcr.io/pause:3.5",
+        { Major: 1, Minor: 6, Patch: < 9 } => "k8s.gcr.io/pause:3.6",
+        { Major: 1, Minor: 6 } => "registry.k8s.io/pause:3.6",
+        { Major: 1 } => "registry.k8s.io/pause:3.8",
+        { Major: 2, Minor: < 2 } => "registry.k8s.io/pause:3.10",
+        { Major: 2, Minor: 2 } => "registry.k8s.io/pause:3.10.1",
+        _ => "registry.k8s.io/pause:3.10.2",
+    };
+
     /// <summary>Where the CRI plugin is switched off; null when it is not.</summary>
     public Setting<string>? CriDisabled => DisabledPlugins
         .Where(plugin => plugin.Value is PluginNames.CriVersion1 or PluginNames.Cri || (Release.Major >= 2 && plugin.Value is PluginNames.CriImages or PluginNames.CriRuntime))

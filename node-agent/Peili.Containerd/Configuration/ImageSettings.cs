@@ -24,6 +24,9 @@ public sealed record ImageSettings
     /// <summary>Who unpacks layers.</summary>
     public required Setting<string> Snapshotter { get; init; }
 
+    /// <summary>The image of every pod's sandbox container; null if the configuration leaves it to the release's default.</summary>
+    public string? SandboxImage { get; init; }
+
     /// <summary>The registries with a deprecated <c>registry.mirrors</c> table.</summary>
     public required IReadOnlyList<Setting<string>> Mirrors { get; init; }
 
@@ -71,10 +74,12 @@ public sealed record ImageSettings
     private const long DefaultConcurrentDownloads = 3;
 
     /// <summary>Reads the CRI plugin's table of version 1 and 2.</summary>
-    internal static ImageSettings FromCri(SettingTable? cri) => From(cri, cri?.Table("containerd"));
+    internal static ImageSettings FromCri(SettingTable? cri) =>
+        From(cri, cri?.Table("containerd")) with { SandboxImage = cri?.Text("sandbox_image").Value };
 
     /// <summary>Reads the images plugin's table of version 3 and newer.</summary>
-    internal static ImageSettings FromImages(SettingTable? images) => From(images, images);
+    internal static ImageSettings FromImages(SettingTable? images) =>
+        From(images, images) with { SandboxImage = images?.Table("pinned_images")?.Text("sandbox").Value };
 
     private static ImageSettings From(SettingTable? top, SettingTable? storage)
     {

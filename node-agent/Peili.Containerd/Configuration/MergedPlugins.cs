@@ -137,6 +137,7 @@ internal sealed class MergedPlugins
             images.Take(key, cri);
         }
 
+        images.TakeInto("pinned_images", "sandbox", cri, "sandbox_image");
         if (cri.Table("containerd") is { } containerd && containerd.Table("runtimes") is not null)
         {
             foreach (var key in (string[])["snapshotter", "disable_snapshot_annotations", "discard_unpacked_layers"])

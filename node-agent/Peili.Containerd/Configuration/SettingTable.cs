@@ -79,6 +79,17 @@ internal sealed class SettingTable
         }
     }
 
+    /// <summary>Moves an entry of another table into a sub-table of this one, under another key.</summary>
+    public void TakeInto(string table, string key, SettingTable from, string fromKey)
+    {
+        if (from._entries.Remove(fromKey, out var value))
+        {
+            var inner = Table(table) ?? new SettingTable();
+            inner._entries[key] = value;
+            _entries[table] = inner;
+        }
+    }
+
     public SettingTable? Table(string key) => _entries.GetValueOrDefault(key) as SettingTable;
 
     public Setting<string?> Text(string key) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Peili.Flavors;
 
 namespace Peili.NodeAgent.Checks;
@@ -25,6 +26,10 @@ internal sealed record CheckReport
 
     /// <summary>The folders that containerd reads hosts.toml files from, as its configuration has them.</summary>
     public required string ConfigPath { get; init; }
+
+    /// <summary>The sandbox image of containerd's configuration; null if that cannot be read.</summary>
+    [JsonIgnore]
+    public string? SandboxImage { get; init; }
 
     /// <summary>What was found, the worst first.</summary>
     public required IReadOnlyList<NodeFinding> Findings { get; init; }

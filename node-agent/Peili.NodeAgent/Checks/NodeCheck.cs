@@ -86,6 +86,7 @@ internal static class NodeCheck
             Socket = node.SocketPath,
             ConfigFiles = [.. configuration?.Files.Select(file => file.Path) ?? []],
             ConfigPath = node.Daemon?.Running?.ConfigPath ?? configuration?.Images.ConfigPath.Value ?? string.Empty,
+            SandboxImage = configuration?.SandboxImage,
             Findings = sorted,
         };
     }

@@ -50,6 +50,8 @@ public sealed class MergeAgainstContainerdTests : IDisposable
             read.Images.MaxConcurrentDownloads.Value.ShouldBe(top.Find("max_concurrent_downloads")!.AsInteger(), because);
             read.Images.DiscardUnpackedLayers.Value.ShouldBe(storage!.Find("discard_unpacked_layers")!.AsBoolean(), because);
             read.Images.Snapshotter.Value.ShouldBe(storage.Find("snapshotter")!.AsString(), because);
+            var sandbox = number.Major < 2 ? top.Find("sandbox_image") : top.Find("pinned_images", "sandbox");
+            read.SandboxImage.ShouldBe(sandbox!.AsString(), because);
             read.SharingPolicy.Value.ShouldBe(dump.Find("plugins", "io.containerd.metadata.v1.bolt", "content_sharing_policy")!.AsString(), because);
             if (read.Images.ConfigPath is { Source: { } source, Value: { Length: > 0 } path })
             {
@@ -123,6 +125,12 @@ public sealed class MergeAgainstContainerdTests : IDisposable
     private static void AppendPlugin(Random random, StringBuilder text, string name, string plugin, string storage)
     {
         text.Append(CultureInfo.InvariantCulture, $"[plugins.{plugin}]\n");
+        if (name != "b")
+        {
+            var key = storage.Length > 0 ? "sandbox_image" : "pinned_images.sandbox";
+            text.Append(CultureInfo.InvariantCulture, $"{key} = \"{name}/{key}\"\n");
+        }
+
         if (random.Next(3) == 0)
         {
             text.Append(CultureInfo.InvariantCulture, $"max_concurrent_downloads = {random.Next(1, 9)}\n");
