@@ -4,12 +4,18 @@ using System.Text.Json;
 namespace Peili.Containerd;
 
 /// <summary>Checks which parts of an image are in the content store for one architecture of Linux.</summary>
-/// <param name="store">The manifests and configs.</param>
+/// <param name="read">Returns a manifest or config; null if it is absent.</param>
 /// <param name="contains">Returns true if the namespace has a blob.</param>
 /// <param name="architecture">The architecture as OCI names it, such as <c>amd64</c>; null for any platform.</param>
-public sealed class PlatformContent(ContentStore store, Func<Digest, bool> contains, string? architecture)
+public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, bool> contains, string? architecture)
 {
     private const int MaxIndexDepth = 4;
+
+    /// <summary>Reads manifests and configs from a content store.</summary>
+    public PlatformContent(ContentStore store, Func<Digest, bool> contains, string? architecture)
+        : this(digest => store.TryReadBlob(digest, Manifest.MaxLength), contains, architecture)
+    {
+    }
 
     /// <summary>The architecture of this node, as OCI names it.</summary>
     public static string NodeArchitecture { get; } =
@@ -130,7 +136,7 @@ public sealed class PlatformContent(ContentStore store, Func<Digest, bool> conta
     {
         try
         {
-            return contains(digest) && store.TryReadBlob(digest, Manifest.MaxLength) is { } json ? JsonDocument.Parse(json) : null;
+            return contains(digest) && read(digest) is { } json ? JsonDocument.Parse(json) : null;
         }
         catch (JsonException)
         {

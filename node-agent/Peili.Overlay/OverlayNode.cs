@@ -136,6 +136,17 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
     }
 
+    /// <summary>Finds up to three more holders. A member that is asked directly may still be among the known ones.</summary>
+    /// <param name="key">A digest or a name's hash.</param>
+    /// <param name="known">Names of holders to leave out. Only the first eight count.</param>
+    /// <param name="cancellation">Ends the wait, not the lookup.</param>
+    public ValueTask<LookupResult> LookupMoreAsync(DirectoryKey key, IEnumerable<string> known, CancellationToken cancellation)
+    {
+        var ended = new TaskCompletionSource<LookupResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Lookup(key, ended.SetResult, isThorough: false, known);
+        return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
+    }
+
     /// <summary>
     /// A request to this peer failed. It is not offered again to this node until it answers a TCP probe; whether it is dead is for the
     /// members to find out.
@@ -324,11 +335,11 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    internal void Lookup(DirectoryKey key, Action<LookupResult> done, bool isThorough = false)
+    internal void Lookup(DirectoryKey key, Action<LookupResult> done, bool isThorough = false, IEnumerable<string>? except = null)
     {
         using (Enter())
         {
-            Core.Lookups.Begin(key, isThorough, done);
+            Core.Lookups.Begin(key, isThorough, done, except);
         }
     }
 

@@ -11,6 +11,7 @@ using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
+using Peili.NodeAgent.Operations.Copies;
 using Peili.NodeAgent.Operations.Page;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
@@ -146,6 +147,8 @@ internal static class AgentHost
         services.AddSingleton<StatusReport>();
         services.AddSingleton<ImageList>();
         services.AddSingleton<AgentPage>();
+        services.AddSingleton<OutageRules>();
+        services.AddSingleton<CopiesEndpoint>();
         services.AddSingleton<OperationsEndpoint>();
         services.AddSingleton<KeptLayers>();
         services.AddSingleton<LayerKeeper>();

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Operations.Copies;
 using Peili.NodeAgent.Operations.Page;
 using Peili.NodeAgent.Protocol;
 using Peili.Pages;
@@ -10,7 +11,8 @@ using Peili.Pages;
 namespace Peili.NodeAgent.Operations;
 
 /// <summary>Probes, status, metrics and the page, on loopback.</summary>
-internal sealed class OperationsEndpoint(Readiness readiness, StatusReport status, Holders holders, ProbeLog probes, AgentMetrics metrics, AgentPage page)
+internal sealed class OperationsEndpoint(
+    Readiness readiness, StatusReport status, Holders holders, CopiesEndpoint copies, ProbeLog probes, AgentMetrics metrics, AgentPage page)
 {
     public async Task HandleAsync(HttpContext http)
     {
@@ -37,6 +39,7 @@ internal sealed class OperationsEndpoint(Readiness readiness, StatusReport statu
                 http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(status.Read(), AgentStatusJson.Default.AgentStatus)),
             MetricsEndpoint.Path => metrics.ScrapeAsync(http),
             "/locate" => LocateAsync(http),
+            CopiesQuery.Path => CopiesAsync(http),
             "/probe" => WriteAsync(http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(Probe(http), ProbeReportJson.Default.ProbeReport)),
             "/images" => ImagesAsync(http),
             "/check" when page.Check is null => WriteAsync(http, HttpStatusCode.ServiceUnavailable, "text/plain", "the first check is still running\n"u8.ToArray()),
@@ -47,7 +50,8 @@ internal sealed class OperationsEndpoint(Readiness readiness, StatusReport statu
                 http,
                 HttpStatusCode.NotFound,
                 "text/plain",
-                "/ (a page), /livez, /readyz, /metrics, /status, /locate?ref=, /images?filter=&after=, /check, /events and /probe?id= are served here\n"u8.ToArray()),
+                ("/ (a page), /livez, /readyz, /metrics, /status, /locate?ref=, /copies?arch=&ref=, /images?filter=&after=, /check, "u8
+                    + "/events and /probe?id= are served here\n"u8).ToArray()),
         });
     }
 
@@ -60,6 +64,19 @@ internal sealed class OperationsEndpoint(Readiness readiness, StatusReport statu
         await (filter.Length > ImageList.MaxFilter
             ? WriteAsync(http, HttpStatusCode.BadRequest, "text/plain", Encoding.UTF8.GetBytes($"filter must have at most {ImageList.MaxFilter} characters\n"))
             : WriteAsync(http, HttpStatusCode.OK, "application/json", JsonSerializer.SerializeToUtf8Bytes(page.Images.Read(filter, after), PageJson.Default.ImagesReport)));
+    }
+
+    private async Task CopiesAsync(HttpContext http)
+    {
+        if (CopiesEndpoint.Parse(http.Request.Query) is not { } query)
+        {
+            await WriteAsync(http, HttpStatusCode.BadRequest, "text/plain", Encoding.UTF8.GetBytes(CopiesEndpoint.Usage));
+            return;
+        }
+
+        var report = await copies.ReadAsync(query, http.RequestAborted);
+        var json = JsonSerializer.SerializeToUtf8Bytes(report, CopiesJson.Default.CopiesReport);
+        await WriteAsync(http, HttpStatusCode.OK, "application/json", json);
     }
 
     private ProbeReport Probe(HttpContext http)

@@ -30,7 +30,7 @@ internal sealed class Lookups(
     /// <summary>Answers name the question: a member that was not asked cannot guess it.</summary>
     public NumberSource Numbers { get; } = new((uint)choice.Below(int.MaxValue));
 
-    public void Begin(DirectoryKey key, bool isThorough, Action<LookupResult> done)
+    public void Begin(DirectoryKey key, bool isThorough, Action<LookupResult> done, IEnumerable<string>? except = null)
     {
         counters.Lookups++;
         if (!local.IsActive || lookups.Count >= MostLookups)
@@ -41,10 +41,13 @@ internal sealed class Lookups(
 
         var number = Numbers.Next();
         var trackers = order.ForLookup(placement.Of(key.Slot));
-        var operation = new LookupOperation(key, trackers, isThorough, timers.Now, done) { Number = number };
+        var operation = new LookupOperation(key, trackers, isThorough, timers.Now, done) { Number = number, Skipped = SessionsOf(except) };
         lookups[number] = operation;
         AskNext(number, operation);
     }
+
+    private ulong[] SessionsOf(IEnumerable<string>? names) => names is null ? []
+        : [.. names.Select(view.FindLive).Where(member => member >= 0).Select(member => view[member].Session).Take(Limits.Avoided)];
 
     private void AskNext(uint number, LookupOperation operation)
     {
@@ -86,6 +89,11 @@ internal sealed class Lookups(
     private void Send(uint number, LookupOperation operation, int to)
     {
         var message = new Lookup { Number = number, Key = KeyBytes.Of(operation.Key) };
+        if (operation.Skipped.Count > 0)
+        {
+            message.Avoid.AddRange(operation.Skipped);
+        }
+
         if (!operation.IsThorough)
         {
             avoided.AddTo(message.Avoid);
@@ -119,7 +127,7 @@ internal sealed class Lookups(
     private void AnswerMyself(uint number, LookupOperation operation, int place)
     {
         Span<int> holders = stackalloc int[Limits.Candidates];
-        holders = holders[..tracker.ChooseHolders(operation.Key, view.Self, [], holders)];
+        holders = holders[..tracker.ChooseHolders(operation.Key, view.Self, [.. operation.Skipped], holders)];
         var found = new List<LookupCandidate>(Limits.Candidates);
         foreach (var holder in holders)
         {

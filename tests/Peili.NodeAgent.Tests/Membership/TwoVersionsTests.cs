@@ -1,5 +1,6 @@
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster;
+using Peili.NodeAgent.Tests.Copies;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Membership;
@@ -33,6 +34,17 @@ public sealed class TwoVersionsTests(Nodes nodes)
             async () => (answer = await RawClient.GetAsync(registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).Status == 200, "it is found");
         answer!.Body.ToArray().ShouldBe(nodes.Image.Blobs[nodes.Layer]);
         await Eventually.IsTrueAsync(async () => (await today.ReadStatusAsync()).Overlay.Members is [{ State: "alive", Name: "old" }], "it is met");
+    }
+
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task The_new_one_counts_the_copy_of_the_old_one(string version)
+    {
+        await using var today = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "new", []);
+        await using var old = await StartOldAsync(version, today, await nodes.HoldingAsync());
+
+        await today.WaitForCopiesAsync($"ref={nodes.Index.Name}", "None on old, only on old");
     }
 
     private static async Task<AgentExecutable> StartOldAsync(

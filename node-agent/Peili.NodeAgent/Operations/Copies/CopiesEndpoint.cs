@@ -1,0 +1,130 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Serving;
+using Peili.Overlay;
+
+namespace Peili.NodeAgent.Operations.Copies;
+
+/// <summary>Answers <c>/copies</c>, one request at a time. The work grows with the number of images, not with that of nodes.</summary>
+internal sealed class CopiesEndpoint(
+    AgentOptions options,
+    ClusterOverlay overlay,
+    OutageRules rules,
+    PeerClient shared,
+    LocalContent local,
+    LocalTags tags,
+    NodeChecker checker,
+    ImageStoreWatcher watcher,
+    TimeProvider time,
+    MutualTls? tls = null) : IDisposable
+{
+    private const int MaxArchitectureLength = 16;
+    private const int ConcurrentImages = 8;
+
+    /// <summary>Images that are not done by then are reported as unsure.</summary>
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
+
+    private readonly SemaphoreSlim _turn = new(1);
+
+    /// <summary>The body of the response to an invalid request.</summary>
+    public static string Usage =>
+        $"arch must be one architecture, such as amd64, and ref may name up to {CopiesQuery.MaxImages} images\n";
+
+    /// <summary>Reads a request; null if it is invalid. The architecture defaults to this node's.</summary>
+    public static CopiesQuery? Parse(IQueryCollection query)
+    {
+        var architecture = (string?)query["arch"] ?? PlatformContent.NodeArchitecture;
+        return architecture.Length is > 0 and <= MaxArchitectureLength
+            && architecture.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character))
+            && query["ref"].Count <= CopiesQuery.MaxImages
+                ? new CopiesQuery(architecture, Values("ref"), Values("without-node"), Values("without-zone"))
+                : null;
+
+        string[] Values(string name) => [.. query[name].OfType<string>()];
+    }
+
+    /// <summary>Rehearses the pull of each image.</summary>
+    public async Task<CopiesReport> ReadAsync(CopiesQuery query, CancellationToken cancellationToken)
+    {
+        var results = query.Images.Select(image => ImageCopies.Of(image, PullObstacle.Unsure)).ToArray();
+        using var bound = new CancellationTokenSource(s_deadline, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(bound.Token, cancellationToken);
+        try
+        {
+            await _turn.WaitAsync(either.Token);
+            try
+            {
+                await RehearseAsync(query, results, either.Token);
+            }
+            finally
+            {
+                _turn.Release();
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The remaining results stay unsure.
+        }
+
+        return new CopiesReport(FindSandboxImage(), results);
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    /// <summary>A node that runs pods has its sandbox image. If it lacks the configured one, containerd uses another.</summary>
+    private string? FindSandboxImage() =>
+        checker.Report?.SandboxImage is { } image && watcher.Current?.TryResolve(ImageName.SpellOut(image), out _) == true ? image : null;
+
+    private async Task RehearseAsync(CopiesQuery query, ImageCopies[] results, CancellationToken cancellationToken)
+    {
+        var node = await overlay.WaitForStartAsync(cancellationToken);
+        List<Source> others =
+        [
+            .. overlay.Others.Where(member => member.IsLive && member.Status != MemberStatus.Leaving)
+                .Select(member => new Source(member.Name, member.Zone, member.Address.ToEndPoint())),
+        ];
+        var search = new HolderSearch(node.LookupMoreAsync, new Source(options.NodeName, overlay.Zone, null), others, query);
+
+        // The shared client would keep idle connections to thousands of nodes.
+        using var own = search.IsSmallCluster ? null : new PeerClient(tls);
+        var client = new SourceClient(own ?? shared, local, tags, query.Architecture, time);
+        var next = -1;
+        await Task.WhenAll(Enumerable.Range(0, ConcurrentImages).Select(async _ =>
+        {
+            while (Interlocked.Increment(ref next) is var index && index < results.Length)
+            {
+                results[index] = await RehearseAsync(query.Images[index], query.Architecture, search, client, cancellationToken);
+            }
+        }));
+    }
+
+    private async Task<ImageCopies> RehearseAsync(
+        string image, string architecture, HolderSearch search, SourceClient client, CancellationToken cancellationToken)
+    {
+        if (ContentRequest.Parse(ImageName.SpellOut(image)) is not { Registry: not null } request)
+        {
+            return ImageCopies.Of(image, PullObstacle.InvalidName);
+        }
+
+        if (rules.CheckMirrored(request) is var unmirrored and not PullObstacle.None)
+        {
+            return ImageCopies.Of(image, unmirrored);
+        }
+
+        var result = await new PullRehearsal(image, request, architecture, search, client).RunAsync(cancellationToken);
+        PullObstacle[] obstacles =
+        [
+            Digest.TryParse(result.Digest, out var digest) ? rules.CheckMirrored(request.At(digest)) : PullObstacle.None,
+            rules.CheckResolution(request),
+            result.Obstacle,
+            rules.NeedsOtherImage(request) ? PullObstacle.RegistryNotProbed : PullObstacle.None,
+        ];
+        return result with { Obstacle = Array.Find(obstacles, obstacle => obstacle != PullObstacle.None) };
+    }
+}
