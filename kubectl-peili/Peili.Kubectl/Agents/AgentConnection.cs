@@ -19,21 +19,22 @@ internal sealed class AgentConnection : IAsyncDisposable
     private readonly PortForward _forward;
     private readonly HttpClient _http;
 
-    private AgentConnection(Agent agent, PortForward forward)
+    private AgentConnection(Agent agent, PortForward forward, TimeSpan timeout)
     {
         (_agent, _forward) = (agent, forward);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
         {
             BaseAddress = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{forward.LocalPort}")),
-            Timeout = s_timeout,
+            Timeout = timeout,
             MaxResponseContentBufferSize = MaxAnswer,
         };
     }
 
     /// <summary>Opens the way to an agent.</summary>
     /// <exception cref="AgentException">There is no way to it.</exception>
-    public static async Task<AgentConnection> OpenAsync(Installation installation, Agent agent, CancellationToken cancellationToken) =>
-        new(agent, await PortForward.OpenAsync(installation, agent.PodName, agent.Port, cancellationToken));
+    public static async Task<AgentConnection> OpenAsync(
+        Installation installation, Agent agent, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
+        new(agent, await PortForward.OpenAsync(installation, agent.PodName, agent.Port, cancellationToken), timeout ?? s_timeout);
 
     /// <summary>Reads an answer.</summary>
     /// <exception cref="AgentException">It does not answer, or refuses.</exception>
@@ -48,7 +49,7 @@ internal sealed class AgentConnection : IAsyncDisposable
             {
                 HttpStatusCode.OK => body,
                 HttpStatusCode.BadRequest => throw new UsageException(Encoding.UTF8.GetString(body).Trim()),
-                var code => throw new AgentException($"the agent of node {_agent.Node} answered {pathAndQuery} with HTTP status {(int)code}: {Encoding.UTF8.GetString(body.AsSpan(0, Math.Min(body.Length, 200))).Trim()}"),
+                var code => throw new AgentException($"the agent of node {_agent.Node} answered {PathOf(pathAndQuery)} with HTTP status {(int)code}: {Encoding.UTF8.GetString(body.AsSpan(0, Math.Min(body.Length, 200))).Trim()}"),
             };
         }
         catch (HttpRequestException exception)
@@ -57,7 +58,7 @@ internal sealed class AgentConnection : IAsyncDisposable
         }
         catch (TaskCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new AgentException($"the agent of node {_agent.Node} (pod {_agent.PodName}) did not answer within {s_timeout.TotalSeconds:0} s", exception);
+            throw new AgentException($"the agent of node {_agent.Node} (pod {_agent.PodName}) did not answer within {_http.Timeout.TotalSeconds:0} s", exception);
         }
     }
 
@@ -74,7 +75,7 @@ internal sealed class AgentConnection : IAsyncDisposable
         }
         catch (JsonException exception)
         {
-            throw new AgentException($"the agent of node {_agent.Node} has another version than this plugin ({PluginVersion.Current}), which cannot read its response to {pathAndQuery}: {exception.Message}", exception);
+            throw new AgentException($"the agent of node {_agent.Node} has another version than this plugin ({PluginVersion.Current}), which cannot read its response to {PathOf(pathAndQuery)}: {exception.Message}", exception);
         }
     }
 
@@ -83,4 +84,7 @@ internal sealed class AgentConnection : IAsyncDisposable
         _http.Dispose();
         return _forward.DisposeAsync();
     }
+
+    /// <summary>A query can have kilobytes.</summary>
+    private static string PathOf(string pathAndQuery) => pathAndQuery.Split('?')[0];
 }

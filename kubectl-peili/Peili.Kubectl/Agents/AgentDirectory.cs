@@ -23,7 +23,8 @@ internal static class AgentDirectory
     /// <summary>Asks a ready agent, and another one where that fails.</summary>
     /// <exception cref="AgentException">None is ready, or none of those that were tried answered.</exception>
     public static async Task<T> AskAnyAsync<T>(
-        Installation installation, IEnumerable<Agent> agents, Progress progress, Func<AgentConnection, Task<T>> ask, CancellationToken cancellationToken)
+        Installation installation, IEnumerable<Agent> agents, Progress progress, Func<AgentConnection, Task<T>> ask,
+        CancellationToken cancellationToken, TimeSpan? timeout = null)
     {
         var failures = new List<string>();
         foreach (var agent in agents.Where(agent => agent.Pod.IsReady).Take(Attempts))
@@ -31,7 +32,7 @@ internal static class AgentDirectory
             progress.Say($"querying the agent of node {agent.Node}");
             try
             {
-                await using var connection = await AgentConnection.OpenAsync(installation, agent, cancellationToken);
+                await using var connection = await AgentConnection.OpenAsync(installation, agent, cancellationToken, timeout);
                 return await ask(connection);
             }
             catch (AgentException exception)

@@ -25,6 +25,9 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
 
     public string Namespace => inNamespace;
 
+    /// <summary>The namespace of the kubeconfig's context.</summary>
+    public string ContextNamespace { get; init; } = "default";
+
     public IReadOnlyList<string> KubectlArguments => kubectl;
 
     /// <summary>The RegistryMirrors, by name.</summary>

@@ -10,6 +10,9 @@ namespace Peili.Kubectl.Commands;
 /// <summary>The options that every command has, named and meant as kubectl's are.</summary>
 internal static class ClusterOptions
 {
+    /// <summary>The namespace of an installation with default settings.</summary>
+    public const string DefaultNamespace = "peili-system";
+
     private static readonly Option<string?> s_kubeConfig = new("--kubeconfig")
     {
         Description = "kubeconfig file (default: KUBECONFIG, else ~/.kube/config).",
@@ -24,12 +27,12 @@ internal static class ClusterOptions
         Recursive = true,
     };
 
-    private static readonly Option<string> s_namespace = new("--namespace", "-n")
+    private static readonly Option<string?> s_namespace = new("--namespace", "-n")
     {
-        Description = "Namespace of the installation.",
+        Description = $"Namespace of the installation (default: {DefaultNamespace}). "
+            + "For coverage: namespace of the workloads (default: that of the context).",
         HelpName = "NAME",
         Recursive = true,
-        DefaultValueFactory = _ => "peili-system",
     };
 
     private static readonly Option<TimeSpan> s_timeout = new("--request-timeout")
@@ -56,8 +59,9 @@ internal static class ClusterOptions
     /// <summary>The installation that the options name. Nothing is asked yet.</summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="longest">A bound of requests that is tighter than the one that the options name; null for none.</param>
+    /// <param name="inNamespace">The installation's namespace, if <c>--namespace</c> means another one.</param>
     /// <exception cref="KubeConfigException">The kubeconfig or its context is missing or wrong.</exception>
-    public static Installation Connect(ParseResult parsed, TimeSpan? longest = null)
+    public static Installation Connect(ParseResult parsed, TimeSpan? longest = null, string? inNamespace = null)
     {
         var (file, context, timeout) = (parsed.GetValue(s_kubeConfig), parsed.GetValue(s_context), parsed.GetValue(s_timeout));
         var configuration = file is null
@@ -68,9 +72,15 @@ internal static class ClusterOptions
         return new Installation(
             new ApiClient(configuration, options with { Timeout = longest < timeout ? longest.Value : timeout }),
             new Uri(configuration.Host),
-            parsed.GetRequiredValue(s_namespace),
-            [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }]);
+            inNamespace ?? NamespaceOf(parsed) ?? DefaultNamespace,
+            [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }])
+        {
+            ContextNamespace = configuration.Namespace,
+        };
     }
+
+    /// <summary>Returns the value of <c>--namespace</c>; null if it is unset or empty.</summary>
+    public static string? NamespaceOf(ParseResult parsed) => parsed.GetValue(s_namespace) is { Length: > 0 } name ? name : null;
 
     private static IEnumerable<string> ContextNames(string? file) => (file is null ? KubeConfig.LoadDefault() : KubeConfig.Load(file))?.ContextNames ?? [];
 }

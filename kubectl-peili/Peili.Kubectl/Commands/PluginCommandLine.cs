@@ -66,6 +66,7 @@ internal static class PluginCommandLine
             CheckCommand.Create(),
             LocateCommand.Create(),
             PullsCommand.Create(),
+            CoverageCommand.Create(),
             BundleCommand.Create(),
             version,
         };

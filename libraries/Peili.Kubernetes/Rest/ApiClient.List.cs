@@ -15,11 +15,13 @@ public sealed partial class ApiClient
         where T : ApiObject =>
         ListAsync(kind, options, static item => item, cancellationToken);
 
+    /// <summary>Reads all objects of a kind, and keeps only a part of each.</summary>
     /// <param name="kind">Their kind.</param>
     /// <param name="options">Which objects.</param>
     /// <param name="trim">What is kept of each, page by page: whole, thousands of them are a heap of their own.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    internal async Task<ResourceList<T>> ListAsync<T>(ResourceKind<T> kind, ListOptions options, Func<T, T> trim, CancellationToken cancellationToken)
+    public async Task<ResourceList<T>> ListAsync<T>(
+        ResourceKind<T> kind, ListOptions options, Func<T, T> trim, CancellationToken cancellationToken)
         where T : ApiObject
     {
         ArgumentNullException.ThrowIfNull(options);

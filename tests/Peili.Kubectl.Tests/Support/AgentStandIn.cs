@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Operations;
+using Peili.NodeAgent.Operations.Copies;
 
 namespace Peili.Kubectl.Tests.Support;
 
@@ -16,7 +17,8 @@ internal sealed class AgentStandIn : IDisposable
     private readonly HttpListener _listener = new();
     private readonly int _port;
 
-    public AgentStandIn(LocateReport? located = null, CheckReport? checkedNow = null, AgentStatus? status = null)
+    public AgentStandIn(
+        LocateReport? located = null, CheckReport? checkedNow = null, AgentStatus? status = null, CopiesReport? copies = null)
     {
         using (var probe = new TcpListener(IPAddress.Loopback, 0))
         {
@@ -26,7 +28,7 @@ internal sealed class AgentStandIn : IDisposable
 
         _listener.Prefixes.Add($"http://127.0.0.1:{_port}/");
         _listener.Start();
-        _ = ServeAsync(located, checkedNow, status);
+        _ = ServeAsync(located, checkedNow, status, copies);
     }
 
     /// <summary>Where the kubectl is that forwards to this agent, whatever pod it is told.</summary>
@@ -62,7 +64,7 @@ internal sealed class AgentStandIn : IDisposable
         Directory.Delete(Folder, recursive: true);
     }
 
-    private async Task ServeAsync(LocateReport? located, CheckReport? checkedNow, AgentStatus? status)
+    private async Task ServeAsync(LocateReport? located, CheckReport? checkedNow, AgentStatus? status, CopiesReport? copies)
     {
         while (_listener.IsListening)
         {
@@ -81,6 +83,7 @@ internal sealed class AgentStandIn : IDisposable
             {
                 "/locate" when located is not null => JsonSerializer.Serialize(located, AgentStatusJson.Default.LocateReport),
                 "/check" when checkedNow is not null => JsonSerializer.Serialize(checkedNow, CheckReportJson.Default.CheckReport),
+                "/copies" when copies is not null => JsonSerializer.Serialize(copies, CopiesJson.Default.CopiesReport),
                 "/metrics" => "# TYPE peili_agent_ready gauge\npeili_agent_ready 1\n",
                 "/status" when status is not null => JsonSerializer.Serialize(status, AgentStatusJson.Default.AgentStatus),
                 "/status" => """{"nodeName": "node-a", "registryToken": "MARKER-status"}""",

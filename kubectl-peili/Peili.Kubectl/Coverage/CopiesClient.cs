@@ -1,0 +1,90 @@
+using Peili.Crds;
+using Peili.Kubectl.Agents;
+using Peili.Kubectl.Api;
+using Peili.NodeAgent.Operations.Copies;
+using Peili.Operator.Resources;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>Has one agent of a pool rehearse the pulls of images.</summary>
+internal sealed class CopiesClient(
+    Installation installation,
+    IReadOnlyList<Agent> agents,
+    IReadOnlyList<Node> nodes,
+    IReadOnlyList<NodeMirrorStatus> statuses,
+    Exclusions exclusions,
+    Progress progress)
+{
+    /// <summary>An agent answers one request at a time. A second one hides the round trip through the API server.</summary>
+    private const int ConcurrentRequests = 2;
+
+    /// <summary>Longer than an agent's own deadline.</summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+    private static readonly Version s_firstRelease = new(0, 3, 0);
+
+    /// <summary>Returns true if a node's agent is of a release without <c>/copies</c>.</summary>
+    public static bool IsOlder(NodeMirrorStatus node) =>
+        Version.TryParse(node.Status?.Agent?.Version.Split('-', '+')[0], out var version) && version < s_firstRelease;
+
+    /// <summary>Asks for the images of each architecture, and for the sandbox image on each.</summary>
+    public async Task<PoolAnswer> AskAsync(
+        AgentPool pool, IReadOnlyDictionary<string, HashSet<string>> images, CancellationToken cancellationToken)
+    {
+        var older = statuses.Where(IsOlder).Select(status => status.Metadata.Name).ToHashSet(StringComparer.Ordinal);
+        var excluded = nodes.Where(exclusions.Contains).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
+        var members = agents.Where(agent => agent.Pod.Metadata.Labels is { } labels
+            && labels.GetValueOrDefault(Node.MirrorLabel) == pool.Mirror
+            && labels.GetValueOrDefault(Node.FlavorLabel) == pool.Flavor).ToList();
+        try
+        {
+            if (members.Count > 0 && members.TrueForAll(agent => older.Contains(agent.Node)))
+            {
+                throw new AgentException(
+                    $"all agents of RegistryMirror {pool.Mirror} are older than {s_firstRelease}: upgrade one of them");
+            }
+
+            // The directory lists the holders in the zone of the asking agent first.
+            var candidates = members.Where(agent => !older.Contains(agent.Node)).OrderBy(agent => excluded.Contains(agent.Node));
+            return await AgentDirectory.AskAnyAsync(
+                installation, candidates, progress, connection => AskAsync(connection, images, cancellationToken), cancellationToken,
+                s_timeout);
+        }
+        catch (AgentException exception)
+        {
+            return new PoolAnswer(new Dictionary<(string, string), ImageCopies>(), null, exception.Message);
+        }
+    }
+
+    private async Task<PoolAnswer> AskAsync(
+        AgentConnection connection, IReadOnlyDictionary<string, HashSet<string>> images, CancellationToken cancellationToken)
+    {
+        var sandbox = (await connection.GetAsync(CopiesQuery.Path, CopiesJson.Default.CopiesReport, cancellationToken)).Answer.SandboxImage;
+        var results = new Dictionary<(string Architecture, string Image), ImageCopies>();
+        foreach (var (architecture, wanted) in images)
+        {
+            var names = wanted.Append(sandbox).OfType<string>().Distinct(StringComparer.Ordinal).ToLookup(CopiesQuery.Fits);
+            foreach (var name in names[false])
+            {
+                results[(architecture, name)] = ImageCopies.Of(name, PullObstacle.InvalidName);
+            }
+
+            var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentRequests, CancellationToken = cancellationToken };
+            await Parallel.ForEachAsync(exclusions.ToQuery(architecture, [.. names[true]]).ToRequests(), parallel, async (request, token) =>
+            {
+                var (_, report) = await connection.GetAsync(request, CopiesJson.Default.CopiesReport, token);
+                lock (results)
+                {
+                    foreach (var image in report.Images)
+                    {
+                        results[(architecture, image.Image)] = image;
+                    }
+
+                    progress.Say($"checked {results.Count} images");
+                }
+            });
+        }
+
+        return new PoolAnswer(results, sandbox);
+    }
+}

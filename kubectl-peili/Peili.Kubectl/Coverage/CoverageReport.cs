@@ -1,0 +1,7 @@
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>The output of <c>kubectl peili coverage</c>.</summary>
+/// <param name="Workloads">The workloads, and the sandbox image under the kind Sandbox.</param>
+/// <param name="Unread">The parts of the cluster that could not be read, with the reason.</param>
+/// <param name="Notes">Assumptions and limits of this prediction.</param>
+internal sealed record CoverageReport(IReadOnlyList<WorkloadCoverage> Workloads, IReadOnlyList<string> Unread, IReadOnlyList<string> Notes);

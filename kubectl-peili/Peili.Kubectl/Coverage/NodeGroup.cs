@@ -1,0 +1,14 @@
+using Peili.Operator.Resources;
+
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>Nodes on which a pull in an outage has the same result.</summary>
+/// <param name="OperatingSystem">Their operating system.</param>
+/// <param name="Architecture">Their architecture.</param>
+/// <param name="Pool">Their agents; null if they do not pull from peers.</param>
+/// <param name="WhyNot">The reason why they do not; otherwise null.</param>
+/// <param name="Nodes">The nodes; none if the group is only assumed.</param>
+internal sealed record NodeGroup(string OperatingSystem, string Architecture, AgentPool? Pool, string? WhyNot, IReadOnlyList<Node> Nodes)
+{
+    public string Platform => $"{OperatingSystem}/{Architecture}";
+}

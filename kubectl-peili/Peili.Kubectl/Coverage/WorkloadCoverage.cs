@@ -1,0 +1,5 @@
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>The prediction for a workload. Its verdict is the worst of its images.</summary>
+internal sealed record WorkloadCoverage(
+    string Namespace, string Kind, string Name, CoverageVerdict Verdict, IReadOnlyList<ImageCoverage> Images);

@@ -1,0 +1,151 @@
+using System.Text.Json.Nodes;
+using Peili.Containerd.Tests.Support;
+using Peili.Kubectl.Tests.Support;
+using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
+using Peili.NodeAgent.Operations.Copies;
+
+namespace Peili.Kubectl.Tests.Cluster;
+
+/// <summary><c>kubectl peili coverage</c> on a real API server. Peili.Operator.Tests compares its predictions with real pods.</summary>
+[Collection(nameof(Scene))]
+public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
+{
+    private const string Objects =
+        """
+        apiVersion: v1
+        kind: Namespace
+        metadata: {name: shop}
+        ---
+        apiVersion: v1
+        kind: Node
+        metadata: {name: node-a, labels: {peili.dev/mirror: default, peili.dev/flavor: kubeadm, topology.kubernetes.io/zone: eu-1}}
+        ---
+        apiVersion: v1
+        kind: Node
+        metadata: {name: node-c, labels: {topology.kubernetes.io/zone: eu-2}}
+        spec: {taints: [{key: other, effect: NoSchedule}]}
+        ---
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web, namespace: shop, labels: {tier: web}}
+        spec:
+          replicas: 0
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec: {initContainers: [{name: init, image: "single:1"}], containers: [{name: web, image: "web:1"}]}
+        ---
+        apiVersion: v1
+        kind: ReplicationController
+        metadata: {name: report, namespace: shop}
+        spec:
+          replicas: 0
+          template:
+            metadata: {labels: {app: report}}
+            spec: {containers: [{name: report, image: "absent:1"}]}
+        """;
+
+    private static readonly ImageCopy[] s_copies = [new("node-a", "eu-1"), new("node-c", "eu-2")];
+
+    private static readonly CopiesReport s_report = new(
+        "pause:3",
+        [
+            ImageCopies.Of("pause:3", PullObstacle.None) with { Digest = "sha256:0", Copies = s_copies, IsSample = true },
+            ImageCopies.Of("web:1", PullObstacle.None) with { Digest = "sha256:1", Copies = s_copies },
+            ImageCopies.Of("single:1", PullObstacle.None) with { Digest = "sha256:2", Copies = s_copies[..1], OnlyOn = "node-a" },
+            ImageCopies.Of("absent:1", PullObstacle.NoHolder),
+        ]);
+
+    private readonly Scene _scene;
+
+    public CoverageTests(Scene scene)
+    {
+        Assert.SkipWhen(ControlPlanePrograms.WhyNot is not null, ControlPlanePrograms.WhyNot ?? "");
+        _scene = scene;
+    }
+
+    public async ValueTask InitializeAsync() => await KubectlAsync(Objects, "apply", "--validate=false", "-f", "-");
+
+    public async ValueTask DisposeAsync() => await KubectlAsync("", "delete", "node", "node-a", "node-c");
+
+    [Fact]
+    public async Task The_table_has_copies_zones_verdicts_and_remedies()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+
+        var all = await RunAsync(agent, "-n", "shop", "--without-zone", "eu-2");
+        var web = await RunAsync(agent, "-A", "-l", "tier=web", "-o", "json");
+        var strict = await RunAsync(agent, "-n", "shop", "-l", "tier=web", "--strict", "--wrong");
+
+        all.Output.ShouldMatch(@"- +sandbox/default.kubeadm +pause:3 +linux/amd64 +2\+ +eu-1,eu-2 +Safe");
+        all.Output.ShouldMatch(@"shop +deployment/web +single:1 +linux/amd64 +1 +eu-1 +OneCopy");
+        all.Output.ShouldContain("Incomplete\n  absent:1: no node has it\n  What to do: List the image in an ImageSet");
+        all.Output.ShouldContain("1 of 2 workloads could start");
+        all.Output.ShouldContain("1 nodes run agents before 0.3.0");
+        agent.Questions.ShouldContain(question => question.Contains("without-zone=eu-2&ref=", StringComparison.Ordinal));
+        JsonNode.Parse(web.Output)!["workloads"]!.AsArray().Select(workload => $"{workload!["kind"]} {workload["verdict"]}")
+            .ShouldBe(["Sandbox Safe", "Deployment OneCopy"]);
+        strict.Output.ShouldNotContain("web:1");
+        (all.ExitCode, web.ExitCode, strict.ExitCode).ShouldBe((1, 0, 1));
+    }
+
+    [Fact]
+    public async Task Without_an_answering_agent_the_verdicts_are_unknown()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding(broken: "agent-b");
+
+        var result = await RunAsync(agent, "-n", "shop");
+
+        result.Output.ShouldMatch(@"deployment/web +web:1 +linux/amd64 +- +- +Unknown");
+        result.Output.ShouldContain("kubectl port-forward to pod agent-b ended");
+        result.ExitCode.ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Kinds_that_the_user_may_not_list_are_named()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+        await KubectlAsync(
+            """
+            apiVersion: rbac.authorization.k8s.io/v1
+            kind: ClusterRole
+            metadata: {name: without-controllers}
+            rules:
+            - {apiGroups: [apps, batch, peili.dev], resources: ["*"], verbs: [list]}
+            - {apiGroups: [""], resources: [nodes, pods], verbs: [list]}
+            """,
+            "apply", "--validate=false", "-f", "-");
+        var user = await _scene.KubeConfigOfAsync("developer", "without-controllers");
+
+        CommandResult? result = null;
+        await Eventually.IsTrueAsync(
+            async () => (result = await Plugin.RunAsync(user, agent.Folder, "peili", "coverage", "-n", "shop")).Output.Length > 0,
+            "the role applies");
+
+        result!.Output.ShouldContain("replicationcontrollers is forbidden");
+        result.Output.ShouldContain("1 of 1 workloads could start");
+        result.ExitCode.ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData("--without-node: the cluster has no node \"Node-A\"", "--without-node", "node-c, Node-A")]
+    [InlineData("--without-zone: the cluster has no zone \"\"", "--without-zone", "eu-1,")]
+    [InlineData("leave no node", "--without-zone", "eu-1", "--without-node", "node-c")]
+    [InlineData("--selector is invalid", "-l", "a=(b")]
+    public async Task Invalid_options_are_refused(string message, params string[] arguments)
+    {
+        var result = await Plugin.RunAsync(_scene.KubeConfig, null, ["peili", "coverage", .. arguments]);
+
+        result.Error.ShouldContain(message);
+        result.ExitCode.ShouldBe(64);
+    }
+
+    private Task<CommandResult> RunAsync(AgentStandIn agent, params string[] arguments) =>
+        Plugin.RunAsync(_scene.KubeConfig, agent.Folder, ["peili", "coverage", .. arguments]);
+
+    private async Task KubectlAsync(string input, params string[] arguments) =>
+        (await Command.RunAsync(
+            KubernetesCluster.OldKubectl, [$"--kubeconfig={_scene.KubeConfig}", .. arguments], input, CancellationToken.None))
+        .OutputOrThrow("kubectl");
+}
