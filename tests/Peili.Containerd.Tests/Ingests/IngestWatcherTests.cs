@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Microsoft.Extensions.Time.Testing;
 using Microsoft.Win32.SafeHandles;
 using Peili.Containerd.Files;
 using Peili.Containerd.Ingests;
@@ -267,7 +268,7 @@ public sealed class IngestWatcherTests : IngestTest
     [Fact]
     public async Task Without_growth_it_stalls_and_with_growth_it_goes_on()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var watched = Watch(new IngestWatcherOptions { TimeProvider = clock });
         var ingest = Open();
         ingest.Write(600);
@@ -291,7 +292,7 @@ public sealed class IngestWatcherTests : IngestTest
     [Fact]
     public async Task What_has_all_its_bytes_does_not_stall_while_a_slow_disk_writes_them()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var watched = Watch(new IngestWatcherOptions { TimeProvider = clock });
         var ingest = Open();
         ingest.Write(1000);
@@ -311,7 +312,7 @@ public sealed class IngestWatcherTests : IngestTest
     [Fact]
     public async Task What_containerd_first_has_to_hash_stalls_later_and_what_has_no_byte_yet_never()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var ingest = Open();
         ingest.Write(600);
         var watched = Watch(new IngestWatcherOptions { TimeProvider = clock, HashedPerSecond = 10 });
@@ -332,7 +333,7 @@ public sealed class IngestWatcherTests : IngestTest
     [Fact]
     public async Task When_containerd_dies_what_it_was_receiving_is_released()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var watched = Watch(new IngestWatcherOptions { TimeProvider = clock });
         var ingest = Open();
         ingest.Write(600);
@@ -390,7 +391,7 @@ public sealed class IngestWatcherTests : IngestTest
     [Fact]
     public async Task More_than_the_bound_are_not_followed()
     {
-        var watched = Watch(new IngestWatcherOptions { MaxIngests = 2, TimeProvider = new StandingClock() });
+        var watched = Watch(new IngestWatcherOptions { MaxIngests = 2, TimeProvider = new FakeTimeProvider() });
         var ingests = new[] { Open(), Open() };
         ingests.ShouldAllBe(ingest => watched.Find(ingest.Digest) != null);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Files;
 using Peili.Containerd.Ingests;
 
@@ -14,7 +15,7 @@ internal sealed class WatchedIngests : IDisposable
     public WatchedIngests(ContentStore store, IngestWatcherOptions? options = null, Inotify? inotify = null) => _watcher = new IngestWatcher(
         store,
         "k8s.io",
-        options ?? new IngestWatcherOptions { TimeProvider = new StandingClock() },
+        options ?? new IngestWatcherOptions { TimeProvider = new FakeTimeProvider() },
         (blob, state) => _told.Enqueue((blob.Digest, state)),
         NullLogger<IngestWatcher>.Instance,
         inotify ?? new Inotify());

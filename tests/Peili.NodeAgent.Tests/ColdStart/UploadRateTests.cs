@@ -1,5 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Serving;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
@@ -9,7 +9,7 @@ public sealed class UploadRateTests
     private const long Rate = 1_000_000;
     private static readonly TimeSpan s_burst = TimeSpan.FromMilliseconds(100);
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     /// <summary>Rule: without the option nothing waits.</summary>
     [Fact]

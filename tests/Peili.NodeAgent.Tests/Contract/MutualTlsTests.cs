@@ -7,6 +7,7 @@ using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi.Security;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
@@ -132,7 +133,7 @@ public sealed class MutualTlsTests : IDisposable
     [Fact]
     public async Task One_member_has_so_many_connections_at_most()
     {
-        var (connections, credentials) = CreateConnections(new ManualTimeProvider());
+        var (connections, credentials) = CreateConnections(new FakeTimeProvider());
         var own = Enumerable.Range(0, ProvenConnections.MostOfOneAddress + 1).Select(_ => From("10.0.0.1")).ToArray();
         var other = From("10.0.0.2");
         foreach (var connection in (ConnectionContext[])[.. own, other])
@@ -147,7 +148,7 @@ public sealed class MutualTlsTests : IDisposable
     [Fact]
     public async Task No_connection_lives_longer_than_an_hour()
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var (connections, credentials) = CreateConnections(time);
         await using var connection = From("10.0.0.1");
         connections.Add(connection, new PeerCertificate(credentials, credentials.Certificate.RawData, []));

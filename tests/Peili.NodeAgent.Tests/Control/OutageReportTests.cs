@@ -1,6 +1,6 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Operations;
-using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Control;
@@ -16,7 +16,7 @@ public sealed class OutageReportTests
     [InlineData(5000, 2)]
     public void Flapping_registry_is_announced_less_often_in_a_large_cluster(int members, int announcements)
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var damper = new OutageDamper(time);
         damper.TryAnnounce([s_up], () => members).ShouldBeFalse();
 

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
@@ -136,7 +137,7 @@ public sealed class HostsGuardTests : IDisposable
         int Revisions(HostsWishes wishes)
         {
             using var directory = new TestDirectory();
-            var time = new ManualTimeProvider();
+            var time = new FakeTimeProvider();
             var options = TestOptions.Default with
             {
                 HostsDirectory = directory.PathOf("certs.d"),

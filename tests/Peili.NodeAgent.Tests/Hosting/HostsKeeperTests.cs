@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
@@ -80,9 +81,9 @@ public sealed class HostsKeeperTests : IDisposable
         Written.ShouldBe(before);
     }
 
-    private (HostsKeeper Keeper, ManualTimeProvider Time) Start(Func<AgentOptions, AgentOptions>? change = null)
+    private (HostsKeeper Keeper, FakeTimeProvider Time) Start(Func<AgentOptions, AgentOptions>? change = null)
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var options = TestOptions.Default with { HostsDirectory = _directory.PathOf("certs.d"), StatePath = _directory.PathOf("state"), RegistryAddress = new(System.Net.IPAddress.Loopback, 29950) };
         options = change?.Invoke(options) ?? options;
         return (AgentHost.Build(options, services => services.AddSingleton<TimeProvider>(time)).Services.GetRequiredService<HostsKeeper>(), time);

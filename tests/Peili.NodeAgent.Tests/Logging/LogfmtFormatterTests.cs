@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Hosting;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Logging;
 
@@ -59,7 +59,7 @@ public sealed class LogfmtFormatterTests
         using var writer = new StringWriter();
         var entry = new LogEntry<IReadOnlyList<KeyValuePair<string, object?>>>(
             level, "Peili.NodeAgent.Peers.PeerHealth", default, state, exception, static (_, _) => "the message");
-        new LogfmtFormatter(new ManualTimeProvider()).Write(entry, null, writer);
+        new LogfmtFormatter(new FakeTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))).Write(entry, null, writer);
         return writer.ToString();
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
@@ -9,7 +10,7 @@ namespace Peili.NodeAgent.Tests.Membership;
 /// <summary>Bodies that do not come, with a clock that stands still.</summary>
 public sealed class BulkReadingTests(Nodes nodes)
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public async Task A_body_that_does_not_come_is_let_go_after_ten_seconds()

@@ -1,5 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Tests.Support;
 using Peili.Overlay;
 
 namespace Peili.NodeAgent.Tests.Membership;
@@ -9,7 +9,7 @@ public sealed class PatientLookupTests
     private static readonly LookupResult s_unsure = new(LookupOutcome.Unsure, []);
     private static readonly LookupResult s_found = new(LookupOutcome.Found, [new LookupCandidate("a", default, "")]);
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private int _asked;
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Tests.Support;
@@ -12,7 +13,7 @@ public sealed class PeerHealthTests
     private static readonly Peer s_peer = FixedLocator.PeerAt(IPEndPoint.Parse("192.0.2.1:29951"));
     private static readonly Peer s_other = FixedLocator.PeerAt(IPEndPoint.Parse("192.0.2.2:29951"));
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly FixedLocator _locator = new();
     private readonly PeerHealth _health;
 

@@ -1,8 +1,8 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
-using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Pulls;
@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Tests.Pulls;
 /// <summary>The promise on virtual time: a faulty peer costs at most 1.2 times plus 2 s, and a live origin is waited for.</summary>
 public sealed class FetchPolicyTests
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly FetchPolicy _policy = new(new RelayOptions());
     private readonly Pull _pull;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
@@ -9,7 +10,7 @@ namespace Peili.NodeAgent.Tests.Pulls;
 
 public sealed class PullTableTests : IDisposable
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly CapturedLog _log = new();
     private readonly HealthWithoutCri _upstream;
     private readonly PullTable _pulls;

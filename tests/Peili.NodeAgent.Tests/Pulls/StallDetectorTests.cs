@@ -1,6 +1,6 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Pulls;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Pulls;
 
@@ -9,7 +9,7 @@ public sealed class StallDetectorTests
     private const int Downloads = 3;
     private const int MaxSeconds = 60;
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly StallDetector _stalls;
     private readonly DownloadProgress _download;
 

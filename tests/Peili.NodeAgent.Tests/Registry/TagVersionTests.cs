@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
@@ -63,7 +64,7 @@ public sealed class TagVersionTests : IDisposable
     public void A_pull_in_an_outage_keeps_the_time_of_its_source_until_the_registry_answers_again()
     {
         const string Name = "registry.test/app:1";
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         var source = Version(1, ImageCompleteness.Complete, 10);
         AdoptedTags Start() => new(TestOptions.Default with { StatePath = _root.Path }, time, NullLogger<AdoptedTags>.Instance);
         Start().Add(Name, source);

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
@@ -16,7 +17,7 @@ namespace Peili.NodeAgent.Tests.Transfers;
 public sealed class LocalSenderTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _store = Directory.CreateTempSubdirectory("peili-store-");
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly AgentMeters _meters = new();
     private readonly TransferStatistics _statistics;
     private readonly TestBlob _blob = TestBlob.Random(8 * TestBlob.Large);

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Fetching;
@@ -17,7 +18,7 @@ public sealed class PeerOpenerTests : IDisposable
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     private readonly TestBlob _blob = TestBlob.Random(1000);
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly PeerClient _client = new();
     private readonly FixedLocator _locator = new();
     private readonly AgentMeters _meters = new();

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Protocol;
@@ -21,7 +22,7 @@ public sealed class PullRetriesTests
     [InlineData("team/other", true, 10, false)]
     public void Only_the_retry_stays_with_the_holders(string repository, bool hasLeftHolder, int seconds, bool isRetry)
     {
-        var time = new ManualTimeProvider();
+        var time = new FakeTimeProvider();
         using var upstream = new HealthWithoutCri(time);
         var pulls = new PullTable(upstream.Health, time, NullLogger<PullTable>.Instance);
         var retries = new PullRetries(pulls, upstream.Health, time);

@@ -1,5 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Tests.Transfers;
@@ -8,7 +8,7 @@ public sealed class StallWatchTests : IDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(3);
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly StallWatch _watch;
 
     public StallWatchTests() => _watch = new StallWatch(_time);
@@ -81,7 +81,13 @@ public sealed class StallWatchTests : IDisposable
         var asked = 0;
         var token = _watch.Begin(s_limit, () => new(++asked > 0));
 
-        _time.Advance(s_limit);
+        // In steps: timers that fire within one advance all see its end.
+        var step = TimeSpan.FromMilliseconds(100);
+        for (var passed = TimeSpan.Zero; passed < s_limit; passed += step)
+        {
+            _time.Advance(step);
+        }
+
         token.IsCancellationRequested.ShouldBeFalse();
         asked.ShouldBe(4);
         _time.Advance(TimeSpan.FromMilliseconds(500));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Protocol;
@@ -11,7 +12,7 @@ namespace Peili.NodeAgent.Tests.Upstream;
 /// <summary>With a registry on a bare socket and the agent's own requests. Peili.Pulls.Tests has those of containerd.</summary>
 public sealed class RegistryHealthTests : IAsyncDisposable
 {
-    private readonly ManualTimeProvider _time = new();
+    private readonly SettableClock _time = new();
     private readonly List<HealthWithoutCri> _agents = [];
     private readonly FakePeer _upstream;
     private readonly KnownRegistries _known;
@@ -202,7 +203,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     public async Task Somebody_sets_the_clock_and_its_death_is_noticed_as_soon(int minutes)
     {
         (await AskAsync(null)).ShouldBeTrue();
-        _time.Set(TimeSpan.FromMinutes(minutes));
+        _time.Offset = TimeSpan.FromMinutes(minutes);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(503));
         (await AskAsync(null)).ShouldBeTrue();
 
@@ -476,5 +477,15 @@ public sealed class RegistryHealthTests : IAsyncDisposable
 
         (await question).ShouldBeFalse();
         return (_time.GetUtcNow() - start).TotalSeconds;
+    }
+
+    /// <summary>Setting it moves the date and not the timestamps, as on a real machine.</summary>
+    private sealed class SettableClock : FakeTimeProvider
+    {
+        public TimeSpan Offset { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Offset;
+
+        public override long GetTimestamp() => base.GetUtcNow().UtcTicks;
     }
 }

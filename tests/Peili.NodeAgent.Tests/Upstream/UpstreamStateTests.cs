@@ -1,5 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Upstream;
@@ -12,7 +12,7 @@ public sealed class UpstreamStateTests
     private static readonly HostAnswer s_limited = HostAnswer.OfStatus(429, "limited");
     private static readonly HostAnswer s_timeout = new(HostOutcome.Timeout, "silent");
 
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly UpstreamState _state;
 
     public UpstreamStateTests() => _state = new UpstreamState("registry.test", _time);
