@@ -33,23 +33,6 @@ public sealed class TomlWriter
         return writer.ToString();
     }
 
-    /// <summary>Writes lines of comment.</summary>
-    /// <param name="text">The comment without <c>#</c>.</param>
-    /// <exception cref="ArgumentException">It has control characters other than tabs and newlines.</exception>
-    public void Comment(string text)
-    {
-        ArgumentNullException.ThrowIfNull(text);
-        foreach (var line in text.Split('\n'))
-        {
-            if (line.Any(character => character is (< ' ' and not '\t') or '\x7f'))
-            {
-                throw new ArgumentException("a comment may not have control characters", nameof(text));
-            }
-
-            Line(_keyIndent, line.Length == 0 ? "#" : "# " + line);
-        }
-    }
-
     /// <summary>Writes a header, before it an empty line; the keys that follow are this table's.</summary>
     /// <param name="path">The keys from the root; at least one.</param>
     public void Table(params ReadOnlySpan<string> path) => Header("[", path, "]");

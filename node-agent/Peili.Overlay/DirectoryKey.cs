@@ -42,28 +42,6 @@ public readonly record struct DirectoryKey(ulong First, ulong Second, ulong Thir
             BinaryPrimitives.ReadUInt64BigEndian(bytes[24..]));
     }
 
-    /// <summary>Reads `sha256:` and 64 hexadecimal digits; anything else gives false.</summary>
-    /// <param name="digest">A digest as OCI writes it (image-spec, descriptor.md, Digests).</param>
-    /// <param name="key">The key, when there is one.</param>
-    public static bool TryParseDigest(ReadOnlySpan<char> digest, out DirectoryKey key)
-    {
-        key = default;
-        const string prefix = "sha256:";
-        if (digest.Length != prefix.Length + (2 * Size) || !digest.StartsWith(prefix, StringComparison.Ordinal))
-        {
-            return false;
-        }
-
-        Span<byte> bytes = stackalloc byte[Size];
-        if (Convert.FromHexString(digest[prefix.Length..], bytes, out _, out _) != System.Buffers.OperationStatus.Done)
-        {
-            return false;
-        }
-
-        key = FromBytes(bytes);
-        return true;
-    }
-
     /// <summary>The key of a name such as `docker.io/library/redis:7`.</summary>
     /// <param name="name">`registry/repository:tag`; compared byte for byte, so normalise first.</param>
     public static DirectoryKey OfName(string name) => FromBytes(SHA256.HashData(Encoding.UTF8.GetBytes(name)));

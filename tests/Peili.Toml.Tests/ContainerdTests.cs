@@ -149,7 +149,6 @@ public sealed class ContainerdTests
     public void A_new_file_is_written_from_top_to_bottom()
     {
         var writer = new TomlWriter();
-        writer.Comment("Written by Peili.\n\nDo not edit.");
         writer.Value("server", "https://registry-1.docker.io");
         writer.Table("host", "http://127.0.0.1:30020");
         writer.Value("capabilities", new TomlArray("pull", "resolve"));
@@ -161,9 +160,6 @@ public sealed class ContainerdTests
 
         writer.ToString().ShouldBe(
             """
-            # Written by Peili.
-            #
-            # Do not edit.
             server = "https://registry-1.docker.io"
 
             [host."http://127.0.0.1:30020"]
@@ -179,10 +175,6 @@ public sealed class ContainerdTests
             """);
         TomlDocument.Parse(writer.ToString()).Root["host"].AsTable().Count.ShouldBe(1);
     }
-
-    [Fact]
-    public void A_comment_cannot_hide_a_line()
-        => Should.Throw<ArgumentException>(() => new TomlWriter().Comment("a\rb = 1"));
 
     [Fact]
     public void A_header_wants_a_key() => Should.Throw<ArgumentException>(() => new TomlWriter().Table());

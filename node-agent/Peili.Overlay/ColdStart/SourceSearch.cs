@@ -20,9 +20,6 @@ public sealed class SourceSearch
     /// <summary>Whether so many were asked in vain that it is time to go upstream.</summary>
     public bool IsHopeless => tries >= MostTries;
 
-    /// <summary>Whether a candidate is left that was not asked yet.</summary>
-    public bool HasMore => candidates.Count > 0;
-
     /// <summary>A tracker's candidates; what was left of the last ones is forgotten.</summary>
     /// <param name="names">Best first.</param>
     public void Offer(IEnumerable<string> names)

@@ -9,16 +9,12 @@ namespace Peili.Overlay.Directory;
 /// </summary>
 internal sealed class ZoneSpread
 {
-    /// <summary>No member tracks more than this many times the mean; aimed a quarter lower, since hashing scatters.</summary>
-    public const double LoadCap = 4;
-
+    /// <summary>No member tracks more than four times the mean; the aim is a quarter lower, since hashing scatters.</summary>
     private const double AimedLoad = 3;
     private const uint Always = 1 << 16;
 
     private readonly Dictionary<uint, Zone> zones = [];
     private int members;
-
-    public int ZoneCount => zones.Count;
 
     /// <summary>Counts a member in or out; true when some zone's share of spread slots changed.</summary>
     public bool Count(uint zone, int change)
