@@ -4,6 +4,7 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Peili.Containerd.Api;
 using Peili.Containerd.Calls;
+using Peili.Containerd.Unpacking;
 
 namespace Peili.Containerd;
 
@@ -21,6 +22,9 @@ public sealed class ContainerdClient : IDisposable
 
     // A list of 100,000 blobs from a busy disk takes seconds; one that takes longer than this comes from a process that hangs.
     private static readonly TimeSpan s_listTimeout = TimeSpan.FromSeconds(30);
+
+    // A commit measures every file of a layer, and a garbage collection deletes them.
+    private static readonly TimeSpan s_diskTimeout = TimeSpan.FromMinutes(2);
 
     private readonly SocketChannel _channel;
     private readonly Api.Version.VersionClient _version;
@@ -54,6 +58,9 @@ public sealed class ContainerdClient : IDisposable
 
     /// <summary>The namespace of every call.</summary>
     public string Namespace { get; }
+
+    /// <summary>The connection, for the clients of further services.</summary>
+    internal CallInvoker Calls => _channel.Calls;
 
     /// <summary>Asks for the version.</summary>
     public async Task<ContainerdVersion> GetVersionAsync(CancellationToken cancellationToken = default)
@@ -156,24 +163,32 @@ public sealed class ContainerdClient : IDisposable
         return new ContentInfo(digest, info.Size, info.Labels);
     }
 
-    /// <summary>Writes a blob. containerd verifies it, and deletes it at the next garbage collection unless a label refers to it.</summary>
+    /// <summary>Writes a blob. containerd verifies it, and deletes it at the next garbage collection unless something holds it.</summary>
     /// <param name="blob">The digest and size that the content must have.</param>
     /// <param name="content">The content, read to its end.</param>
     /// <param name="stallTimeout">The maximum time for one block.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
+    /// <param name="owner">The lease that holds the blob; null if a label of a manifest does.</param>
     /// <exception cref="IOException">The content cannot be read, or stalls.</exception>
     /// <exception cref="InvalidDataException">The content has another digest.</exception>
-    public async Task WriteContentAsync(Descriptor blob, Stream content, TimeSpan stallTimeout, CancellationToken cancellationToken)
+    public async Task WriteContentAsync(
+        Descriptor blob, Stream content, TimeSpan stallTimeout, CancellationToken cancellationToken, LeasedWrite? owner = null)
     {
         ArgumentNullException.ThrowIfNull(content);
 
         // Not containerd's own name for the blob: a pull would wait for this write.
-        var request = new WriteContentRequest { Ref = $"peili-fill-{blob.Digest.Hex}", Total = blob.Size, Expected = $"{blob.Digest}" };
+        var reference = $"{owner?.Lease ?? "peili-fill"}-{blob.Digest.Hex}";
+        var request = new WriteContentRequest { Ref = reference, Total = blob.Size, Expected = $"{blob.Digest}" };
+        if (owner is not null)
+        {
+            request.Labels[$"containerd.io/distribution.source.{owner.Host}"] = owner.Repository;
+        }
+
         using var stall = new CancellationTokenSource(stallTimeout, _timeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
         try
         {
-            using var call = _content.Write(new CallOptions(_headers, cancellationToken: either.Token));
+            using var call = _content.Write(new CallOptions(HeadersOf(owner?.Lease), cancellationToken: either.Token));
             await SendContentAsync(call, request, content, () => stall.CancelAfter(stallTimeout), either.Token);
         }
         catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
@@ -285,6 +300,10 @@ public sealed class ContainerdClient : IDisposable
     internal Task<ByteString?> GetRawContentInfoAsync(Digest digest, CancellationToken cancellationToken) =>
         GetRawContentInfoAsync(digest, s_callTimeout, cancellationToken);
 
+    /// <summary>Returns the options of a call that may wait for the disk. A lease holds what the call creates.</summary>
+    internal CallOptions SlowCall(string? lease, CancellationToken cancellationToken) =>
+        SocketChannel.Within(s_diskTimeout, cancellationToken, HeadersOf(lease));
+
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
@@ -347,6 +366,8 @@ public sealed class ContainerdClient : IDisposable
         var response = await _introspection.PluginsAsync(request, Options(s_callTimeout, cancellationToken));
         return response.Plugins.Select(plugin => plugin.Exports.GetValueOrDefault(key)).FirstOrDefault(value => value is not null);
     }
+
+    private Metadata HeadersOf(string? lease) => lease is null ? _headers : [.. _headers, new("containerd-lease", lease)];
 
     private CallOptions Options(TimeSpan timeout, CancellationToken cancellationToken) => SocketChannel.Within(timeout, cancellationToken, _headers);
 }

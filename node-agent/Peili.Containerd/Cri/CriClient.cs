@@ -27,6 +27,14 @@ public sealed class CriClient : IDisposable
         return status.Info.TryGetValue("config", out var json) ? RunningSettings.FromStatus(json) : null;
     }
 
+    /// <summary>Returns the host's directory of the default snapshotter; empty if containerd reports none.</summary>
+    public async Task<string> GetImageFileSystemAsync(CancellationToken cancellationToken = default)
+    {
+        var response = await new ImageService.ImageServiceClient(_channel.Calls)
+            .ImageFsInfoAsync(new ImageFsInfoRequest(), SocketChannel.Within(s_statusTimeout, cancellationToken));
+        return response.ImageFilesystems.FirstOrDefault()?.FsId?.Mountpoint ?? "";
+    }
+
     /// <summary>Pulls an image as kubelet does.</summary>
     public async Task PullImageAsync(string reference, CancellationToken cancellationToken = default) => await new ImageService.ImageServiceClient(_channel.Calls).PullImageAsync(
         new PullImageRequest { Image = new ImageSpec { Image = reference } }, SocketChannel.Within(s_pullTimeout, cancellationToken));

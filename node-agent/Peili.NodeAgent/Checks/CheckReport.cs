@@ -31,6 +31,10 @@ internal sealed record CheckReport
     [JsonIgnore]
     public string? SandboxImage { get; init; }
 
+    /// <summary>True if containerd's configuration sets <c>image_pull_with_sync_fs</c>.</summary>
+    [JsonIgnore]
+    public bool SyncsPulls { get; init; }
+
     /// <summary>What was found, the worst first.</summary>
     public required IReadOnlyList<NodeFinding> Findings { get; init; }
 }

@@ -87,6 +87,7 @@ internal static class NodeCheck
             ConfigFiles = [.. configuration?.Files.Select(file => file.Path) ?? []],
             ConfigPath = node.Daemon?.Running?.ConfigPath ?? configuration?.Images.ConfigPath.Value ?? string.Empty,
             SandboxImage = configuration?.SandboxImage,
+            SyncsPulls = configuration?.Images.ImagePullWithSyncFs.Value == true,
             Findings = sorted,
         };
     }

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Containerd.Layers;
+using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Layers;
 using Peili.Terminal;
 
@@ -16,7 +17,8 @@ internal static class CleanupCommand
         var command = new HelpfulCommand(
             "cleanup",
             "Restore containerd's certs.d and k0s' drop-in byte for byte, as they were before `configure` or `serve`, and exit. From files that were edited since, only Peili's hosts are removed. "
-            + "Also removes the labels that keep layers. --hosts-dir defaults to the directory that was written last.",
+            + "Also removes the labels that keep layers, and staged images. "
+            + "--hosts-dir defaults to the directory that was written last.",
             """
             peili-agent cleanup                                          # the directory that configure or serve wrote last
             peili-agent cleanup --hosts-dir /etc/containerd/certs.d --state-path /var/lib/peili
@@ -64,9 +66,11 @@ internal static class CleanupCommand
         try
         {
             using var containerd = new ContainerdClient(root.At(socket), record?.Namespace ?? "k8s.io");
+            var leases = await new LeaseClient(containerd).DeleteStagingLeasesAsync(cancellationToken);
             var manifests = await new LayerLabels(containerd).RemoveAllAsync(cancellationToken);
             LabelRecord.Delete(statePath);
-            return manifests == 0 ? [] : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}")];
+            HostsChange[] staged = leases == 0 ? [] : [new("the leases of staged images", HostsAction.Removed, $"leases: {leases}")];
+            return manifests == 0 ? staged : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}"), .. staged];
         }
         catch (Exception exception) when (exception is RpcException or ArgumentException)
         {

@@ -7,6 +7,7 @@ using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Staging;
 
 namespace Peili.NodeAgent.Control;
 
@@ -14,6 +15,7 @@ namespace Peili.NodeAgent.Control;
 internal sealed partial class ControlEndpoint(
     NodeStatus status,
     WatchedImages images,
+    ImageStager stager,
     ClusterOverlay overlay,
     LayerKeeper layers,
     TimeProvider time,
@@ -21,7 +23,8 @@ internal sealed partial class ControlEndpoint(
     HostsKeeper? hosts = null)
 {
     /// <summary>Whether the path is one of these methods.</summary>
-    public static bool Has(PathString path) => path.Value is AgentMethods.Status or AgentMethods.Members or AgentMethods.SetNode or AgentMethods.Acquire or AgentMethods.Release or AgentMethods.Watch;
+    public static bool Has(PathString path) => path.Value is AgentMethods.Status or AgentMethods.Members or AgentMethods.SetNode
+        or AgentMethods.Acquire or AgentMethods.Release or AgentMethods.Watch or AgentMethods.Stage;
 
     public async Task HandleAsync(HttpContext http)
     {
@@ -31,7 +34,8 @@ internal sealed partial class ControlEndpoint(
             return;
         }
 
-        if (!ProtobufBody.IsPost(http, 0, http.Request.Path == AgentMethods.Watch ? AgentMethods.MaxWatchRequest : AgentMethods.MaxRequest, out var length))
+        var isList = http.Request.Path.Value is AgentMethods.Watch or AgentMethods.Stage;
+        if (!ProtobufBody.IsPost(http, 0, isList ? AgentMethods.MaxWatchRequest : AgentMethods.MaxRequest, out var length))
         {
             return;
         }
@@ -64,6 +68,7 @@ internal sealed partial class ControlEndpoint(
         AgentMethods.SetNode => SetNode(SetNodeRequest.Parser.ParseFrom(body)),
         AgentMethods.Acquire => Acquire(),
         AgentMethods.Watch => images.Watch(WatchRequest.Parser.ParseFrom(body)),
+        AgentMethods.Stage => stager.Stage(StageRequest.Parser.ParseFrom(body)),
         _ => await ReleaseAsync(),
     };
 
@@ -108,6 +113,11 @@ internal sealed partial class ControlEndpoint(
     {
         var reply = new ReleaseReply();
         reply.Left.AddRange(hosts?.Release() ?? []);
+        if (await stager.ReleaseAllAsync() is { } failure)
+        {
+            reply.Left.Add($"the leases of staged images: {failure}");
+        }
+
         if (await layers.ReleaseAllAsync() is { } error)
         {
             reply.Left.Add($"the labels that keep layers: {error}");

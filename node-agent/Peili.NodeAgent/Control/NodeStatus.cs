@@ -11,6 +11,7 @@ using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Staging;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay;
@@ -29,6 +30,7 @@ internal sealed class NodeStatus(
     BlobSessions sessions,
     RelayRoles roles,
     WatchedImages images,
+    ImageStager stager,
     KeptLayers layers,
     RegistryHealth health,
     TimeProvider time,
@@ -94,6 +96,7 @@ internal sealed class NodeStatus(
             Zone = overlay.Zone,
             LeadsColdStart = sessions.Load > 0,
             Check = checker.Report is { } report ? CheckOf(report) : null,
+            Staging = stager.List.Report(),
         };
         images.Report(status);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);

@@ -18,12 +18,16 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
     }
 
     /// <summary>Returns the most bytes that kept layers may take, given that they take <paramref name="kept"/> now.</summary>
-    public long Allowance(LayerOptions options, long kept)
+    public long Allowance(LayerOptions options, long kept) =>
+        Math.Clamp(kept + Room(options), 0, (Used + Available) / 100 * options.MaxPercent);
+
+    /// <summary>Returns the bytes that may be written before kept layers are released; negative above that level.</summary>
+    public long Room(LayerOptions options)
     {
         // Percentages are those of df.
         var percent = (Used + Available) / 100;
         var room = (percent * options.ReleasePercent) - Used;
         var roomForKubelet = (Total / 100 * (options.ReleasePercent + ReservedPercent)) - (Total - Available);
-        return Math.Clamp(kept + Math.Min(room, roomForKubelet), 0, percent * options.MaxPercent);
+        return Math.Min(room, roomForKubelet);
     }
 }

@@ -3,7 +3,7 @@ using Peili.Containerd.Hosts;
 
 namespace Peili.NodeAgent.Layers;
 
-/// <summary>Names the containerd that has Peili's labels, so that <c>cleanup</c> finds it with nothing but the state path.</summary>
+/// <summary>Names the containerd that has Peili's labels or leases, so that <c>cleanup</c> finds it by the state path alone.</summary>
 /// <param name="Socket">The host's path of its socket.</param>
 /// <param name="Namespace">The namespace of the labelled manifests.</param>
 internal sealed record LabelRecord(string Socket, string Namespace)

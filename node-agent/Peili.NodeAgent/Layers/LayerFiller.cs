@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Grpc.Core;
 using Peili.AgentApi;
 using Peili.Containerd;
-using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 
@@ -13,18 +12,14 @@ namespace Peili.NodeAgent.Layers;
 /// </summary>
 internal sealed partial class LayerFiller(
     ImageStoreWatcher watcher,
-    ContainerdClient containerd,
     LayerKeeper keeper,
     RegistryPolicy policy,
-    PeerOpener peers,
-    PeerHealth health,
-    PeerClient client,
+    PeerBlobs peers,
     TimeProvider time,
     ILogger<LayerFiller> logger)
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(30);
 
     private readonly Channel<bool> _changed =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -103,8 +98,16 @@ internal sealed partial class LayerFiller(
             var state = missing.Count > 0 ? LayerState.Filling : LayerState.NoSource;
             foreach (var layer in missing)
             {
-                var blob = (request with { Path = request.Path with { Kind = ContentKind.Blob } }).At(layer.Digest);
-                if (!await watcher.ContainsAsync(layer.Digest, cancellationToken) && !await FetchAsync(blob, layer, cancellationToken))
+                if (await watcher.ContainsAsync(layer.Digest, cancellationToken))
+                {
+                    continue;
+                }
+
+                if (await peers.StoreAsync(request, layer, lease: null, cancellationToken) is { } peer)
+                {
+                    LogFilled(layer.Digest, peer);
+                }
+                else
                 {
                     state = LayerState.NoSource;
                 }
@@ -117,38 +120,6 @@ internal sealed partial class LayerFiller(
             LogFailed(name, exception.Message);
             return StateOf(name);
         }
-    }
-
-    private async Task<bool> FetchAsync(ContentRequest request, Descriptor layer, CancellationToken cancellationToken)
-    {
-        foreach (var peer in await peers.LocateAsync(request, cancellationToken))
-        {
-            using var stall = new CancellationTokenSource(s_stall, time);
-            using var opening = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
-            using var answer = await client.SendAsync(HttpMethod.Get, peer, request, range: null, opening.Token);
-            stall.CancelAfter(Timeout.InfiniteTimeSpan);
-            if (answer.Outcome != PeerOutcome.Found || answer.TotalLength != layer.Size)
-            {
-                continue;
-            }
-
-            try
-            {
-                await containerd.WriteContentAsync(layer, await answer.OpenBodyAsync(cancellationToken), s_stall, cancellationToken);
-                LogFilled(layer.Digest, peer);
-                return true;
-            }
-            catch (InvalidDataException)
-            {
-                health.ReportWrongBlob(peer, layer.Digest);
-            }
-            catch (IOException exception)
-            {
-                LogFailed($"{request.QualifiedName} from {peer}", exception.Message);
-            }
-        }
-
-        return false;
     }
 
     [LoggerMessage(EventId = 1210, Level = LogLevel.Information, Message = "Filled in the missing layer {Digest} from {Peer}")]

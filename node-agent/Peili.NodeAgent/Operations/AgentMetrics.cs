@@ -15,6 +15,7 @@ using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Staging;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;
 
@@ -44,6 +45,7 @@ internal sealed class AgentMetrics : IDisposable
         ImageStoreWatcher watcher,
         NodeChecker checker,
         KeptLayers layers,
+        ImageStager stager,
         ClusterOverlay overlay,
         IServiceProvider services,
         Refusals? refusals = null,
@@ -56,6 +58,7 @@ internal sealed class AgentMetrics : IDisposable
         meters.Agent.CreateObservableGauge(
             "peili.agent.layers.kept", () => layers.Bytes, "By",
             "Size of the layers that are kept although containerd would discard them.");
+        StagingMetrics.Add(meters.Agent, stager);
         OverlayMetrics.Add(meters.Overlay, overlay);
         _provider = CreateProvider(options, meters);
         _scrapes = new MetricScrapes(_provider, services);

@@ -1,0 +1,69 @@
+using Peili.AgentApi;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.NodeAgent.Staging;
+
+/// <summary>An image that the operator wants staged. During an attempt the worker changes it, and otherwise the stager.</summary>
+internal sealed class ListedImage
+{
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromMinutes(5);
+
+    private volatile StagingResult _result = StagingResult.Staging;
+    private volatile string? _lease;
+    private long _bytes;
+    private TimeSpan _backoff = TimeSpan.FromSeconds(1);
+
+    /// <param name="name">The reference, spelled out.</param>
+    public ListedImage(string name)
+    {
+        Name = name;
+        Request = ContentRequest.Parse(name) is { Registry: not null, Digest: not null } request ? request : null;
+        if (Request is null)
+        {
+            _result = new(StagingState.Failed, "the reference is not of the form name@sha256:<64 lower-case digits>") { IsFinal = true };
+        }
+    }
+
+    public string Name { get; }
+
+    /// <summary>The request for its manifest; null if the reference is invalid.</summary>
+    public ContentRequest? Request { get; }
+
+    public StagingResult Result { get => _result; set => _result = value; }
+
+    /// <summary>The lease that holds what was staged so far; null if there is none.</summary>
+    public string? Lease { get => _lease; set => _lease = value; }
+
+    /// <summary>The disk space of the blobs and snapshots that were written for it.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>The room that the next attempt needs at least, after the image has lost its place on a full disk.</summary>
+    public long MinRoom { get; set; }
+
+    /// <summary>The earliest time of the next attempt.</summary>
+    public DateTimeOffset RetryAt { get; private set; }
+
+    /// <summary>True unless it is staged or its state is final.</summary>
+    public bool NeedsAttempt => Result is { IsFinal: false, State: not StagingState.Staged };
+
+    /// <summary>Records that a blob or a snapshot was written.</summary>
+    public void AddProgress(long bytes)
+    {
+        Interlocked.Add(ref _bytes, bytes);
+        Result = StagingResult.Staging;
+    }
+
+    /// <summary>Gives up the lease. The next sweep deletes it.</summary>
+    public void DropLease()
+    {
+        Lease = null;
+        Interlocked.Exchange(ref _bytes, 0);
+    }
+
+    /// <summary>Delays the next attempt, twice as long as the last time.</summary>
+    public void BackOff(DateTimeOffset now)
+    {
+        RetryAt = now + _backoff;
+        _backoff = _backoff * 2 < s_maxBackoff ? _backoff * 2 : s_maxBackoff;
+    }
+}

@@ -1,0 +1,24 @@
+using System.Diagnostics.Metrics;
+using Peili.AgentApi;
+using Peili.NodeAgent.Common;
+
+namespace Peili.NodeAgent.Staging;
+
+/// <summary>The instruments of staging.</summary>
+internal static class StagingMetrics
+{
+    public static void Add(Meter meter, ImageStager stager)
+    {
+        meter.CreateObservableGauge(
+            "peili.agent.staging.images",
+            () => Labels.Each<StagingState>("state", state => stager.List.Images.Count(image => image.Result.State == state)),
+            "{image}",
+            "Images that the operator wants staged on this node, by state.");
+        meter.CreateObservableGauge(
+            "peili.agent.staging.held", () => stager.List.Images.Sum(image => image.Bytes), "By",
+            "Disk space of staged layers that kubelet has not pulled yet.");
+        meter.CreateObservableCounter(
+            "peili.agent.staging.ended", () => Labels.Each<StagingOutcome>("outcome", stager.CountEnded), "{image}",
+            "Wholly or partly staged images that were pulled or given up.");
+    }
+}
