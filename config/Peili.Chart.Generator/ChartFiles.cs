@@ -19,7 +19,7 @@ internal static class ChartFiles
     {
         var found = new Dictionary<string, JsonNode?>(StringComparer.Ordinal);
         var files = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        var modern = Objects(config, "default", "prometheus");
+        var modern = Objects(config, "default", "prometheus", "workloads");
         foreach (var (name, manifest) in modern.Where(entry => !entry.Key.StartsWith("namespace-", StringComparison.Ordinal)))
         {
             files[$"templates/{name}.yaml"] = Template(manifest, OlderServers.Manifest(manifest), found);
@@ -51,7 +51,10 @@ internal static class ChartFiles
     {
         var body = JsonNode.DeepEquals(modern, legacy) ? Edited(modern)
             : $"{{{{- if {IsModern} }}}}\n{Edited(modern)}{{{{- else }}}}\n{Edited(legacy)}{{{{- end }}}}\n";
-        return Document(SwitchOf((string)modern["kind"]!), body);
+
+        // With --reuse-values, an upgrade from a chart without workloads has no such map.
+        var isOptionalRole = (string)modern["metadata"]!["name"]! == "peili-workload-reader";
+        return Document(isOptionalRole ? "(.Values.workloads).enabled" : SwitchOf((string)modern["kind"]!), body);
 
         string Edited(JsonObject manifest)
         {

@@ -37,6 +37,10 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("leaderElection.retryPeriod", "Time between attempts to acquire or renew the Lease. Defaults to 2s.",
             Schemas.Text(Duration), ""),
         Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
+        Own("workloads.enabled",
+            "Whether the operator may read Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. "
+            + "ImageSets with spec.workloads require it.",
+            Schemas.Switch, false),
         Of("resources", "Resource requests and limits of the operator.", Schemas.Resources),
         Of("nodeSelector", "Node selector of the operator's pods.", Schemas.Map),
         Of("tolerations", "Tolerations of the operator's pods. Keep peili.dev/agent-not-ready, because only the operator removes this taint.", Schemas.Tolerations),

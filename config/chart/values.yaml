@@ -52,6 +52,11 @@ crds:
   # you set this to false later.
   install: true
 
+workloads:
+  # Whether the operator may read Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. ImageSets with spec.workloads require
+  # it.
+  enabled: false
+
 # Resource requests and limits of the operator.
 resources:
   requests:

@@ -10,3 +10,4 @@ resources:
 - registrymirror_node_pools.yaml
 - imageset.yaml
 - imageset_copies.yaml
+- imageset_workloads.yaml

@@ -66,6 +66,11 @@ public sealed class AgentClient : IDisposable
     public Task WatchAsync(IPEndPoint agent, WatchRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
+    /// <summary>The same with a <see cref="WatchRequest"/> that was serialized once for thousands of agents.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    public Task WatchAsync(IPEndPoint agent, byte[] request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
+
     /// <summary>Replaces the images that the agent is to stage. Its status tells how far they are.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
     public Task StageAsync(IPEndPoint agent, StageRequest request, CancellationToken cancellationToken) =>
@@ -110,12 +115,16 @@ public sealed class AgentClient : IDisposable
         },
     };
 
-    private async Task<T> CallAsync<T>(IPEndPoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellationToken)
+    private Task<T> CallAsync<T>(IPEndPoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken token)
+        where T : IMessage<T> => CallAsync(agent, method, request.ToByteArray(), parser, token);
+
+    private async Task<T> CallAsync<T>(
+        IPEndPoint agent, string method, byte[] request, MessageParser<T> parser, CancellationToken cancellationToken)
         where T : IMessage<T>
     {
         using var limit = new CancellationTokenSource(_timeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        using var post = new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{agent}{method}")) { Content = new ByteArrayContent(request.ToByteArray()) };
+        using var post = new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{agent}{method}")) { Content = new ByteArrayContent(request) };
         post.Content.Headers.ContentType = s_protobuf;
 
         // Thousands of agents are asked now and then: connections that wait for that cost more than handshakes do.

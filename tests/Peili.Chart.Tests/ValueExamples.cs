@@ -34,6 +34,7 @@ internal static class ValueExamples
         ("leaderElection.renewDeadline", "\"12s\"", [Operator]),
         ("leaderElection.retryPeriod", "\"500ms\"", [Operator]),
         ("crds.install", "false", ["CustomResourceDefinition registrymirrors.peili.dev", "CustomResourceDefinition nodemirrorstatuses.peili.dev", "CustomResourceDefinition imagesets.peili.dev"]),
+        ("workloads.enabled", "true", ["ClusterRole peili-workload-reader", "ClusterRoleBinding peili-workload-reader"]),
         ("resources", """{"limits":{"memory":"1Gi"}}""", [Operator, Release]),
         ("nodeSelector", """{"pool":"system"}""", [Operator, Release]),
         ("tolerations", """[{"operator":"Exists"}]""", [Operator, Release]),

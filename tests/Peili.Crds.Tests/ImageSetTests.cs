@@ -31,6 +31,11 @@ public sealed class ImageSetTests(Servers servers)
             ["""{"nodeExpressions":[{"key":"a","operator":"NotIn"}]}""", """{"nodeExpressions":[{"key":"a","operator":"In","values":[]}]}""", """{"nodeExpressions":[{"key":"a","operator":"Exists","values":["b"]}]}"""]),
         new(Patterns.ObjectNameMessage, ["""{"imagePullSecrets":[{"name":"a.b-c"}]}"""], ["""{"imagePullSecrets":[{"name":"A"}]}"""], IsPattern: true),
         new(Patterns.DurationMessage, ["""{"checkInterval":"1h30m","startupWait":"90s"}"""], ["""{"checkInterval":"1 h"}""", """{"startupWait":"3"}"""], IsPattern: true),
+        new(
+            Patterns.NamespaceMessage,
+            ["""{"workloads":{}}""", """{"workloads":{"namespaces":["a-1"],"kinds":["CronJob"],"matchLabels":{"a":"b"}}}"""],
+            ["""{"workloads":{"namespaces":["Shop"]}}""", """{"workloads":{"namespaces":["team-*"]}}"""],
+            IsPattern: true),
         new(Messages.IntervalAtLeast, ["""{"checkInterval":"1m"}"""], ["""{"checkInterval":"59s"}""", """{"checkInterval":"0"}"""]),
         new(Messages.StartupWaitAtMost, ["""{"startupWait":"60m"}"""], ["""{"startupWait":"61m"}"""]),
         new(Messages.CopiesWithoutWait, ["""{"copies":3}""", """{"copies":3,"startupWait":"0"}""", """{"startupWait":"1m"}"""], ["""{"copies":3,"startupWait":"1m"}"""]),
@@ -43,11 +48,12 @@ public sealed class ImageSetTests(Servers servers)
 
     public static TheoryData<string> RefusedByBounds { get; } =
     [
-        """{"images":["a","a"]}""", """{"images":[""]}""", $$"""{"images":[{{string.Join(',', Enumerable.Range(0, 33).Select(number => $"\"a{number}\""))}}]}""", """{"copies":-1}""", """{"copies":1001}""",
+        """{"images":["a","a"]}""", """{"images":[""]}""", $$"""{"images":[{{string.Join(',', Enumerable.Range(0, 1001).Select(number => $"\"a{number}\""))}}]}""", """{"copies":-1}""", """{"copies":1001}""",
+        """{"workloads":{"kinds":["deployment"]}}""", """{"workloads":{"namespaces":[""]}}""",
         """{"parallelism":0}""", """{"movedTags":"Sometimes"}""", """{"nodeExpressions":[{"key":"a","operator":"Gt","values":["1"]}]}""", """{"nodeExpressions":[{"key":"a"}]}""",
     ];
 
-    public static TheoryData<string> Samples { get; } = ["imageset.yaml", "imageset_copies.yaml"];
+    public static TheoryData<string> Samples { get; } = ["imageset.yaml", "imageset_copies.yaml", "imageset_workloads.yaml"];
 
     [Theory]
     [MemberData(nameof(Rules))]
@@ -112,7 +118,7 @@ public sealed class ImageSetTests(Servers servers)
             ImageCount = 1,
             Size = "412M",
             Nodes = new ImageSetNodes { Wanted = 5, Ready = 2, Pulling = 2, Failed = 1 },
-            Images = [new ImageStatus { Name = "redis:7", Digest = "sha256:12", AdmittedAs = "redis@sha256:12", Nodes = 2, CheckedAt = DateTimeOffset.UnixEpoch, Reason = "ErrImagePull", Message = "node3: not found" }],
+            Images = [new ImageStatus { Name = "redis:7", Workload = "Deployment a/b", Digest = "sha256:12", AdmittedAs = "redis@sha256:12", Nodes = 2, CheckedAt = DateTimeOffset.UnixEpoch, Reason = "ErrImagePull", Message = "node3: not found" }],
             Conditions = [new Condition { Type = "Ready", Status = "False", Reason = "ErrImagePull", Message = "m", LastTransitionTime = DateTimeOffset.UnixEpoch }],
         };
         await kubectl.RunAsync("patch", "imageset/columns", "--subresource=status", "--type=merge", "--patch", new JsonObject { ["status"] = JsonSerializer.SerializeToNode(status, CrdJson.Default.ImageSetStatus) }.ToJsonString());

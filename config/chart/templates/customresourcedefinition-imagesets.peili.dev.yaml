@@ -94,9 +94,9 @@ spec:
             properties:
               images:
                 description: >-
-                  Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 32, each of at most 512 characters.
+                  Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 1000, each of at most 512 characters.
                 type: array
-                maxItems: 32
+                maxItems: 1000
                 x-kubernetes-list-type: set
                 items:
                   type: string
@@ -107,6 +107,106 @@ spec:
                       self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$')
                     message: >-
                       must be an image reference as in a pod, such as docker.io/library/redis:7 or one with @sha256:...
+              workloads:
+                description: >-
+                  Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+                  Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
+                type: object
+                properties:
+                  kinds:
+                    description: >-
+                      Kinds of the workloads: Deployment, StatefulSet, DaemonSet or CronJob. If unset, all are selected. At most 4.
+                    type: array
+                    maxItems: 4
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      enum:
+                      - Deployment
+                      - StatefulSet
+                      - DaemonSet
+                      - CronJob
+                  namespaces:
+                    description: >-
+                      Namespaces of the workloads. If unset, every namespace is selected. At most 256.
+                    type: array
+                    maxItems: 256
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      x-kubernetes-validations:
+                      - rule: "self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                        message: >-
+                          must be the name of a namespace: lower-case letters, digits and dashes, without wildcards
+                  matchLabels:
+                    description: >-
+                      Labels that a workload must have in its own metadata, not in its pod template. At most 32.
+                    type: object
+                    maxProperties: 32
+                    additionalProperties:
+                      type: string
+                      maxLength: 63
+                      x-kubernetes-validations:
+                      - rule: "self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')"
+                        message: >-
+                          must be the value of a label: at most 63 letters, digits, dashes, underscores and dots, with a letter or digit first
+                          and last
+                    x-kubernetes-validations:
+                    - rule: >-
+                        self.all(name, name.size() <= 317 && name.matches(r'^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                      message: "must be the name of a label, such as kubernetes.io/arch"
+                  matchExpressions:
+                    description: >-
+                      Expressions that the labels of a workload must match, in addition to matchLabels. At most 16.
+                    type: array
+                    maxItems: 16
+                    x-kubernetes-list-type: atomic
+                    items:
+                      description: "An expression over one label."
+                      type: object
+                      required:
+                      - key
+                      - operator
+                      properties:
+                        key:
+                          description: "Name of the label. At most 317 characters."
+                          type: string
+                          minLength: 1
+                          maxLength: 317
+                          x-kubernetes-validations:
+                          - rule: >-
+                              self.matches(r'^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            message: "must be the name of a label, such as kubernetes.io/arch"
+                        operator:
+                          description: >-
+                            In: the label has one of the values. NotIn: it has none of them, or is absent. Exists and DoesNotExist: the label
+                            is present, or absent.
+                          type: string
+                          enum:
+                          - In
+                          - NotIn
+                          - Exists
+                          - DoesNotExist
+                        values:
+                          description: "Values for In and NotIn. At most 64, each of at most 63 characters."
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                            - rule: "self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')"
+                              message: >-
+                                must be the value of a label: at most 63 letters, digits, dashes, underscores and dots, with a letter or digit
+                                first and last
+                      x-kubernetes-validations:
+                      - rule: >-
+                          (self.operator in ['In', 'NotIn']) == (has(self.values) && self.values.size() > 0)
+                        message: >-
+                          must have values for the operators In and NotIn, and none for Exists and DoesNotExist
               nodeSelector:
                 description: >-
                   Labels that a node must have to be selected. If unset, every node that a RegistryMirror owns is selected, including nodes that
@@ -133,7 +233,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key
@@ -183,7 +283,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key
@@ -294,7 +394,7 @@ spec:
                       pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
               parallelism:
                 description: >-
-                  Maximum number of nodes that pull at the same time, from 1 to 1000. Defaults to 50.
+                  Maximum number of nodes that pull or stage at the same time, from 1 to 1000. Defaults to 50.
                 type: integer
                 format: int32
                 minimum: 1
@@ -360,8 +460,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, or layers are missing; the message has the error of the registry or the node.
-                  Stalled: the spec is invalid or has no images. At most 16.
+                  later do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause.
+                  Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -437,7 +537,7 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   pulling:
-                    description: "Number of nodes that are pulling."
+                    description: "Number of nodes that are pulling or staging."
                     type: integer
                     format: int32
                     minimum: 0
@@ -457,9 +557,9 @@ spec:
                     minimum: 0
                     maximum: 2147483647
               images:
-                description: "State of each image. At most 32."
+                description: "State of each image. At most 1000."
                 type: array
-                maxItems: 32
+                maxItems: 1000
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - name
@@ -470,9 +570,14 @@ spec:
                   - name
                   properties:
                     name:
-                      description: "Image reference, as in the spec."
+                      description: "Image reference, as in the spec or in a workload."
                       type: string
                       minLength: 1
+                      maxLength: 512
+                    workload:
+                      description: >-
+                        One of the workloads that use the image, such as Deployment shop/cart. Empty for an image of spec.images.
+                      type: string
                       maxLength: 512
                     digest:
                       description: "Digest of the image. Empty until a node has pulled it."
@@ -494,6 +599,12 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 64
+                    pulledAt:
+                      description: >-
+                        Time at which the image of a workload was first pulled with the credentials of the set.
+                      type: string
+                      format: date-time
+                      maxLength: 64
                     deletedAt:
                       description: >-
                         Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.
@@ -502,8 +613,8 @@ spec:
                       maxLength: 64
                     reason:
                       description: >-
-                        Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is
-                        none.
+                        Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
+                        (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
                       type: string
                       maxLength: 64
                     message:
@@ -612,9 +723,9 @@ spec:
             properties:
               images:
                 description: >-
-                  Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 32, each of at most 512 characters.
+                  Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 1000, each of at most 512 characters.
                 type: array
-                maxItems: 32
+                maxItems: 1000
                 x-kubernetes-list-type: set
                 items:
                   type: string
@@ -622,6 +733,84 @@ spec:
                   maxLength: 512
                   pattern: >-
                     ^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$
+              workloads:
+                description: >-
+                  Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+                  Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
+                type: object
+                properties:
+                  kinds:
+                    description: >-
+                      Kinds of the workloads: Deployment, StatefulSet, DaemonSet or CronJob. If unset, all are selected. At most 4.
+                    type: array
+                    maxItems: 4
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      enum:
+                      - Deployment
+                      - StatefulSet
+                      - DaemonSet
+                      - CronJob
+                  namespaces:
+                    description: >-
+                      Namespaces of the workloads. If unset, every namespace is selected. At most 256.
+                    type: array
+                    maxItems: 256
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$"
+                  matchLabels:
+                    description: >-
+                      Labels that a workload must have in its own metadata, not in its pod template. At most 32.
+                    type: object
+                    maxProperties: 32
+                    additionalProperties:
+                      type: string
+                      maxLength: 63
+                      pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"
+                  matchExpressions:
+                    description: >-
+                      Expressions that the labels of a workload must match, in addition to matchLabels. At most 16.
+                    type: array
+                    maxItems: 16
+                    x-kubernetes-list-type: atomic
+                    items:
+                      description: "An expression over one label."
+                      type: object
+                      required:
+                      - key
+                      - operator
+                      properties:
+                        key:
+                          description: "Name of the label. At most 317 characters."
+                          type: string
+                          minLength: 1
+                          maxLength: 317
+                          pattern: >-
+                            ^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
+                        operator:
+                          description: >-
+                            In: the label has one of the values. NotIn: it has none of them, or is absent. Exists and DoesNotExist: the label
+                            is present, or absent.
+                          type: string
+                          enum:
+                          - In
+                          - NotIn
+                          - Exists
+                          - DoesNotExist
+                        values:
+                          description: "Values for In and NotIn. At most 64, each of at most 63 characters."
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            maxLength: 63
+                            pattern: "^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"
               nodeSelector:
                 description: >-
                   Labels that a node must have to be selected. If unset, every node that a RegistryMirror owns is selected, including nodes that
@@ -640,7 +829,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key
@@ -679,7 +868,7 @@ spec:
                 maxItems: 16
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key
@@ -775,7 +964,7 @@ spec:
                       pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
               parallelism:
                 description: >-
-                  Maximum number of nodes that pull at the same time, from 1 to 1000. Defaults to 50.
+                  Maximum number of nodes that pull or stage at the same time, from 1 to 1000. Defaults to 50.
                 type: integer
                 format: int32
                 minimum: 1
@@ -827,8 +1016,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, or layers are missing; the message has the error of the registry or the node.
-                  Stalled: the spec is invalid or has no images. At most 16.
+                  later do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause.
+                  Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -904,7 +1093,7 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   pulling:
-                    description: "Number of nodes that are pulling."
+                    description: "Number of nodes that are pulling or staging."
                     type: integer
                     format: int32
                     minimum: 0
@@ -924,9 +1113,9 @@ spec:
                     minimum: 0
                     maximum: 2147483647
               images:
-                description: "State of each image. At most 32."
+                description: "State of each image. At most 1000."
                 type: array
-                maxItems: 32
+                maxItems: 1000
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - name
@@ -937,9 +1126,14 @@ spec:
                   - name
                   properties:
                     name:
-                      description: "Image reference, as in the spec."
+                      description: "Image reference, as in the spec or in a workload."
                       type: string
                       minLength: 1
+                      maxLength: 512
+                    workload:
+                      description: >-
+                        One of the workloads that use the image, such as Deployment shop/cart. Empty for an image of spec.images.
+                      type: string
                       maxLength: 512
                     digest:
                       description: "Digest of the image. Empty until a node has pulled it."
@@ -961,6 +1155,12 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 64
+                    pulledAt:
+                      description: >-
+                        Time at which the image of a workload was first pulled with the credentials of the set.
+                      type: string
+                      format: date-time
+                      maxLength: 64
                     deletedAt:
                       description: >-
                         Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.
@@ -969,8 +1169,8 @@ spec:
                       maxLength: 64
                     reason:
                       description: >-
-                        Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is
-                        none.
+                        Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
+                        (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
                       type: string
                       maxLength: 64
                     message:

@@ -325,7 +325,7 @@ spec:
                 maxItems: 32
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key
@@ -1501,7 +1501,7 @@ spec:
                 maxItems: 32
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key

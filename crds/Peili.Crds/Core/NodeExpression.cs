@@ -2,7 +2,7 @@ using Peili.Crds.Schema;
 
 namespace Peili.Crds;
 
-/// <summary>An expression over one label of a node.</summary>
+/// <summary>An expression over one label.</summary>
 [Rule("(self.operator in ['In', 'NotIn']) == (has(self.values) && self.values.size() > 0)", Messages.ValuesWithIn)]
 public sealed record NodeExpression
 {

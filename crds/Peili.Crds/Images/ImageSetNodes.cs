@@ -13,7 +13,7 @@ public sealed record ImageSetNodes
     [Range(0, int.MaxValue)]
     public int Ready { get; init; }
 
-    /// <summary>Number of nodes that are pulling.</summary>
+    /// <summary>Number of nodes that are pulling or staging.</summary>
     [Range(0, int.MaxValue)]
     public int Pulling { get; init; }
 

@@ -6,14 +6,25 @@ namespace Peili.Crds;
 [Rule("self.copies == 0 || self.startupWait.matches(r'" + Patterns.NoDuration + "')", Messages.CopiesWithoutWait)]
 public sealed record ImageSetSpec
 {
+    /// <summary>The most images of a set, listed or from workloads.</summary>
+    public const int MaxImages = 1000;
+
     private const string DefaultCheckInterval = "1h";
     private const string DefaultStartupWait = "0s";
 
-    /// <summary>Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 32, each of at most 512 characters.</summary>
-    [Items(32, Unique = true)]
+    /// <summary>
+    /// Image references as in a pod, by tag or by digest, such as docker.io/library/redis:7. At most 1000, each of at most 512 characters.
+    /// </summary>
+    [Items(MaxImages, Unique = true)]
     [Length(512, Min = 1)]
     [Pattern(Patterns.AnyImage, Patterns.AnyImageMessage)]
     public IReadOnlyList<string> Images { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+    /// Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
+    /// </summary>
+    public WorkloadSelector? Workloads { get; init; }
 
     /// <summary>Labels that a node must have to be selected. If unset, every node that a RegistryMirror owns is selected, including nodes that join later. At most 32.</summary>
     [Properties(32)]
@@ -44,7 +55,7 @@ public sealed record ImageSetSpec
     /// </summary>
     public ResourceRequirements? Resources { get; init; }
 
-    /// <summary>Maximum number of nodes that pull at the same time, from 1 to 1000. Defaults to 50.</summary>
+    /// <summary>Maximum number of nodes that pull or stage at the same time, from 1 to 1000. Defaults to 50.</summary>
     [Range(1, 1000)]
     public int Parallelism { get; init; } = 50;
 

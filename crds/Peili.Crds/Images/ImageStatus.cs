@@ -5,9 +5,13 @@ namespace Peili.Crds;
 /// <summary>State of one image of an ImageSet.</summary>
 public sealed record ImageStatus
 {
-    /// <summary>Image reference, as in the spec.</summary>
+    /// <summary>Image reference, as in the spec or in a workload.</summary>
     [Length(512, Min = 1)]
     public required string Name { get; init; }
+
+    /// <summary>One of the workloads that use the image, such as Deployment shop/cart. Empty for an image of spec.images.</summary>
+    [Length(512)]
+    public string Workload { get; init => field = Bounded.Text(value, 512); } = "";
 
     /// <summary>Digest of the image. Empty until a node has pulled it.</summary>
     [Length(128)]
@@ -24,11 +28,15 @@ public sealed record ImageStatus
     /// <summary>Time at which the tag was last checked in its registry.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
 
+    /// <summary>Time at which the image of a workload was first pulled with the credentials of the set.</summary>
+    public DateTimeOffset? PulledAt { get; init; }
+
     /// <summary>Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.</summary>
     public DateTimeOffset? DeletedAt { get; init; }
 
     /// <summary>
-    /// Reason for a failed pull or for missing layers in CamelCase, such as ErrImagePull or LayersMissing. Empty if there is none.
+    /// Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
+    /// (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
     /// </summary>
     [Length(64)]
     public string Reason { get; init => field = Bounded.Text(value, 64); } = "";

@@ -54,6 +54,7 @@ internal static class Patterns
     public const string ObjectNameMessage = "must be the name of an object: lower-case letters, digits, dashes and dots, with a letter or digit first and last";
 
     public const string ShortName = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
+    public const string NamespaceMessage = "must be the name of a namespace: lower-case letters, digits and dashes, without wildcards";
 
     public const string EnvironmentName = "^[-._A-Za-z][-._A-Za-z0-9]*$";
     public const string EnvironmentNameMessage = "must be the name of a variable: letters, digits, underscores, dashes and dots, and no digit first";

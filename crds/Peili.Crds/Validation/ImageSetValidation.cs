@@ -6,9 +6,14 @@ namespace Peili.Crds;
 public static class ImageSetValidation
 {
     private const int MaxName = 40;
+    private const int MaxReference = 512;
 
     private static readonly TimeSpan s_leastInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_mostWait = TimeSpan.FromHours(1);
+
+    /// <summary>Returns true for a reference that spec.images would accept.</summary>
+    public static bool IsImage(string? reference) =>
+        reference is { Length: <= MaxReference } && FieldCheck.Matches(Patterns.AnyImage, reference);
 
     /// <summary>Returns the fields that break a rule.</summary>
     public static IReadOnlyList<ValidationError> Validate(ImageSet set)
@@ -19,6 +24,13 @@ public static class ImageSetValidation
         var spec = set.Spec;
         check.Holds("metadata.name", set.Key.Name.Length <= MaxName && FieldCheck.Matches(Patterns.ShortName, set.Key.Name), Messages.ImageSetName);
         check.AllMatch("spec.images", spec.Images, Patterns.AnyImage, Patterns.AnyImageMessage);
+        if (spec.Workloads is { } workloads)
+        {
+            check.AllMatch("spec.workloads.namespaces", workloads.Namespaces, Patterns.ShortName, Patterns.NamespaceMessage);
+            NodeSelection.Check(check, "spec.workloads.matchLabels", workloads.MatchLabels);
+            NodeSelection.Check(check, "spec.workloads.matchExpressions", workloads.MatchExpressions);
+        }
+
         NodeSelection.Check(check, "spec.nodeSelector", spec.NodeSelector);
         NodeSelection.Check(check, "spec.nodeSelectorExpressions", spec.NodeSelectorExpressions);
         NodeSelection.Check(check, "spec.nodeExpressions", spec.NodeExpressions);

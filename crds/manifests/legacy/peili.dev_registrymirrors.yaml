@@ -260,7 +260,7 @@ spec:
                 maxItems: 32
                 x-kubernetes-list-type: atomic
                 items:
-                  description: "An expression over one label of a node."
+                  description: "An expression over one label."
                   type: object
                   required:
                   - key

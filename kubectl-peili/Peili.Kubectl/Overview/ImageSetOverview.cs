@@ -13,7 +13,8 @@ namespace Peili.Kubectl.Overview;
 internal sealed record ImageSetOverview(string Name, int Images, string Size, ImageSetNodes Nodes, IReadOnlyList<Condition> Conditions, DateTimeOffset? Created)
 {
     public static ImageSetOverview Of(ImageSet set) => new(
-        set.Metadata.Name ?? "", set.Spec.Images.Count, set.Status?.Size ?? "", set.Status?.Nodes ?? new ImageSetNodes(), set.Status?.Conditions ?? [], set.Metadata.CreationTimestamp);
+        set.Metadata.Name ?? "", Math.Max(set.Spec.Images.Count, set.Status?.ImageCount ?? 0),
+        set.Status?.Size ?? "", set.Status?.Nodes ?? new ImageSetNodes(), set.Status?.Conditions ?? [], set.Metadata.CreationTimestamp);
 
     /// <summary>One of its conditions; null where it does not have it.</summary>
     public Condition? Condition(string type) => Conditions.FirstOrDefault(condition => condition.Type == type);

@@ -96,7 +96,7 @@ internal sealed partial class AgentPoller(
             }
 
             report = reply.NodeName == node
-                ? report with { Reply = reply }
+                ? report with { Reply = reply, Images = HeldImage.Extract(reply) }
                 : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} says that it is {reply.NodeName}'s" };
         }
         catch (AgentUnreachableException exception)

@@ -8,6 +8,9 @@ internal sealed record AgentReport
     /// <summary>What it answered last; null before it ever did.</summary>
     public StatusReply? Reply { get; init; }
 
+    /// <summary>The watched images that its node had when it answered the last query. They are no longer in the reply.</summary>
+    public HeldImage[] Images { get; init; } = [];
+
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }
 

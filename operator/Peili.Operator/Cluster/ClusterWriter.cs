@@ -120,6 +120,9 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
             isWanted ? client.AddFinalizerAsync(kind, on, finalizer, cancellationToken) : client.RemoveFinalizerAsync(kind, on, finalizer, cancellationToken));
     }
 
+    /// <summary>Takes a write from the budget for somebody who sends it by other means, such as an event.</summary>
+    public ValueTask ReserveAsync(CancellationToken cancellationToken) => WaitAsync(cancellationToken);
+
     public void Dispose() => _budget.Dispose();
 
     /// <summary>Allows bursts of a tenth of a second.</summary>

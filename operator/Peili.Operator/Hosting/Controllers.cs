@@ -13,6 +13,7 @@ using Peili.Operator.Metrics;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
+using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Hosting;
 
@@ -23,6 +24,7 @@ internal sealed partial class Controllers(
     MirrorController mirrors,
     NodeController nodes,
     ImageSetController images,
+    WorkloadCache workloads,
     AgentReports reports,
     AgentPoller poller,
     OperatorCredentials credentials,
@@ -71,6 +73,7 @@ internal sealed partial class Controllers(
                 key => ($"Node {key}", cache.Nodes.Items.GetValueOrDefault(key)?.Mirror),
                 (key, token) => nodes.ReconcileAsync(cache.Nodes, key, token)),
             Work("imageset", _imageSets, 1, key => (ImageSetController.SubjectOf(key.Name), null), images.ReconcileAsync),
+            workloads.RunAsync,
             PollAsync,
             TellWhenCaughtUpAsync);
     }
@@ -187,6 +190,7 @@ internal sealed partial class Controllers(
         cache.ServiceAccounts.Subscribe(_ => LookAtAllSoon());
         cache.Namespaces.Subscribe(_ => LookAtAllSoon());
         images.NodesChanged = LookAtImageSetsSoon;
+        workloads.Changed = LookAtImageSetsSoon;
         reports.Changed = _nodes.Add;
         reports.OutagesChanged = LookAtMirrorsSoon;
         refusals.Changed = LookAtMirrorsSoon;

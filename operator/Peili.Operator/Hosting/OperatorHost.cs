@@ -18,6 +18,7 @@ using Peili.Operator.Metrics;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Nodes;
 using Peili.Operator.Page;
+using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Hosting;
 
@@ -133,6 +134,8 @@ internal static class OperatorHost
 
         services.AddSingleton<NodeAssignments>();
         services.AddSingleton<WatchedImages>();
+        services.AddSingleton<StageRequests>();
+        services.AddSingleton<WorkloadCache>();
         services.AddSingleton<StartupImages>();
         services.AddSingleton<ImageSetController>();
         services.AddSingleton<StartupTaint>();

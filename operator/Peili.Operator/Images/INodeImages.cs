@@ -1,15 +1,18 @@
-using Peili.AgentApi;
+using Peili.Operator.Agents;
 
 namespace Peili.Operator.Images;
 
 /// <summary>What the agents have reported about the images of ImageSets.</summary>
 internal interface INodeImages
 {
-    /// <summary>Whether agents were told to watch an image of this name.</summary>
-    bool IsWatched(string image);
+    /// <summary>Whether agents watch an image, and have had the time to report on it. Before, a node might get what it has.</summary>
+    bool IsSettled(string image);
 
-    /// <summary>Whether a node has reported on the images that are watched now.</summary>
-    bool IsKnown(string node);
+    /// <summary>Whether an image is not watched, because all ImageSets together have too many.</summary>
+    bool IsLeftOut(string image);
+
+    /// <summary>Whether a node responds and has reported on an image.</summary>
+    bool IsKnown(string node, string image);
 
     /// <summary>Whether the agent of a node responds.</summary>
     bool IsReachable(string node);
@@ -17,15 +20,12 @@ internal interface INodeImages
     /// <summary>The time of a node's last report.</summary>
     DateTimeOffset SeenAt(string node);
 
-    /// <summary>The digest of an image on a node; empty if the image is not there, or nothing is known.</summary>
-    ReadOnlySpan<byte> DigestOf(string node, string image);
+    /// <summary>The platform of a node that has reported.</summary>
+    string PlatformOf(string node);
 
-    /// <summary>The digest of an image on most of the nodes that have it, those about to go included; null if none has it.</summary>
-    string? MostHeld(string image);
+    /// <summary>An image on a node; null if it is not there, or nothing is known.</summary>
+    HeldImage? Find(string node, string image);
 
-    /// <summary>The compressed size of an image on a node in bytes; 0 if it is not there.</summary>
-    long SizeOf(string node, string image);
-
-    /// <summary>The state of an image's layers on a node. Agents before 0.3.0 report none, and count as complete.</summary>
-    LayerState LayersOf(string node, string image);
+    /// <summary>The nodes that have an image, also those that no set selects or that are being removed.</summary>
+    IReadOnlyList<string> HoldersOf(string image);
 }

@@ -7,6 +7,7 @@ using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
+using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Images;
 
@@ -20,6 +21,8 @@ internal sealed class ImageSetController(
     ApiClient client,
     AppliedObjects applied,
     WatchedImages watched,
+    StageRequests staging,
+    WorkloadCache workloads,
     AgentPoller poller,
     AgentAddresses addresses,
     EventRecorder events,
@@ -59,6 +62,7 @@ internal sealed class ImageSetController(
         {
             _histories.Remove(key.Name);
             _written.Remove(key.Name);
+            staging.Remove(key.Name);
             return null;
         }
 
@@ -68,11 +72,13 @@ internal sealed class ImageSetController(
             : set;
         if (ImageSetValidation.Validate(set) is { Count: > 0 } errors)
         {
+            staging.Remove(key.Name);
             await KeepStatusAsync(set, SetStatusReport.Of(set, errors, time.GetUtcNow()), cancellationToken);
             return null;
         }
 
-        return watched.IsSettled ? await ReconcileAsync(set, cancellationToken) : Period;
+        var selected = set.Spec.Workloads is { } selector ? workloads.Select(selector) : SelectedWorkloads.None;
+        return selected is null ? Period : await ReconcileAsync(Observe(set, selected), cancellationToken);
     }
 
     private async Task<TimeSpan> WatchAsync(CancellationToken cancellationToken)
@@ -82,6 +88,7 @@ internal sealed class ImageSetController(
             NodesChanged();
         }
 
+        await staging.SendAsync(cancellationToken);
         var program = new NamespacedName(options.Namespace, PullPod.ProgramName);
         if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program))
         {
@@ -91,18 +98,20 @@ internal sealed class ImageSetController(
         return cache.ImageSets.Items.Count > 0 ? Period : s_resync;
     }
 
-    private async Task<TimeSpan> ReconcileAsync(ImageSet set, CancellationToken cancellationToken)
+    private async Task<TimeSpan> ReconcileAsync(SetObservation seen, CancellationToken cancellationToken)
     {
-        var seen = Observe(set);
-        var history = new PullHistory(_histories.GetValueOrDefault(set.Key.Name) ?? new PullHistory(), seen);
-        seen = seen with { Images = await ReadAdmissionAsync(seen, history, cancellationToken) };
-        var actions = SetPlanner.Plan(seen, history);
+        var set = seen.Set;
+        var history = _histories.GetValueOrDefault(set.Key.Name) ?? new PullHistory();
+        var actions = SetPlanner.Plan(await ReadAdmissionsAsync(seen, history, cancellationToken), history);
 
         // The status comes first: whoever waits for a reason has it before the pod that showed it is gone.
         await KeepStatusAsync(set, actions.Status, cancellationToken);
         _histories[set.Key.Name] = actions.History;
+        staging.Set(set.Key.Name, actions.History.Staged);
+        await staging.SendAsync(cancellationToken);
         foreach (var (isWarning, reason, message) in actions.Events)
         {
+            await writer.ReserveAsync(cancellationToken);
             events.Record(CrdKinds.ImageSet, set, isWarning, reason, "Pull", message);
         }
 
@@ -120,18 +129,23 @@ internal sealed class ImageSetController(
             await CreatePodAsync(set, node, images, actions.History, cancellationToken);
         }
 
-        return actions.History.Pods.Count > 0 || actions.Create.Count > 0 ? Period : s_resync;
+        var isStaging = actions.History.Staged.Values.Any(images => images.Any(image => !image.IsOver));
+        return isStaging || actions.History.Pods.Count > 0 || actions.Create.Count > 0 ? Period : s_resync;
     }
 
-    private SetObservation Observe(ImageSet set)
+    private SetObservation Observe(ImageSet set, SelectedWorkloads selectedWorkloads)
     {
+        var (images, problem) = SetImages.Of(set, selectedWorkloads);
         var selected = cache.Nodes.Items.Values.Where(node => SetObservation.Selects(set.Spec, node))
             .Select(node => (Node: node, WhyNot: watched.WhyNot(node))).ToLookup(node => node.WhyNot is null);
         var nodes = selected[true].Select(node => node.Node)
             .OrderByDescending(node => node.HasStartupTaint(options.StartupTaint)).ThenBy(node => node.Name, StringComparer.Ordinal);
-        return new SetObservation(set, [.. nodes], SetObservation.ImagesOf(set), watched)
+        return new SetObservation(set, [.. nodes], images, watched)
         {
             Now = time.GetUtcNow(),
+            Staging = staging,
+            StartupTaint = options.StartupTaint,
+            WorkloadProblem = problem,
             Pods = [.. cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) == set.Key.Name)],
             Unavailable = [.. selected[false].Select(node => (node.Node.Name, node.WhyNot!))],
             MissingSecrets = string.Concat(set.Spec.ImagePullSecrets
@@ -140,40 +154,18 @@ internal sealed class ImageSetController(
         };
     }
 
-    /// <summary>
-    /// Reads what pods were admitted with. Policies replace tags by digests or registries by mirrors, in these pods as in those of users,
-    /// and then a node has the image under that name alone. A pod is read when its node does not have the image under the known name, or
-    /// when it may have been given another digest.
-    /// </summary>
-    private async Task<ImageStatus[]> ReadAdmissionAsync(SetObservation seen, PullHistory history, CancellationToken cancellationToken)
+    private async Task<SetObservation> ReadAdmissionsAsync(SetObservation seen, PullHistory history, CancellationToken cancellationToken)
     {
-        ImageStatus[] images = [.. seen.Images];
-        foreach (var pod in seen.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null))
+        var admissions = new Dictionary<string, IReadOnlyList<(string Image, string AdmittedAs)>>(StringComparer.Ordinal);
+        foreach (var (pod, images) in PullAdmission.ToRead(seen, history))
         {
-            var node = PullPod.NodeOf(pod);
-            var results = PullPod.Read(pod, seen.Set.Spec, seen.Now);
-            int[] pulled = [.. results.Where(result => result.IsPulled).Select(result => seen.PositionOf(result.Image))];
-            if (history.Pods[node] is { IsAdmissionRead: true } or { IsFinished: true }
-                || !results.All(result => result.IsSettled)
-                || !Array.Exists(pulled, image => images[image].AdmittedAs.Length > 0 || watched.DigestOf(node, images[image].Name).IsEmpty)
-                || await client.GetAsync(HostPod.Kind, pod.Key, cancellationToken) is not { } admitted)
+            if (await client.GetAsync(HostPod.Kind, pod.Key, cancellationToken) is { } admitted)
             {
-                continue;
-            }
-
-            history.Pods[node] = history.Pods[node] with { IsAdmissionRead = true };
-            foreach (var image in pulled)
-            {
-                if (PullPod.AdmittedAs(admitted, images[image].Name) is var reference && reference != images[image].AdmittedAs)
-                {
-                    // Its node has yet to be asked for that name.
-                    images[image] = images[image] with { AdmittedAs = reference };
-                    history.Pods[node] = history.Pods[node] with { SettledAt = seen.Now };
-                }
+                admissions[PullPod.NodeOf(pod)] = [.. images.Select(image => (image, PullPod.AdmittedAs(admitted, image)))];
             }
         }
 
-        return images;
+        return seen with { Admissions = admissions };
     }
 
     private async Task CreatePodAsync(

@@ -28,7 +28,8 @@ internal static class MissingLayers
                 + "mode and keepLayers must allow keeping them, and registries and filters must not exclude the image.")
             : null;
 
-        string[] NodesIn(LayerState state) => [.. seen.Nodes.Where(node => seen.LayersOf(node, image) == state).Select(node => node.Name)];
+        string[] NodesIn(LayerState state) => [.. seen.NodesWithName(image).Where(node => seen.LayersOf(node, image) == state)
+            .Select(node => node.Name).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>ctr needs the registry in the name. The digest is the node's, because the tag may have moved.</summary>
@@ -43,6 +44,6 @@ internal static class MissingLayers
             [var first, ..] when first.AsSpan().ContainsAny('.', ':') || first == "localhost" => "",
             _ => "docker.io/",
         };
-        return $"{prefix}{repository}@{WatchedImages.TextOf(seen.Watched.DigestOf(node, reference))}";
+        return $"{prefix}{repository}@{seen.DigestOn(node, image)}";
     }
 }

@@ -3,8 +3,8 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Images;
 
 /// <summary>
-/// The pods, failed pulls and lost images of one ImageSet, and the backoff that follows from them. An operator that has just started
-/// has no history, and finds out by pulling again.
+/// The pods, staged images, failed pulls and lost images of one ImageSet, and the backoff that follows from them. An operator that
+/// has just started has no history, and finds out by pulling again.
 /// </summary>
 internal sealed class PullHistory
 {
@@ -20,6 +20,9 @@ internal sealed class PullHistory
     /// <summary>The longest backoff for an image that a kubelet keeps removing, and the time after which a kept one starts anew.</summary>
     private static readonly TimeSpan s_lossPeriod = TimeSpan.FromHours(1);
 
+    /// <summary>Retries go to nodes that have not tried yet, so older failures are forgotten. Otherwise every node would get one.</summary>
+    private static readonly TimeSpan s_failureMemory = TimeSpan.FromHours(1);
+
     /// <summary>Time in which the informer has a pod that was created.</summary>
     private static readonly TimeSpan s_informTime = TimeSpan.FromSeconds(10);
 
@@ -32,7 +35,7 @@ internal sealed class PullHistory
     {
     }
 
-    /// <summary>Copies what still applies: nothing about another spec, or about nodes and pods that are gone.</summary>
+    /// <summary>Copies what still applies: nothing about another spec, or about nodes, pods and images that are gone.</summary>
     public PullHistory(PullHistory before, SetObservation seen)
     {
         _spec = (seen.Set.Metadata.Uid, seen.Set.Metadata.Generation);
@@ -40,22 +43,23 @@ internal sealed class PullHistory
             .ToDictionary(StringComparer.Ordinal);
         foreach (var pod in seen.Pods)
         {
-            var (node, uid) = (PullPod.NodeOf(pod), pod.Metadata.Uid);
-            Pods[node] = before.Pods.TryGetValue(node, out var known) && (known.Uid ?? uid) == uid
-                ? known with { Uid = uid }
-                : new PodProgress(seen.Now, [], []) { Uid = uid };
+            Pods[PullPod.NodeOf(pod)] = (before.ProgressOf(pod) ?? new PodProgress(seen.Now, [], [])) with { Uid = pod.Metadata.Uid };
         }
 
+        Staged = new(before.Staged, StringComparer.Ordinal);
+        Since = before._spec == _spec ? before.Since : seen.Now;
         if (before._spec != _spec)
         {
             return;
         }
 
-        _streaks = new(before._streaks);
-        _failures = before._failures.Where(failure => seen.FindNode(failure.Key.Node) is not null).ToDictionary();
-        foreach (var (key, delivery) in before._deliveries.Where(delivery => seen.FindNode(delivery.Key.Node) is not null))
+        _streaks = before._streaks.Where(streak => seen.Contains(streak.Key.Image)).ToDictionary();
+        _failures = before._failures.Where(failure => Applies(failure.Key)
+            && (failure.Value.Kind != FailureKind.Shared || seen.Now - failure.Value.At < s_failureMemory)).ToDictionary();
+        foreach (var (key, delivery) in before._deliveries.Where(delivery => Applies(delivery.Key)))
         {
-            if (seen.Watched.IsKnown(key.Node) && seen.DigestOn(key.Node, seen.PositionOf(key.Image)) is null)
+            var image = seen.PositionOf(key.Image);
+            if (seen.Watched.IsKnown(key.Node, seen.ReferenceOf(image)) && seen.DigestOn(key.Node, image) is null)
             {
                 _deliveries[key] = delivery with { LostAt = delivery.LostAt ?? seen.Now };
             }
@@ -64,12 +68,28 @@ internal sealed class PullHistory
                 _deliveries[key] = delivery;
             }
         }
+
+        bool Applies((string Node, string Image) key) => seen.FindNode(key.Node) is not null && seen.Contains(key.Image);
     }
+
+    /// <summary>When this operator first saw the spec.</summary>
+    public DateTimeOffset Since { get; }
 
     /// <summary>The pod on each node that has one.</summary>
     public Dictionary<string, PodProgress> Pods { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The images that each node was asked to stage, and has not pulled yet.</summary>
+    public Dictionary<string, IReadOnlyList<StagedImage>> Staged { get; } = new(StringComparer.Ordinal);
+
     public IReadOnlyDictionary<(string Node, string Image), PullFailure> Failures => _failures;
+
+    /// <summary>Returns null for a pod that is not the one remembered for its node.</summary>
+    public PodProgress? ProgressOf(Pod pod) =>
+        Pods.TryGetValue(PullPod.NodeOf(pod), out var known) && (known.Uid ?? pod.Metadata.Uid) == pod.Metadata.Uid ? known : null;
+
+    /// <summary>Whether the last pull of an image has failed on a node, or on its platform.</summary>
+    public bool HasFailed(Node node, string image) =>
+        _failures.ContainsKey((node.Name, image)) || _streaks.ContainsKey((node.Platform, image));
 
     public PullFailure? FailureOf(Node node, string image) => _failures.GetValueOrDefault((node.Name, image));
 
@@ -101,7 +121,9 @@ internal sealed class PullHistory
             var key = (node.Platform, image);
             var streak = _streaks.GetValueOrDefault(key);
             var isNewRound = streak.Failures > 0 && Pods[node.Name].CreatedAt >= streak.At;
-            _streaks[key] = new Streak(streak.Failures + 1, streak.Rounds + (isNewRound ? 1 : 0), now);
+            var isDenied = failure.Reason == PullResult.PullDenied;
+            var failures = Math.Max(streak.Failures + 1, isDenied ? ManyFailures : 0);
+            _streaks[key] = new Streak(failures, streak.Rounds + (isNewRound ? 1 : 0), now, isDenied);
         }
     }
 
@@ -112,7 +134,12 @@ internal sealed class PullHistory
         _streaks.Remove((node.Platform, image));
         foreach (var (key, failure) in _failures.Where(failure => failure.Key.Image == image).ToArray())
         {
-            if (failure.Kind is FailureKind.Shared or FailureKind.Platform && seen.FindNode(key.Node)?.Platform == node.Platform)
+            if (failure.Reason == PullResult.PullDenied)
+            {
+                // The status reports a denial before any newer failure.
+                _failures.Remove(key);
+            }
+            else if (failure.Kind is FailureKind.Shared or FailureKind.Platform && seen.FindNode(key.Node)?.Platform == node.Platform)
             {
                 _failures[key] = failure with { RetryAt = seen.Now };
             }
@@ -137,26 +164,30 @@ internal sealed class PullHistory
     /// <summary>Whether the nodes of a platform pull an image one at a time.</summary>
     public bool IsThrottled(string platform, string image) => _streaks.GetValueOrDefault((platform, image)).Failures >= ManyFailures;
 
-    /// <summary>Whether every backoff for an image on a node is over.</summary>
-    public bool IsDue(Node node, string image, DateTimeOffset now)
-    {
-        var own = FailureOf(node, image);
-        var streak = _streaks.GetValueOrDefault((node.Platform, image));
-        var doublings = own is null ? Math.Min(streak.Rounds, MaxDoublingsForUntried) : streak.Rounds;
+    /// <summary>Whether no node of a platform may pull an image now.</summary>
+    public bool IsBackingOff(string platform, string image, DateTimeOffset now) => !IsStreakOver(platform, image, now, hasTried: false);
 
-        // The first loss is repaired at once.
-        var lossEnd = _deliveries.GetValueOrDefault((node.Name, image)) is { Count: > 1, LostAt: { } lostAt } delivery
-            ? lostAt + Backoff(delivery.Count - 2, s_lossPeriod)
-            : now;
-        return (own is null || own.RetryAt <= now) && lossEnd <= now
-            && (streak.Failures < ManyFailures || streak.At + Backoff(doublings) <= now);
+    /// <summary>Whether every backoff for an image on a node is over.</summary>
+    public bool IsDue(Node node, string image, DateTimeOffset now) => FailureOf(node, image) is var own
+        && (own is null || own.RetryAt <= now) && IsRepairDue(node, image, now) && IsStreakOver(node.Platform, image, now, own is not null);
+
+    /// <summary>Whether the backoff for an image that a node has lost is over. The first loss is repaired at once.</summary>
+    public bool IsRepairDue(Node node, string image, DateTimeOffset now) =>
+        _deliveries.GetValueOrDefault((node.Name, image)) is not { Count: > 1, LostAt: { } lostAt } delivery
+        || lostAt + Backoff(delivery.Count - 2, s_lossPeriod) <= now;
+
+    private bool IsStreakOver(string platform, string image, DateTimeOffset now, bool hasTried)
+    {
+        var streak = _streaks.GetValueOrDefault((platform, image));
+        var doublings = hasTried || streak.IsDenied ? streak.Rounds : Math.Min(streak.Rounds, MaxDoublingsForUntried);
+        return streak.Failures < ManyFailures || streak.At + Backoff(doublings) <= now;
     }
 
     private static TimeSpan Backoff(int doublings, TimeSpan? max = null) =>
         TimeSpan.FromTicks(Math.Min(s_firstBackoff.Ticks << Math.Min(doublings, 10), (max ?? s_maxBackoff).Ticks));
 
-    /// <summary>The failures since the last success, and the end of the last one.</summary>
-    private readonly record struct Streak(int Failures, int Rounds, DateTimeOffset At);
+    /// <summary>The failures since the last success, the end of the last one, and whether the credentials were its cause.</summary>
+    private readonly record struct Streak(int Failures, int Rounds, DateTimeOffset At, bool IsDenied);
 
     /// <summary>How often in a row an image was pulled to a node, when last, and since when it is gone again.</summary>
     private sealed record Delivery(int Count, DateTimeOffset At, DateTimeOffset? LostAt);

@@ -6,6 +6,9 @@ namespace Peili.Operator.Images;
 /// <summary>Reads the results of a set's pull pods into the history, and into the digests that the set's tags stand for.</summary>
 internal sealed class PullOutcomes
 {
+    /// <summary>Fifty nodes can fail with dozens of images at once. The status names every image.</summary>
+    private const int MaxFailureEvents = 10;
+
     /// <summary>Time in which an agent reports an image that its kubelet has pulled.</summary>
     private static readonly TimeSpan s_reportTime = TimeSpan.FromSeconds(30);
 
@@ -28,9 +31,9 @@ internal sealed class PullOutcomes
             }
         }
 
-        foreach (var (position, image) in _images.Index().Where(image => image.Item.Digest.Length == 0 && !seen.MayMove(image.Index)))
+        for (var image = 0; image < _images.Length; image++)
         {
-            _images[position] = image with { Digest = seen.Watched.MostHeld(ImageReferences.Of(image)) ?? "" };
+            AdoptDigest(image);
         }
     }
 
@@ -45,13 +48,24 @@ internal sealed class PullOutcomes
     /// <summary>The time as the API has it, in whole seconds.</summary>
     private DateTimeOffset Now => DateTimeOffset.FromUnixTimeSeconds(Seen.Now.ToUnixTimeSeconds());
 
+    /// <summary>Takes the digest that nodes have, unless a pull of a listed tag is to tell it.</summary>
+    private void AdoptDigest(int image)
+    {
+        if (_images[image].Digest.Length == 0 && (Seen.AwaitsPod(image) || !Seen.MayMove(image))
+            && Seen.Watched.IsSettled(Seen.ReferenceOf(image)) && Seen.MostHeld(image) is { } digest)
+        {
+            _images[image] = _images[image] with { Digest = digest, CheckedAt = Seen.MayMove(image) ? Now : null };
+        }
+    }
+
     private bool TryFinish(Pod pod, Node node)
     {
         // Failures are reported at once, also while other images of the pod are still being pulled.
-        var results = PullPod.Read(pod, Seen.Set.Spec, Seen.Now);
+        var results = Seen.ResultsOf(pod);
         foreach (var result in results.Where(result => result.Reason is not null))
         {
-            Fail(node, result with { Message = $"{result.Message}{Seen.MissingSecrets}" });
+            var reason = IsDenied(result) ? PullResult.PullDenied : result.Reason;
+            Fail(node, result with { Reason = reason, Message = $"{result.Message}{Seen.MissingSecrets}" });
         }
 
         if (!results.All(result => result.IsSettled) || !IsReported(node, [.. results.Where(result => result.IsPulled)]))
@@ -77,6 +91,13 @@ internal sealed class PullOutcomes
         return true;
     }
 
+    /// <summary>
+    /// Whether the set's credentials cannot pull the image of a workload. Some registries answer 404 to unauthorized clients, so an
+    /// image counts as deleted, and is served without credentials, only if the set has pulled it before.
+    /// </summary>
+    private bool IsDenied(PullResult result) => Seen.PositionOf(result.Image) is var image && _images[image].Workload.Length > 0
+        && (result.IsUnauthorized || (result.IsNotFound && Seen.IsUntried(image)));
+
     private bool IsReported(Node node, PullResult[] pulled)
     {
         var settledAt = _history.Pods[node.Name].SettledAt ?? Seen.Now;
@@ -98,7 +119,7 @@ internal sealed class PullOutcomes
     private void Fail(Node node, PullResult result)
     {
         // A first disagreement on the digest is usually a tag that has moved, which the check that follows reports.
-        if (_history.Fail(node, result, Seen.Now) && result.Kind != FailureKind.OtherDigest)
+        if (_history.Fail(node, result, Seen.Now) && result.Kind != FailureKind.OtherDigest && _events.Count < MaxFailureEvents)
         {
             _events.Add((true, result.Reason!, $"{result.Image} on {node.Name}: {result.Message}"));
         }
@@ -136,6 +157,7 @@ internal sealed class PullOutcomes
         {
             Digest = digest,
             CheckedAt = Seen.MayMove(image) ? Now : null,
+            PulledAt = Seen.IsUntried(image) ? Now : before.PulledAt,
             DeletedAt = isMoved ? null : before.DeletedAt,
             Reason = "",
             Message = "",
@@ -148,13 +170,13 @@ internal sealed class PullOutcomes
     /// set's digest does not. Any other node's pull counts only if no such node can check.
     /// </summary>
     private bool ProvesMove(Node node, int image) => _history.Pods[node.Name].Checks.Contains(_images[image].Name)
-        || !Seen.Nodes.Any(other => Seen.Has(other, image) && !_history.IsBroken(other, _images[image].Name));
+        || !Seen.HoldersOf(image).Any(other => !_history.IsBroken(other, _images[image].Name));
 
     /// <summary>If the registry has deleted what nodes hold, agents serve it to each other's kubelets from now on.</summary>
     private void KeepIfDeleted(int position, PullResult result)
     {
-        if (result.IsNotFound && _images[position] is { DeletedAt: null } image
-            && Seen.Watched.MostHeld(ImageReferences.Of(image)) is { } held)
+        if (result.IsNotFound && !IsDenied(result) && _images[position] is { DeletedAt: null } image
+            && Seen.MostHeld(position) is { } held)
         {
             _images[position] = image = image with { DeletedAt = Now, Digest = image.Digest.Length > 0 ? image.Digest : held };
             _events.Add((true, "DeletedAtRegistry", $"The registry no longer has {image.Name}; the nodes keep {image.Digest}"));

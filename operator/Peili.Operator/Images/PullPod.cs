@@ -37,6 +37,10 @@ internal static class PullPod
     /// <summary>The name of the container, and of the volume, for an image.</summary>
     public static string ContainerOf(string image) => $"image-{HashOf(image)}";
 
+    /// <summary>Maps the names of containers to their images.</summary>
+    public static Dictionary<string, string> ContainersOf(IEnumerable<string> images) =>
+        images.ToDictionary(ContainerOf, StringComparer.Ordinal);
+
     /// <summary>The name of a pod's node.</summary>
     public static string NodeOf(Pod pod) => pod.Spec?.NodeName ?? "";
 
@@ -113,11 +117,11 @@ internal static class PullPod
         JsonElement? Named(string list) => spec.GetProperty(list).EnumerateArray().Select(item => (JsonElement?)item).FirstOrDefault(item => item!.Value.GetProperty("name").GetString() == name);
     }
 
-    /// <summary>Reads how far the images of a pod are; images that are no longer in the spec are left out.</summary>
+    /// <summary>Reads how far the images of a pod are; images that are no longer in the set are left out.</summary>
     /// <param name="pod">The pod.</param>
-    /// <param name="spec">The spec of its ImageSet.</param>
+    /// <param name="images">The result of <see cref="ContainersOf"/> for its ImageSet.</param>
     /// <param name="now">The time.</param>
-    public static IReadOnlyList<PullResult> Read(Pod pod, ImageSetSpec spec, DateTimeOffset now)
+    public static IReadOnlyList<PullResult> Read(Pod pod, IReadOnlyDictionary<string, string> images, DateTimeOffset now)
     {
         var containers = (pod.Status?.ContainerStatuses ?? []).ToDictionary(status => status.Name, StringComparer.Ordinal);
 
@@ -127,8 +131,9 @@ internal static class PullPod
             : (null, "");
         return
         [
-            .. spec.Images.Where(image => containers.Count == 0 || containers.ContainsKey(ContainerOf(image)))
-                .Select(image => Read(image, containers.GetValueOrDefault(ContainerOf(image))) is { IsSettled: true } result ? result : new PullResult(image, IsPulled: false, reason, message)),
+            .. (pod.Spec?.Containers ?? []).Select(container => container.Name ?? "").Where(images.ContainsKey)
+                .Select(name => Read(images[name], containers.GetValueOrDefault(name)))
+                .Select(result => result.IsSettled ? result : result with { Reason = reason, Message = message }),
         ];
     }
 

@@ -11,6 +11,7 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     public const string OtherDigest = "OtherDigest";
     public const string PlatformMissing = "PlatformMissing";
     public const string PodRefused = "PodRefused";
+    public const string PullDenied = "PullDenied";
 
     /// <summary>What the failure says about other nodes.</summary>
     public FailureKind Kind => Reason switch
@@ -18,7 +19,8 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
         OtherDigest => FailureKind.OtherDigest,
         _ when Reason == PlatformMissing || Mentions("no match for platform") => FailureKind.Platform,
         _ when Mentions("no space left on device") || Mentions("read-only file system") => FailureKind.Node,
-        "ErrImagePull" or "ImagePullBackOff" or "InvalidImageName" or "RegistryUnavailable" or PodRefused => FailureKind.Shared,
+        "ErrImagePull" or "ImagePullBackOff" or "InvalidImageName" or "RegistryUnavailable" => FailureKind.Shared,
+        PodRefused or PullDenied => FailureKind.Shared,
         _ => FailureKind.Node,
     };
 
@@ -32,6 +34,11 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
     public bool IsNotFound => Kind == FailureKind.Shared && Mentions("failed to resolve")
         && (Message.Contains("code = NotFound", StringComparison.Ordinal)
             || Message.TrimEnd().EndsWith("not found", StringComparison.Ordinal));
+
+    /// <summary>Whether the registry has rejected the credentials, in the words of containerd.</summary>
+    public bool IsUnauthorized => Reason is "ErrImagePull" or "ImagePullBackOff"
+        && (Mentions("401 Unauthorized") || Mentions("403 Forbidden") || Mentions("pull access denied")
+            || Mentions("authorization failed") || Mentions("no basic auth credentials"));
 
     private bool Mentions(string text) => Message.Contains(text, StringComparison.Ordinal);
 }

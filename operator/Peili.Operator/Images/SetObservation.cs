@@ -1,10 +1,12 @@
+using System.Collections.ObjectModel;
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Operator.Agents;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Images;
 
-/// <summary>What is known of an ImageSet and its nodes at one moment. Images are addressed by their position in the spec.</summary>
+/// <summary>What is known of an ImageSet and its nodes at one moment. Images are addressed by their position.</summary>
 /// <param name="Set">The ImageSet.</param>
 /// <param name="Nodes">The selected nodes that can have images, in the order in which they get them.</param>
 /// <param name="Images">State of each image; the digest is the one that nodes are to have.</param>
@@ -13,6 +15,13 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
 {
     private readonly Dictionary<string, Node> _nodes = Nodes.ToDictionary(node => node.Name, StringComparer.Ordinal);
     private readonly Dictionary<(string Platform, string Reference), bool> _runsOn = [];
+    private readonly Dictionary<(string Name, string Reference, string Digest, string? Platform), HolderCounts> _counts = [];
+    private readonly Dictionary<string, int> _platforms = Nodes.CountBy(node => node.Platform).ToDictionary(StringComparer.Ordinal);
+
+    private readonly Lazy<Dictionary<string, int>> _positions =
+        new(() => Images.Index().ToDictionary(image => image.Item.Name, image => image.Index, StringComparer.Ordinal));
+
+    private readonly Lazy<Dictionary<string, string>> _containers = new(() => PullPod.ContainersOf(Images.Select(image => image.Name)));
 
     /// <summary>The time of the observation.</summary>
     public DateTimeOffset Now { get; init; }
@@ -20,8 +29,21 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>The set's pull pods.</summary>
     public IReadOnlyList<Pod> Pods { get; init; } = [];
 
+    /// <summary>For each node whose pod was just read: the references that its images were admitted with.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<(string Image, string AdmittedAs)>> Admissions { get; init; } =
+        ReadOnlyDictionary<string, IReadOnlyList<(string Image, string AdmittedAs)>>.Empty;
+
+    /// <summary>What the agents stage; null if none can.</summary>
+    public INodeStaging? Staging { get; init; }
+
+    /// <summary>The key of the operator's additional startup taint; null for none.</summary>
+    public string? StartupTaint { get; init; }
+
     /// <summary>The other selected nodes, and why each cannot have images.</summary>
     public IReadOnlyList<(string Node, string Why)> Unavailable { get; init; } = [];
+
+    /// <summary>The reason why images of the selected workloads are missing in <see cref="Images"/>; null if none are.</summary>
+    public (string Reason, string Message)? WorkloadProblem { get; init; }
 
     /// <summary>A remark for failed pulls, if Secrets of the spec do not exist. The kubelet pulls without them, and says nothing.</summary>
     public string MissingSecrets { get; init; } = "";
@@ -34,37 +56,94 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
         node is { Mirror: not null, IsLeaving: false }
         && NodeSelection.Selects(spec.NodeSelector, [.. spec.NodeSelectorExpressions, .. spec.NodeExpressions], node.Metadata.Labels);
 
-    /// <summary>State of each image of the spec, as the status has it.</summary>
-    public static ImageStatus[] ImagesOf(ImageSet set) =>
-        [.. set.Spec.Images.Select(image => set.Status?.Images.FirstOrDefault(status => status.Name == image) ?? new ImageStatus { Name = image })];
-
     /// <summary>Returns one of <see cref="Nodes"/>; null for any other name.</summary>
     public Node? FindNode(string name) => _nodes.GetValueOrDefault(name);
 
-    public int PositionOf(string image) => Images.Index().First(each => each.Item.Name == image).Index;
+    public bool Contains(string image) => _positions.Value.ContainsKey(image);
 
-    /// <summary>The digest of an image on a node; null if it is not there.</summary>
-    public string? DigestOn(string node, int image) => WatchedImages.TextOf(Watched.DigestOf(node, ReferenceOf(image)));
+    public int PositionOf(string image) => _positions.Value[image];
 
-    /// <summary>Whether a node has every image.</summary>
-    public bool HasAll(Node node) => Enumerable.Range(0, Images.Count).All(image => Has(node, image));
+    public string ReferenceOf(int image) => ImageReferences.Of(Images[image]);
 
-    /// <summary>Whether a node has what an image stands for now.</summary>
-    public bool Has(Node node, int image) =>
-        HasUsable(node, image) && (!MayMove(image) || Images[image].Digest.Length == 0 || IsWanted(node, image));
-
-    /// <summary>Whether pods on a node can use an image of that name, of whichever digest.</summary>
-    public bool HasUsable(Node node, int image) => !Watched.DigestOf(node.Name, ReferenceOf(image)).IsEmpty && !HasUnusable(node, image);
+    /// <summary>The state of a pod's images, without those that have left the set.</summary>
+    public IReadOnlyList<PullResult> ResultsOf(Pod pod) => PullPod.Read(pod, _containers.Value, Now);
 
     /// <summary>
-    /// Whether the name leads to an image for another platform on a node. A complete one may be data for an image volume, so it counts
-    /// as unusable only while another node of the platform has one that it can run.
+    /// Whether no node has had the image of a workload yet. The set does not pull it: otherwise, whoever may create a workload could
+    /// fetch any image with the credentials of the set.
     /// </summary>
-    public bool HasUnusable(Node node, int image) => Watched.LayersOf(node.Name, ReferenceOf(image)) is var state
-        && (state == LayerState.PlatformMissing || (state == LayerState.OtherPlatform && RunsOn(node.Platform, ReferenceOf(image))));
+    public bool AwaitsPod(int image) => Images[image] is { Workload.Length: > 0, Digest.Length: 0 };
+
+    /// <summary>Whether the credentials of the set have yet to pull the image of a workload.</summary>
+    public bool IsUntried(int image) => Images[image] is { Workload.Length: > 0, PulledAt: null };
+
+    /// <summary>Whether readiness depends on an image.</summary>
+    public bool IsRequired(int image) => !AwaitsPod(image) && Images[image].Reason != PullResult.PullDenied;
+
+    /// <summary>The digest of an image on a node; null if it is not there.</summary>
+    public string? DigestOn(string node, int image) => Watched.Find(node, ReferenceOf(image))?.Digest;
+
+    /// <summary>The digest of an image on most nodes of the cluster that have it; null if none has it.</summary>
+    public string? MostHeld(int image) => Watched.HoldersOf(ReferenceOf(image)).Select(node => Watched.Find(node, ReferenceOf(image)))
+        .OfType<HeldImage>().Where(held => held.Layers != LayerState.PlatformMissing)
+        .CountBy(held => held.Digest, StringComparer.Ordinal).OrderByDescending(digest => digest.Value).FirstOrDefault().Key;
+
+    /// <summary>The set's nodes that have anything under an image's name.</summary>
+    public IEnumerable<Node> NodesWithName(int image) => Watched.HoldersOf(ReferenceOf(image)).Select(FindNode).OfType<Node>();
+
+    /// <summary>The set's nodes that have what an image stands for now.</summary>
+    public IEnumerable<Node> HoldersOf(int image) => NodesWithName(image).Where(node => Has(node, image));
+
+    /// <summary>
+    /// The copies that an image is to have; a null platform stands for all. A copy has the layers of one platform, so the image of a
+    /// workload needs its copies on each platform that uses it.
+    /// </summary>
+    public IReadOnlyList<(string? Platform, int Copies)> TargetsOf(int image)
+    {
+        string[] used = Set.Spec.Copies == 0 || _platforms.Count < 2 || Images[image].Workload.Length == 0 ? []
+            : [.. Watched.HoldersOf(ReferenceOf(image)).Where(node => CanRun(node, image)).Select(Watched.PlatformOf)
+                .Intersect(_platforms.Keys, StringComparer.Ordinal)];
+        return used.Length == 0 ? [(null, Copies)] : [.. used.Select(platform => (platform, Math.Min(Copies, _platforms[platform])))];
+    }
+
+    /// <summary>The number of copies that an image lacks: on the given platform, or else on the one that lacks most.</summary>
+    public int ShortageOf(int image, string? platform = null) => TargetsOf(image)
+        .Where(target => platform is null || (target.Platform ?? platform) == platform)
+        .Select(target => target.Copies - CountsOf(image, target.Platform).Copies).Append(0).Max();
+
+    /// <summary>Counts the holders of an image, on one platform or on all.</summary>
+    public HolderCounts CountsOf(int image, string? platform = null)
+    {
+        var key = (Images[image].Name, ReferenceOf(image), Images[image].Digest, platform);
+        if (!_counts.TryGetValue(key, out var counts))
+        {
+            var nodes = NodesWithName(image).Where(node => platform is null || node.Platform == platform);
+            foreach (var held in nodes.Select(node => Wanted(node, image)).OfType<HeldImage>())
+            {
+                counts = counts.Add(held);
+            }
+
+            _counts[key] = counts;
+        }
+
+        return counts;
+    }
+
+    /// <summary>Whether a node has every required image.</summary>
+    public bool HasAll(Node node) => Enumerable.Range(0, Images.Count).All(image => !IsRequired(image) || Has(node, image));
+
+    /// <summary>Whether a node has what an image stands for now.</summary>
+    public bool Has(Node node, int image) => Wanted(node, image) is not null;
+
+    /// <summary>Whether pods on a node can use an image of that name, of whichever digest.</summary>
+    public bool HasUsable(Node node, int image) => Watched.Find(node.Name, ReferenceOf(image)) is { } held && IsUsable(node, image, held);
+
+    /// <summary>Whether the name leads to an image for another platform on a node.</summary>
+    public bool HasUnusable(Node node, int image) =>
+        Watched.Find(node.Name, ReferenceOf(image)) is { } held && !IsUsable(node, image, held);
 
     /// <summary>Returns the state of an image's layers on a node; null if the node does not have the image.</summary>
-    public LayerState? LayersOf(Node node, int image) => Has(node, image) ? Watched.LayersOf(node.Name, ReferenceOf(image)) : null;
+    public LayerState? LayersOf(Node node, int image) => Wanted(node, image)?.Layers;
 
     /// <summary>Whether a node has an image with all its layers. Only then can other nodes pull it from there.</summary>
     public bool IsCopy(Node node, int image) => LayersOf(node, image) is LayerState.Complete or LayerState.OtherPlatform;
@@ -76,16 +155,20 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     public bool IsCheckDue(int image) => MayMove(image) && Images[image].Digest.Length > 0
         && GoDuration.TryParse(Set.Spec.CheckInterval, out var interval) && !(Now - Images[image].CheckedAt < interval);
 
-    private string ReferenceOf(int image) => ImageReferences.Of(Images[image]);
+    private HeldImage? Wanted(Node node, int image) =>
+        Watched.Find(node.Name, ReferenceOf(image)) is { } held && IsUsable(node, image, held)
+        && (Images[image].Digest.Length == 0 || Images[image].Digest == held.Digest || !MayMove(image)) ? held : null;
 
-    private bool IsWanted(Node node, int image)
-    {
-        var digest = Watched.DigestOf(node.Name, ReferenceOf(image));
-        Span<char> hex = stackalloc char[2 * digest.Length];
-        return Convert.TryToHexStringLower(digest, hex, out _) && Images[image].Digest.AsSpan().EndsWith(hex);
-    }
+    /// <summary>
+    /// A complete image for another platform may be data for an image volume. So it counts as unusable only while another node of the
+    /// platform has one that it can run.
+    /// </summary>
+    private bool IsUsable(Node node, int image, HeldImage held) =>
+        held.Layers != LayerState.PlatformMissing && (held.Layers != LayerState.OtherPlatform || !RunsOn(node.Platform, image));
 
-    private bool RunsOn(string platform, string reference) => _runsOn.TryGetValue((platform, reference), out var runs) ? runs
-        : _runsOn[(platform, reference)] = Nodes.Any(node => node.Platform == platform && !Watched.DigestOf(node.Name, reference).IsEmpty
-            && Watched.LayersOf(node.Name, reference) is not (LayerState.PlatformMissing or LayerState.OtherPlatform));
+    private bool RunsOn(string platform, int image) => _runsOn.TryGetValue((platform, ReferenceOf(image)), out var runs) ? runs
+        : _runsOn[(platform, ReferenceOf(image))] = NodesWithName(image).Any(node => node.Platform == platform && CanRun(node.Name, image));
+
+    private bool CanRun(string node, int image) =>
+        Watched.Find(node, ReferenceOf(image)) is { Layers: not (LayerState.PlatformMissing or LayerState.OtherPlatform) };
 }

@@ -5,10 +5,14 @@ namespace Peili.Operator.Images;
 /// <summary>Decides what to do for an ImageSet. A pure function: no I/O, no clock, and its arguments stay as they are.</summary>
 internal static class SetPlanner
 {
+    /// <summary>The longest time that the first status of a spec waits for reports on images that workloads keep adding.</summary>
+    private static readonly TimeSpan s_firstReports = TimeSpan.FromMinutes(2);
+
     public static SetActions Plan(SetObservation seen, PullHistory before)
     {
         var history = new PullHistory(before, seen);
-        if (!seen.Images.All(image => seen.Watched.IsWatched(ImageReferences.Of(image))))
+        seen = PullAdmission.Apply(seen, history);
+        if (LacksReports(seen, history))
         {
             // Agents are told from the status what to watch.
             var status = seen.Set.Status ?? new ImageSetStatus();
@@ -17,24 +21,42 @@ internal static class SetPlanner
 
         var outcomes = new PullOutcomes(seen, history);
         seen = outcomes.Seen;
+        var stages = new StagePlan(seen, history);
         var standing = seen.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null)
             .ToLookup(pod => history.Pods[PullPod.NodeOf(pod)].IsFinished);
 
         // A pull on a node that is away holds up no other.
-        var pulling = standing[false].Count(pod => seen.Watched.IsReachable(PullPod.NodeOf(pod)));
-        var room = seen.Set.Spec.Parallelism - pulling - history.Pods.Values.Count(pod => pod.Uid is null);
-        var pulls = new PullPlan(seen, history).Make().Take(room).ToList();
-        foreach (var (node, images) in pulls)
+        var busy = standing[false].Count(pod => seen.Watched.IsReachable(PullPod.NodeOf(pod))) + stages.BusyNodes;
+        var room = seen.Set.Spec.Parallelism - busy - history.Pods.Values.Count(pod => pod.Uid is null);
+        var work = room > 0 ? new PullPlan(seen, history, stages).Make(room) : [];
+        foreach (var (node, images, isStaging) in work)
         {
-            history.Pods[node.Name] = new PodProgress(seen.Now, images, [.. images.Where(image => seen.Has(node, seen.PositionOf(image)))]);
+            if (isStaging)
+            {
+                stages.Start(node, images);
+            }
+            else
+            {
+                history.Pods[node.Name] = new PodProgress(seen.Now, NamesOf(images), NamesOf(images.Where(image => seen.Has(node, image))));
+            }
         }
 
-        return new SetActions(SetStatusReport.Of(seen, history, pulling), history)
+        return new SetActions(SetStatusReport.Of(seen, history, busy), history)
         {
-            Events = outcomes.Events,
+            Events = stages.GivenUp is { } note ? [.. outcomes.Events, (false, "StagingSkipped", note)] : outcomes.Events,
             Ask = outcomes.Unreported,
             Delete = [.. standing[true]],
-            Create = pulls,
+            Create = [.. work.Where(each => !each.IsStaging).Select(each => (each.Node, history.Pods[each.Node.Name].Images))],
         };
+
+        string[] NamesOf(IEnumerable<int> images) => [.. images.Select(image => seen.Images[image].Name)];
+    }
+
+    /// <summary>Workloads change all the time, so their new images hold up the others only before the first status of a spec.</summary>
+    private static bool LacksReports(SetObservation seen, PullHistory history)
+    {
+        var isFirst = seen.Set.Status?.ObservedGeneration != seen.Set.Metadata.Generation && seen.Now - history.Since < s_firstReports;
+        return Enumerable.Range(0, seen.Images.Count).Where(image => isFirst || !seen.AwaitsPod(image)).Select(seen.ReferenceOf)
+            .Any(reference => !seen.Watched.IsSettled(reference) && !seen.Watched.IsLeftOut(reference));
     }
 }

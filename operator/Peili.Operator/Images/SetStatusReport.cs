@@ -14,6 +14,9 @@ internal static class SetStatusReport
     public const string Stalled = "Stalled";
 
     private const string NoNodes = "NoNodes";
+    private const string NoImages = "spec.images is empty, and spec.workloads is unset.";
+    private const int MaxWholeMessages = 32;
+    private const int ShortMessage = 200;
 
     private static readonly string[] s_units = ["", "k", "M", "G", "T"];
 
@@ -37,20 +40,21 @@ internal static class SetStatusReport
     /// <summary>The status as nodes and pulls are.</summary>
     public static ImageSetStatus Of(SetObservation seen, PullHistory history, int pulling)
     {
-        var copies = Enumerable.Range(0, seen.Images.Count).Select(image => seen.Nodes.Count(node => seen.IsCopy(node, image))).ToArray();
         var failures = history.Failures
             .Select(each => (Node: seen.FindNode(each.Key.Node)!, Image: seen.PositionOf(each.Key.Image), Failure: each.Value))
-            .Where(each => Matters(seen, each.Node, each.Image, each.Failure, copies[each.Image]))
-            .OrderByDescending(each => each.Failure.At).ToList();
+            .Where(each => Matters(seen, each.Node, each.Image, each.Failure))
+            .OrderByDescending(each => each.Failure.Reason == PullResult.PullDenied).ThenByDescending(each => each.Failure.At).ToList();
         var newest = failures.DistinctBy(each => each.Image).ToDictionary(each => each.Image);
-        var images = seen.Images.Select((image, position) => newest.TryGetValue(position, out var last)
-            ? image with { Nodes = copies[position], Reason = last.Failure.Reason, Message = $"{last.Node.Name}: {last.Failure.Message}" }
-            : WithoutFailure(seen, position, copies[position])).ToArray();
+        var images = Shorten(seen.Images.Select((image, position) => newest.TryGetValue(position, out var last)
+            ? image with { Reason = last.Failure.Reason, Message = $"{last.Node.Name}: {last.Failure.Message}" }
+            : WithoutFailure(seen, position)).Select((image, position) => image with { Nodes = seen.CountsOf(position).Copies }));
+        seen = seen with { Images = images };
         var failed = failures.DistinctBy(each => each.Node.Name, StringComparer.Ordinal).Count();
+        var required = Enumerable.Range(0, images.Length).Where(seen.IsRequired).ToList();
         var ready = seen.Set.Spec.Copies == 0
-            ? seen.Nodes.Count(node => Enumerable.Range(0, images.Length).All(image => seen.IsCopy(node, image)))
-            : Math.Min(seen.Copies, images.Length == 0 ? 0 : images.Min(image => image.Nodes));
-        var wrong = images.FirstOrDefault(image => image.Reason.Length > 0);
+            ? seen.Nodes.Count(node => required.TrueForAll(image => seen.IsCopy(node, image)))
+            : required.Select(image => seen.Copies - seen.ShortageOf(image)).Append(Math.Min(seen.Copies, seen.Nodes.Count)).Min();
+        var problem = ProblemOf(seen);
         return new ImageSetStatus
         {
             ObservedGeneration = seen.Set.Metadata.Generation,
@@ -61,24 +65,58 @@ internal static class SetStatusReport
             Conditions = Conditions(
                 seen.Set,
                 seen.Now,
-                ReadyOf(seen, ready, wrong),
-                wrong is null ? (Degraded, "False", "AsExpected", "No pull fails.") : (Degraded, "True", wrong.Reason, $"{wrong.Name}: {wrong.Message}"),
-                images.Length == 0
-                    ? (Stalled, "True", "NoImages", "spec.images is empty.")
+                ReadyOf(seen, ready, problem),
+                problem is var (reason, message)
+                    ? (Degraded, "True", reason, message)
+                    : (Degraded, "False", "AsExpected", "No pull fails."),
+                images.Length == 0 && seen.Set.Spec.Workloads is null
+                    ? (Stalled, "True", "NoImages", NoImages)
                     : (Stalled, "False", "Accepted", "The spec is valid.")),
         };
+    }
+
+    /// <summary>The first failure, followed by the images that the set's credentials cannot pull; null if all is well.</summary>
+    private static (string Reason, string Message)? ProblemOf(SetObservation seen)
+    {
+        var first = seen.WorkloadProblem ?? seen.Images
+            .Where(image => image.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied))
+            .Select(image => ((string, string)?)(image.Reason, $"{image.Name}: {image.Message}")).FirstOrDefault();
+        string[] denied = [.. seen.Images.Where(image => image.Reason == PullResult.PullDenied).Select(image => image.Name)];
+        return denied.Length == 0 ? first : (
+            first?.Reason ?? PullResult.PullDenied,
+            $"{first?.Message} The credentials of the set cannot pull {Names.Of(denied)}; status.images has the errors.".TrimStart());
+    }
+
+    /// <summary>A thousand whole errors would exceed the size that the API server stores.</summary>
+    private static ImageStatus[] Shorten(IEnumerable<ImageStatus> images)
+    {
+        var whole = 0;
+        return
+        [
+            .. images.Select(image => image.Message.Length > ShortMessage && ++whole > MaxWholeMessages
+                ? image with { Message = string.Concat(image.Message.EnumerateRunes().Take(ShortMessage)) }
+                : image),
+        ];
     }
 
     /// <summary>
     /// Accepted, and rolled out: what Helm, Flux and Argo CD wait for. In a large cluster some node always comes or goes, so from then on how each stands is in the counts and in the
     /// message, and changes nothing here. The condition Ready of a RegistryMirror is alike.
     /// </summary>
-    private static (string Type, string Status, string Reason, string Message) ReadyOf(SetObservation seen, int ready, ImageStatus? wrong)
+    private static (string Type, string Status, string Reason, string Message) ReadyOf(
+        SetObservation seen, int ready, (string Reason, string Message)? problem)
     {
         var unavailable = string.Concat(seen.Unavailable.GroupBy(node => node.Why, StringComparer.Ordinal).Select(nodes => $" Not on {Names.Of([.. nodes.Select(node => node.Node)])}: {nodes.Key}."));
+        if (seen.WorkloadProblem is var (cause, remedy))
+        {
+            return (Ready, "False", cause, remedy);
+        }
+
         if (seen.Images.Count == 0)
         {
-            return (Ready, "False", "NoImages", "spec.images is empty.");
+            return seen.Set.Spec.Workloads is null
+                ? (Ready, "False", "NoImages", NoImages)
+                : (Ready, "False", "NoWorkloads", "spec.workloads selects no workload with an image to pull.");
         }
 
         if (seen.Nodes.Count == 0)
@@ -96,36 +134,51 @@ internal static class SetStatusReport
 
         var wasRolledOut = seen.Set.Status?.Conditions.Any(condition => condition is { Type: Ready, Status: "True", Reason: not NoNodes }
             && condition.ObservedGeneration == seen.Set.Metadata.Generation) == true;
-        var message = $"{ready} of {seen.Copies} nodes have every image.{unavailable}{(wrong is null ? "" : $" {wrong.Name}: {wrong.Message}")}";
+        string[] awaited = [.. seen.Images.Where((_, image) => seen.AwaitsPod(image)).Select(image => image.Name)];
+        var waiting = awaited.Length == 0 ? "" : $" Left out until a pod pulls them: {Names.Of(awaited)}.";
+        var every = Enumerable.Range(0, seen.Images.Count).All(seen.IsRequired) ? "every image" : "every image that the set can pull";
+        var message = $"{ready} of {seen.Copies} nodes have {every}.{unavailable}{waiting} {problem?.Message}".TrimEnd();
         return ready == seen.Copies ? (Ready, "True", "Complete", message)
             : wasRolledOut || seen.Copies - ready <= seen.Copies / 10 ? (Ready, "True", "RolledOut", message)
-            : (Ready, "False", wrong is null ? "Pulling" : wrong.Reason, message);
+            : (Ready, "False", problem?.Reason ?? "Pulling", message);
     }
 
     /// <summary>A failure is reported while it keeps a copy from its node, or keeps a tag from being checked.</summary>
-    private static bool Matters(SetObservation seen, Node node, int image, PullFailure failure, int copies) =>
+    private static bool Matters(SetObservation seen, Node node, int image, PullFailure failure) =>
         failure is not { Kind: FailureKind.OtherDigest, Attempts: <= 1 }
-        && ((copies < seen.Copies && !seen.Has(node, image))
+        && ((seen.ShortageOf(image, node.Platform) > 0 && !seen.Has(node, image))
             || (failure.Kind is FailureKind.Shared or FailureKind.Platform && seen.IsCheckDue(image)));
 
-    private static ImageStatus WithoutFailure(SetObservation seen, int position, int nodes)
+    private static ImageStatus WithoutFailure(SetObservation seen, int position)
     {
-        var image = seen.Images[position];
+        var (image, nodes) = (seen.Images[position], seen.Copies - seen.ShortageOf(position));
+        if (seen.Watched.IsLeftOut(seen.ReferenceOf(position)))
+        {
+            var limit = $"All ImageSets together have more images than the agents watch: {WatchList.MaxImages}, or 512 KiB of references.";
+            return image with { Reason = SetImages.TooManyImages, Message = limit };
+        }
+
+        if (seen.AwaitsPod(position))
+        {
+            return image with { Reason = SetImages.AwaitingPod, Message = "No pod has pulled the image yet." };
+        }
+
         if (nodes < seen.Copies && MissingLayers.Find(seen, position) is var (cause, remedy))
         {
-            return image with { Nodes = nodes, Reason = cause, Message = remedy };
+            return image with { Reason = cause, Message = remedy };
         }
 
         // What the last leader knew stands until a pull ends.
-        return nodes >= Math.Min(seen.Copies, seen.Nodes.Count) || MissingLayers.IsReason(image.Reason)
-            ? image with { Nodes = nodes, Reason = "", Message = "" }
-            : image with { Nodes = nodes };
+        return nodes >= Math.Min(seen.Copies, seen.Nodes.Count)
+            || MissingLayers.IsReason(image.Reason) || image.Reason is SetImages.AwaitingPod or SetImages.TooManyImages
+            ? image with { Reason = "", Message = "" }
+            : image;
     }
 
     private static string SizeOf(SetObservation seen)
     {
-        double size = seen.Images.DistinctBy(image => image.Digest.Length > 0 ? image.Digest : image.Name).Sum(image => seen.Nodes
-            .Select(node => seen.Watched.SizeOf(node.Name, ImageReferences.Of(image))).DefaultIfEmpty().Max());
+        double size = seen.Images.Index().DistinctBy(image => image.Item.Digest.Length > 0 ? image.Item.Digest : image.Item.Name)
+            .Sum(image => seen.CountsOf(image.Index).Size);
         var unit = 0;
         for (; size >= 1000 && unit < s_units.Length - 1; unit++)
         {

@@ -25,6 +25,6 @@ internal sealed class StartupImages(ClusterCache cache, WatchedImages watched, T
         }
 
         return watched.WhyNot(node) is null && cache.ImageSets.Items.Values.Any(set => GoDuration.TryParse(set.Spec.StartupWait, out var wait) && wait > waited && SetObservation.Selects(set.Spec, node)
-            && !new SetObservation(set, [node], SetObservation.ImagesOf(set), watched).HasAll(node)) ? s_again : null;
+            && !new SetObservation(set, [node], SetImages.Of(set), watched).HasAll(node)) ? s_again : null;
     }
 }

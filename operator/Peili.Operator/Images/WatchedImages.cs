@@ -1,10 +1,5 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using System.Text;
-using Google.Protobuf;
 using Peili.AgentApi;
-using Peili.Crds;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Resources;
@@ -12,14 +7,16 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Images;
 
 /// <summary>
-/// The images of all ImageSets, which agents are told to watch. From then on their status has what each of them stands for on their node, and they announce when that changes. So nobody
-/// has to be asked for it again and again.
+/// Sends the images of all ImageSets to the agents, and collects their reports. An agent announces when a watched image comes or goes,
+/// so nobody has to be asked again and again. The list changes with every workload, so reports on an earlier list stay valid.
 /// </summary>
-internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, TimeProvider time)
-    : INodeImages
+internal sealed class WatchedImages(
+    ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, TimeProvider time) : INodeImages
 {
-    private const int DigestLength = 32;
     private const int AtOnce = 32;
+
+    /// <summary>The number of lists for which reports are accepted.</summary>
+    private const int RecentLists = 8;
 
     /// <summary>Time after which an agent is told again if its status does not show that it was told. One of an earlier release never will.</summary>
     private static readonly TimeSpan s_repeat = TimeSpan.FromMinutes(1);
@@ -27,65 +24,42 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
     /// <summary>Time for which a node that does not answer counts as having what it had: agents and nodes are restarted.</summary>
     private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(5);
 
-    /// <summary>Time in which all agents answer what they have of new images.</summary>
+    /// <summary>Time in which all agents of a small cluster answer what they have of new images.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<string, (ulong Version, DateTimeOffset At, bool IsOutdated)> _told = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Holdings> _known = new(StringComparer.Ordinal);
-    private volatile Watch _watch = new(0, new Dictionary<string, int>());
-    private DateTimeOffset _changedAt = time.GetUtcNow();
+    private readonly Dictionary<string, DateTimeOffset> _unsettled = new(StringComparer.Ordinal);
+    private readonly List<WatchList> _lists = [new([])];
+    private HashSet<string> _leftOut = [];
+    private volatile Dictionary<string, List<string>> _holders = [];
+    private DateTimeOffset _changedAt;
+    private Task _telling = Task.CompletedTask;
 
-    /// <summary>Whether it is known of every node that answers what it has. Before, a node might get what it has.</summary>
-    public bool IsSettled { get; private set; }
+    private WatchList Current => _lists[^1];
 
     /// <summary>Takes what agents report, and tells those what to watch that do not know it. Returns true if there is news.</summary>
     public async Task<bool> TellAsync(CancellationToken cancellationToken)
     {
-        var (wasSettled, watchBefore) = (IsSettled, _watch);
-        ImageStatus[] all = [.. cache.ImageSets.Items.Values.SelectMany(SetObservation.ImagesOf)];
-        string[] images = [.. all.Select(ImageReferences.Of).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        string[] kept = [.. all.Where(image => image.DeletedAt is not null).SelectMany(NamesOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        var version = images.Length == 0 ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', [.. images, "", .. kept]))));
         var now = time.GetUtcNow();
-        if (version != _watch.Version)
+        Node[] nodes = [.. cache.Nodes.Items.Values.Where(node => node.Mirror is not null)];
+
+        // A new list costs two calls to every agent: with 5,000 nodes there is one every 50 s at most.
+        var pause = TimeSpan.FromSeconds(nodes.Length / 100);
+        var hasNews = now - _changedAt >= pause && Renew(now);
+        hasNews |= Learn(nodes, now);
+        hasNews |= Settle(nodes, now - s_patience - pause);
+
+        // ImageSets are planned meanwhile.
+        if (_telling.IsCompleted)
         {
-            _watch = new Watch(version, images.Index().ToDictionary(image => image.Item, image => image.Index, StringComparer.Ordinal));
-            _changedAt = now;
+            var last = _telling;
+            _telling = SendAsync(Current, nodes, now, cancellationToken);
+            await last;
         }
 
-        Node[] nodes = [.. cache.Nodes.Items.Values.Where(node => node.Mirror is not null)];
-        var hasNews = Learn(nodes, now);
-        var behind = nodes.Where(node => reports.Of(node.Name) is { IsReachable: true, Reply: { } reply } && reply.Watched != version).ToArray();
-        IsSettled = now - _changedAt >= s_patience
-            || (behind.All(node => IsOutdated(node.Name)) && nodes.All(node => reports.Of(node.Name) is not null || addresses.Of(node) is null));
-
-        var request = new WatchRequest { Version = version };
-        request.Images.AddRange(images);
-        request.Kept.AddRange(kept);
-        var untold = behind.Where(node => !(_told.TryGetValue(node.Name, out var told) && told.Version == version && now - told.At < s_repeat));
-        await Parallel.ForEachAsync(untold, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (node, token) =>
-        {
-            var isOutdated = IsOutdated(node.Name);
-            if (addresses.Of(node) is { } agent)
-            {
-                try
-                {
-                    await agents.WatchAsync(agent, request, token);
-                    isOutdated = false;
-                }
-                catch (AgentUnreachableException exception)
-                {
-                    // Where it is not the release, its NodeMirrorStatus says why. It is told again.
-                    isOutdated |= exception.IsUnknownMethod;
-                }
-            }
-
-            _told[node.Name] = (version, now, isOutdated);
-        });
-        return hasNews || IsSettled != wasSettled || _watch != watchBefore;
+        return hasNews;
     }
-
-    public bool IsWatched(string image) => _watch.Positions.ContainsKey(image);
 
     /// <summary>Why a node cannot have images; null if it can, or its agent may be about to start.</summary>
     public string? WhyNot(Node node) =>
@@ -94,43 +68,48 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
         : reports.Of(node.Name)?.UnreachableSince is { } since && time.GetUtcNow() - since > s_memory ? "the agent does not respond"
         : null;
 
-    public bool IsKnown(string node) => IsReachable(node) && _known.TryGetValue(node, out var holdings) && holdings.Watch == _watch;
+    public bool IsSettled(string image) => Current.Positions.ContainsKey(image) && !_unsettled.ContainsKey(image);
+
+    public bool IsLeftOut(string image) => _leftOut.Contains(image);
+
+    public bool IsKnown(string node, string image) =>
+        IsReachable(node) && _known.TryGetValue(node, out var holdings) && holdings.List.Positions.ContainsKey(image);
 
     public bool IsReachable(string node) => reports.Of(node)?.IsReachable == true;
 
     public DateTimeOffset SeenAt(string node) => _known.TryGetValue(node, out var holdings) ? holdings.At : default;
 
-    public ReadOnlySpan<byte> DigestOf(string node, string image)
-    {
-        if (!_known.TryGetValue(node, out var holdings) || !holdings.Watch.Positions.TryGetValue(image, out var position) || holdings.Digests.Length < (position + 1) * DigestLength)
-        {
-            return [];
-        }
+    public string PlatformOf(string node) => _known.GetValueOrDefault(node)?.Platform ?? "";
 
-        var digest = holdings.Digests.Span.Slice(position * DigestLength, DigestLength);
-        return digest.ContainsAnyExcept((byte)0) ? digest : [];
-    }
+    public HeldImage? Find(string node, string image) =>
+        _known.TryGetValue(node, out var holdings) && holdings.List.Positions.TryGetValue(image, out var position)
+            && holdings.Images.AsSpan().BinarySearch(new PositionKey(position)) is >= 0 and var index
+            ? holdings.Images[index]
+            : null;
 
-    public string? MostHeld(string image) => _known.Keys.Where(node => LayersOf(node, image) != LayerState.PlatformMissing)
-        .Select(node => TextOf(DigestOf(node, image))).OfType<string>()
-        .CountBy(digest => digest, StringComparer.Ordinal).OrderByDescending(digest => digest.Value).FirstOrDefault().Key;
-
-    /// <summary>A digest as text; null for none.</summary>
-    public static string? TextOf(ReadOnlySpan<byte> digest) => digest.IsEmpty ? null : $"sha256:{Convert.ToHexStringLower(digest)}";
-
-    public long SizeOf(string node, string image) =>
-        _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position) && position < holdings.Sizes.Count ? holdings.Sizes[position] : 0;
-
-    public LayerState LayersOf(string node, string image) =>
-        _known.TryGetValue(node, out var holdings) && holdings.Watch.Positions.TryGetValue(image, out var position)
-            ? holdings.Layers.ElementAtOrDefault(position)
-            : LayerState.Complete;
-
-    /// <summary>The names under which pods ask for an image: as in the spec, as admitted, and by digest.</summary>
-    private static IEnumerable<string> NamesOf(ImageStatus image) =>
-        image.Name.Contains('@', StringComparison.Ordinal) ? [image.Name, ImageReferences.Of(image)] : [image.Name, ImageReferences.Of(image), $"{image.Name}@{image.Digest}"];
+    public IReadOnlyList<string> HoldersOf(string image) => _holders.GetValueOrDefault(image) ?? [];
 
     private bool IsOutdated(string node) => _told.TryGetValue(node, out var told) && told.IsOutdated;
+
+    private bool Renew(DateTimeOffset now)
+    {
+        var list = new WatchList(cache.ImageSets.Items.Values);
+        _leftOut = list.LeftOut;
+        if (list.Version == Current.Version)
+        {
+            return false;
+        }
+
+        foreach (var image in list.Images.Where(image => !Current.Positions.ContainsKey(image)))
+        {
+            _unsettled[image] = now;
+        }
+
+        _lists.Add(list);
+        _lists.RemoveRange(0, Math.Max(_lists.Count - RecentLists, 0));
+        _changedAt = now;
+        return true;
+    }
 
     private bool Learn(Node[] nodes, DateTimeOffset now)
     {
@@ -141,27 +120,106 @@ internal sealed class WatchedImages(ClusterCache cache, AgentReports reports, Ag
             _told.TryRemove(gone, out _);
         }
 
-        foreach (var gone in _known.Where(node => !names.Contains(node.Key) || (now - node.Value.At > s_memory && reports.Of(node.Key)?.IsReachable != true)))
+        if (Current.Version == 0)
+        {
+            // Nobody reports on an empty list, so what is known would grow old.
+            _known.Clear();
+            _holders = [];
+            return false;
+        }
+
+        foreach (var gone in _known.Where(node => !names.Contains(node.Key) || (now - node.Value.At > s_memory && !IsReachable(node.Key))))
         {
             hasNews |= _known.TryRemove(gone);
             _told.TryRemove(gone.Key, out _);
         }
 
-        foreach (var name in names)
+        foreach (var node in nodes)
         {
-            if (reports.Of(name) is { IsReachable: true, Reply: { } reply } report && reply.Watched == _watch.Version && reply.Watched != 0)
+            var before = _known.GetValueOrDefault(node.Name);
+            if (reports.Of(node.Name) is { IsReachable: true, Reply.Watched: not 0 and var version } report
+                && _lists.FindLast(list => list.Version == version) is { } reported
+                && (before?.List != reported || before.Images != report.Images || before.At != report.AskedAt))
             {
-                hasNews |= !_known.TryGetValue(name, out var before) || before.Watch != _watch || before.Digests != reply.WatchedDigests
-                    || !before.Layers.SequenceEqual(reply.WatchedLayers);
-                _known[name] = new Holdings(_watch, reply.WatchedDigests, reply.WatchedSizes, reply.WatchedLayers, report.AskedAt);
+                hasNews |= before?.List != reported || !before.Images.SequenceEqual(report.Images);
+                _known[node.Name] = new Holdings(reported, report.Images, node.Platform, report.AskedAt);
             }
+        }
+
+        if (hasNews)
+        {
+            _holders = IndexHolders();
         }
 
         return hasNews;
     }
 
-    private sealed record Watch(ulong Version, IReadOnlyDictionary<string, int> Positions);
+    private Dictionary<string, List<string>> IndexHolders()
+    {
+        var holders = new Dictionary<string, List<string>>(StringComparer.Ordinal);
+        foreach (var (node, holdings) in _known)
+        {
+            foreach (var image in holdings.Images.Where(image => image.Position < holdings.List.Images.Count))
+            {
+                var name = holdings.List.Images[image.Position];
+                (holders.GetValueOrDefault(name) ?? (holders[name] = [])).Add(node);
+            }
+        }
 
-    private sealed record Holdings(
-        Watch Watch, ByteString Digests, IReadOnlyList<long> Sizes, IReadOnlyList<LayerState> Layers, DateTimeOffset At);
+        return holders;
+    }
+
+    /// <summary>An image is settled when every agent that can has reported on it, or when it was added before a time.</summary>
+    private bool Settle(Node[] nodes, DateTimeOffset addedBefore)
+    {
+        if (_unsettled.Count == 0)
+        {
+            return false;
+        }
+
+        var reported = nodes
+            .Where(node => reports.Of(node.Name) is { } report
+                ? report.IsReachable && !IsOutdated(node.Name)
+                : addresses.Of(node) is not null)
+            .Select(node => _known.GetValueOrDefault(node.Name)?.List).Distinct().ToList();
+        var settled = _unsettled
+            .Where(image => image.Value <= addedBefore || reported.TrueForAll(list => list?.Positions.ContainsKey(image.Key) == true))
+            .ToList();
+        settled.ForEach(image => _unsettled.Remove(image.Key));
+        return settled.Count > 0;
+    }
+
+    private async Task SendAsync(WatchList list, Node[] nodes, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var request = new Lazy<byte[]>(list.ToRequest);
+        var untold = nodes.Where(node => reports.Of(node.Name) is { IsReachable: true, Reply: { } reply } && reply.Watched != list.Version
+            && !(_told.TryGetValue(node.Name, out var told) && told.Version == list.Version && now - told.At < s_repeat));
+        var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(untold, options, async (node, token) =>
+        {
+            var isOutdated = IsOutdated(node.Name);
+            if (addresses.Of(node) is { } agent)
+            {
+                try
+                {
+                    await agents.WatchAsync(agent, request.Value, token);
+                    isOutdated = false;
+                }
+                catch (AgentUnreachableException exception)
+                {
+                    // Where it is not the release, its NodeMirrorStatus says why. It is told again.
+                    isOutdated |= exception.IsUnknownMethod;
+                }
+            }
+
+            _told[node.Name] = (list.Version, time.GetUtcNow(), isOutdated);
+        });
+    }
+
+    private sealed record Holdings(WatchList List, HeldImage[] Images, string Platform, DateTimeOffset At);
+
+    private readonly record struct PositionKey(int Position) : IComparable<HeldImage>
+    {
+        public int CompareTo(HeldImage? other) => Position.CompareTo(other!.Position);
+    }
 }

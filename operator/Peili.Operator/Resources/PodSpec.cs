@@ -4,4 +4,6 @@ namespace Peili.Operator.Resources;
 internal sealed record PodSpec
 {
     public string? NodeName { get; init; }
+
+    public IReadOnlyList<Container>? Containers { get; init; }
 }

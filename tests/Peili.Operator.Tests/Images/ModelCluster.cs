@@ -1,36 +1,48 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Agents;
 using Peili.Operator.Images;
 using Peili.Operator.Resources;
+using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Tests.Images;
 
 /// <summary>
-/// A registry with one tag, kubelets and agents around <see cref="SetPlanner"/>, on virtual time. The nodes behave like the worst real
-/// ones: containerd 2 stores a tag before it finds that the platform is missing, and in an outage an agent of 0.2.0 answers with the
-/// node's own image, or with that of any peer.
+/// A registry with one moving tag, workloads, kubelets and agents around <see cref="SetPlanner"/>, on virtual time. The nodes behave like
+/// the worst real ones: containerd 2 stores a tag before it finds that the platform is missing, and in an outage an agent of 0.2.0 answers
+/// with the node's own image, or with that of any peer.
 /// </summary>
-internal sealed class ModelCluster : INodeImages
+internal sealed class ModelCluster : INodeImages, INodeStaging
 {
     public const string Tag = "registry.test/app:1";
+
+    /// <summary>The registry answers 401 to the set for names that begin with this.</summary>
+    public const string Private = "registry.test/private/";
+
+    /// <summary>It answers 404 to the set for these.</summary>
+    public const string Hidden = "registry.test/hidden/";
 
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
 
     private readonly Random _random;
     private readonly List<Pod> _pods = [];
+    private readonly Dictionary<string, string> _containers = [];
+    private readonly Dictionary<string, Workload> _workloads = [];
+    private readonly Dictionary<string, ModelImage> _started = [];
     private PullHistory _history = new();
     private ImageSet _set;
     private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
 
-    public ModelCluster(IEnumerable<ModelNode> nodes, int copies = 0, int seed = 0, IReadOnlyList<string>? aliases = null)
+    /// <summary>Makes a set that lists <paramref name="images"/>, by default <see cref="Tag"/>, and selects every workload.</summary>
+    public ModelCluster(IEnumerable<ModelNode> nodes, int copies = 0, int seed = 0, IReadOnlyList<string>? images = null)
     {
         _random = new Random(seed);
         Nodes = [.. nodes];
         _set = new ImageSet
         {
             Metadata = new ObjectMeta { Name = "test", Uid = "set", Generation = 1 },
-            Spec = new ImageSetSpec { Images = [Tag, .. aliases ?? []], Copies = copies, CheckInterval = "2m", Parallelism = 4 },
+            Spec = new ImageSetSpec { Images = images ?? [Tag], Workloads = new(), Copies = copies, CheckInterval = "2m", Parallelism = 4 },
         };
     }
 
@@ -47,11 +59,27 @@ internal sealed class ModelCluster : INodeImages
     /// <summary>The number of pods that there ever were.</summary>
     public int AllPods { get; private set; }
 
+    /// <summary>The number of the set's pulls in which a kubelet had to unpack an image, and so delayed other pods.</summary>
+    public int SlowPulls { get; private set; }
+
     public Condition Condition(string type) => Status.Conditions.Single(condition => condition.Type == type);
 
     public void MoveTag(params string[] architectures) => Published = new ModelImage(Published.Version + 1, architectures);
 
     public void RestartOperator() => _history = new PullHistory();
+
+    /// <summary>Creates or changes a Deployment.</summary>
+    public void Deploy(string name, string image, bool isRolling = false) => _workloads[name] =
+        new Workload { Metadata = new ObjectMeta { Name = name, Namespace = "shop" }, Images = [image], IsRolling = isRolling };
+
+    public void Undeploy(string name) => _workloads.Remove(name);
+
+    /// <summary>Has a pod of a workload pull an image, with credentials of its own.</summary>
+    public void StartPod(ModelNode node, string image)
+    {
+        _started.TryAdd(image, new ModelImage(1000 + _started.Count, ["amd64", "arm64"]));
+        node.Images[image] = _started[image];
+    }
 
     /// <summary>Lets time pass. <paramref name="eachStep"/> sees the cluster just after each status was written.</summary>
     public void Run(TimeSpan time, Action? eachStep = null)
@@ -66,32 +94,41 @@ internal sealed class ModelCluster : INodeImages
                 }
             }
 
+            Nodes.ForEach(Stage);
             Reconcile();
             eachStep?.Invoke();
         }
     }
 
     public override string ToString() => string.Join('\n', Nodes.Select(node =>
-        $"{node.Node.Name} {node.Fault} version {node.Image?.Version} {_history.FailureOf(node.Node, Tag)}"));
+        $"{node.Node.Name} {node.Fault} {node.Staging} version {node.Image?.Version} {_history.FailureOf(node.Node, Tag)} "
+        + $"has {string.Join(' ', node.Images.Keys.Where(node.Runs))} stages {string.Join(' ', node.Staged)}"));
 
-    bool INodeImages.IsWatched(string image) => true;
+    bool INodeImages.IsSettled(string image) => true;
 
-    bool INodeImages.IsKnown(string node) => true;
+    bool INodeImages.IsLeftOut(string image) => false;
+
+    bool INodeImages.IsKnown(string node, string image) => true;
 
     bool INodeImages.IsReachable(string node) => true;
 
     DateTimeOffset INodeImages.SeenAt(string node) => _now;
 
-    ReadOnlySpan<byte> INodeImages.DigestOf(string node, string image) =>
-        Find(node).Image is { } held ? Convert.FromHexString(held.Digest["sha256:".Length..]) : [];
+    string INodeImages.PlatformOf(string node) => Find(node).Node.Platform;
 
-    string? INodeImages.MostHeld(string image) =>
-        Nodes.Where(node => node.CanRun).GroupBy(node => node.Image!).MaxBy(holders => holders.Count())?.Key.Digest;
+    HeldImage? INodeImages.Find(string node, string image) => Find(node) is var found && found.Images.GetValueOrDefault(image) is { } held
+        ? new HeldImage(0, held.Digest, 3_000_000, found.Runs(image) ? LayerState.Complete : LayerState.PlatformMissing)
+        : null;
 
-    long INodeImages.SizeOf(string node, string image) => Find(node).CanRun ? 3_000_000 : 0;
+    IReadOnlyList<string> INodeImages.HoldersOf(string image) =>
+        [.. Nodes.Where(node => node.Images.GetValueOrDefault(image) is not null).Select(node => node.Node.Name)];
 
-    LayerState INodeImages.LayersOf(string node, string image) =>
-        Find(node) is { Image: not null, CanRun: false } ? LayerState.PlatformMissing : LayerState.Complete;
+    bool INodeStaging.CanStage(string node) => Find(node).Staging != ModelStaging.OldAgent;
+
+    StagingState? INodeStaging.StateOf(string node, string reference) =>
+        Find(node) is { Staging: not ModelStaging.NeverConfirms } found && found.Staged.TryGetValue(reference, out var state)
+            ? state
+            : null;
 
     private static ContainerState Error(string message) =>
         new() { Waiting = new ContainerWaiting { Reason = "ErrImagePull", Message = message } };
@@ -100,23 +137,56 @@ internal sealed class ModelCluster : INodeImages
 
     private void Reconcile()
     {
-        var seen = new SetObservation(_set, [.. Nodes.Select(node => node.Node)], SetObservation.ImagesOf(_set), this)
+        var selected = new SelectedWorkloads([.. _workloads.Values.Select(each => (WorkloadKind.Deployment, each))]);
+        var (images, problem) = SetImages.Of(_set, selected);
+        var seen = new SetObservation(_set, [.. Nodes.Select(node => node.Node)], images, this)
         {
             Now = _now,
             Pods = [.. _pods],
+            Staging = this,
+            WorkloadProblem = problem,
         };
         var actions = SetPlanner.Plan(seen, _history);
         (_set, _history) = (_set with { Status = actions.Status }, actions.History);
         Events.AddRange(actions.Events.Select(recorded => recorded.Reason));
         _pods.RemoveAll(actions.Delete.Contains);
-        foreach (var (node, _) in actions.Create)
+        foreach (var (node, pulled) in actions.Create)
         {
             _pods.Exists(pod => pod.Spec!.NodeName == node.Name).ShouldBeFalse();
-            var metadata = new ObjectMeta { Uid = $"{++AllPods}", CreationTimestamp = _now };
-            _pods.Add(new Pod { Metadata = metadata, Spec = new PodSpec { NodeName = node.Name } });
+            pulled.Count.ShouldBeInRange(1, PullPlan.MaxImagesAtOnce);
+            pulled.All(image => _set.Spec.Images.Contains(image) || _started.ContainsKey(image)).ShouldBeTrue("no pod has pulled it");
+            var containers = PullPod.ContainersOf(pulled);
+            containers.ToList().ForEach(container => _containers[container.Key] = container.Value);
+            _pods.Add(new Pod
+            {
+                Metadata = new ObjectMeta { Uid = $"{++AllPods}", CreationTimestamp = _now },
+                Spec = new PodSpec { NodeName = node.Name, Containers = [.. containers.Keys.Select(key => new Container { Name = key })] },
+            });
         }
 
-        _pods.Count.ShouldBeLessThanOrEqualTo(_set.Spec.Parallelism);
+        foreach (var node in Nodes.Where(node => node.Staged.Count > 0 || _history.Staged.ContainsKey(node.Node.Name)))
+        {
+            node.Staged = (_history.Staged.GetValueOrDefault(node.Node.Name) ?? [])
+                .ToDictionary(image => image.Reference, image => node.Staged.GetValueOrDefault(image.Reference, StagingState.Staging));
+        }
+
+        var staging = _history.Staged.Count(node => node.Value.Any(image => !image.IsOver));
+        (_pods.Count + staging).ShouldBeLessThanOrEqualTo(_set.Spec.Parallelism);
+    }
+
+    /// <summary>An agent stages one image at a time, from a peer of its platform.</summary>
+    private void Stage(ModelNode node)
+    {
+        if (node.Staged.FirstOrDefault(staged => staged.Value == StagingState.Staging).Key is { } reference
+            && node.Staging is ModelStaging.Works or ModelStaging.DiskFull && _random.Next(2) == 0)
+        {
+            var (name, digest) = (reference.Split('@')[0], reference.Split('@')[1]);
+            var hasSource = Nodes.Exists(peer =>
+                peer.Node.Platform == node.Node.Platform && peer.Runs(name) && peer.Images[name]!.Digest == digest);
+            node.Staged[reference] = node.Staging == ModelStaging.DiskFull || node.Fault == NodeFault.FullDisk ? StagingState.DiskFull
+                : hasSource && node.Fault != NodeFault.NoNetwork ? StagingState.Staged
+                : StagingState.NoSource;
+        }
     }
 
     private PodStatus Pull(Pod pod)
@@ -127,18 +197,29 @@ internal sealed class ModelCluster : INodeImages
             return new PodStatus { Phase = "Failed", Reason = "Evicted", Message = "The node had condition: [DiskPressure]." };
         }
 
-        var state = Pull(node);
-        var containers = _set.Spec.Images.Select(image => new ContainerStatus { Name = PullPod.ContainerOf(image), State = state });
+        var containers = pod.Spec.Containers!
+            .Select(each => new ContainerStatus { Name = each.Name!, State = Pull(node, _containers[each.Name!]) });
         return new PodStatus { ContainerStatuses = [.. containers] };
     }
 
-    private ContainerState Pull(ModelNode node)
+    private ContainerState Pull(ModelNode node, string image)
     {
-        var resolved = !IsRegistryDown ? Published
-            : node.Image ?? Nodes.Where(peer => peer.CanRun).OrderBy(_ => _random.Next()).FirstOrDefault()?.Image;
+        var before = node.Images.GetValueOrDefault(image);
+        var resolved = !IsRegistryDown ? _started.GetValueOrDefault(image) ?? Published
+            : before ?? Nodes.Where(peer => peer.Runs(image)).OrderBy(_ => _random.Next()).FirstOrDefault()?.Images[image];
         if (node.Fault == NodeFault.NoNetwork || resolved is null)
         {
             return Error("failed to resolve image: dial tcp: i/o timeout");
+        }
+
+        if (!IsRegistryDown && image.StartsWith(Private, StringComparison.Ordinal))
+        {
+            return Error("failed to resolve reference: unexpected status from HEAD request: 401 Unauthorized");
+        }
+
+        if (!IsRegistryDown && image.StartsWith(Hidden, StringComparison.Ordinal))
+        {
+            return Error($"rpc error: code = NotFound desc = failed to resolve reference: {image}: not found");
         }
 
         if (node.Fault == NodeFault.FullDisk)
@@ -146,8 +227,9 @@ internal sealed class ModelCluster : INodeImages
             return Error("failed to copy: write /var/lib/containerd/data: no space left on device");
         }
 
-        node.Image = resolved;
-        return node.CanRun
+        SlowPulls += before == resolved || node.Staged.GetValueOrDefault($"{image}@{resolved.Digest}") == StagingState.Staged ? 0 : 1;
+        node.Images[image] = resolved;
+        return node.Runs(image)
             ? new ContainerState { Terminated = new ContainerTerminated { Reason = "Completed" } }
             : Error("rpc error: code = NotFound desc = failed to pull and unpack image: no match for platform in manifest: not found");
     }

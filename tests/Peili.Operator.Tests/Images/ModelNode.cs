@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Resources;
 
@@ -6,7 +7,7 @@ namespace Peili.Operator.Tests.Images;
 /// <summary>A node of <see cref="ModelCluster"/>.</summary>
 internal sealed class ModelNode(string name, string architecture = "amd64")
 {
-    public Node Node { get; } = new()
+    public Node Node { get; init; } = new()
     {
         Metadata = new ObjectMeta { Name = name },
         Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = architecture } },
@@ -14,8 +15,25 @@ internal sealed class ModelNode(string name, string architecture = "amd64")
 
     public NodeFault Fault { get; set; }
 
-    /// <summary>What the tag stands for in the node's containerd.</summary>
-    public ModelImage? Image { get; set; }
+    public ModelStaging Staging { get; set; }
 
-    public bool CanRun => Image?.Architectures.Contains(architecture, StringComparer.Ordinal) == true;
+    /// <summary>What each name stands for in the node's containerd.</summary>
+    public Dictionary<string, ModelImage?> Images { get; } = [];
+
+    /// <summary>The references that its agent was asked to stage.</summary>
+    public Dictionary<string, StagingState> Staged { get; set; } = [];
+
+    /// <summary>What <see cref="ModelCluster.Tag"/> stands for.</summary>
+    public ModelImage? Image
+    {
+        get => Images.GetValueOrDefault(ModelCluster.Tag);
+        set => Images[ModelCluster.Tag] = value;
+    }
+
+    public bool CanRun => Runs(ModelCluster.Tag);
+
+    public bool Runs(string image) => Images.GetValueOrDefault(image)?.Architectures.Contains(architecture, StringComparer.Ordinal) == true;
+
+    public bool HasStaged(string image) =>
+        Staged.Any(staged => staged.Key.StartsWith($"{image}@", StringComparison.Ordinal) && staged.Value == StagingState.Staged);
 }

@@ -102,7 +102,7 @@ public sealed class SetPlannerTests
 
     [Fact]
     public void Aliases_count_once_in_the_size() =>
-        Settled(new ModelCluster(Nodes(1), aliases: ["registry.test/app:latest"])).Status.Size.ShouldBe("3M");
+        Settled(new ModelCluster(Nodes(1), images: [ModelCluster.Tag, "registry.test/app:latest"])).Status.Size.ShouldBe("3M");
 
     [Fact]
     public void An_image_that_the_kubelet_keeps_removing_is_pulled_less_and_less_often()
@@ -146,13 +146,24 @@ public sealed class SetPlannerTests
         var random = new Random(seed);
         var copies = random.Next(3) == 0 ? 2 : 0;
         var cluster = new ModelCluster([.. Nodes(random.Next(3, 7)), .. Nodes(random.Next(3), "arm64")], copies, seed);
-        for (var round = 0; round < 20; round++)
+        var templates = new Dictionary<string, string>();
+        for (var round = 0; round < 25; round++)
         {
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
+            var workload = $"workload{random.Next(2)}";
+            var next = $"{(random.Next(3) == 0 ? ModelCluster.Private : "registry.test/")}shop:{round}";
             Action[] changes =
             [
                 () => node.Fault = (NodeFault)random.Next(4),
-                () => node.Image = null,
+                () => node.Staging = (ModelStaging)random.Next(5),
+                node.Images.Clear,
+                () => cluster.Deploy(workload, templates[workload] = next, isRolling: random.Next(2) == 0),
+                () => templates.Values.ToList().ForEach(image => cluster.StartPod(node, image)),
+                () =>
+                {
+                    cluster.Undeploy(workload);
+                    templates.Remove(workload);
+                },
                 () => cluster.IsRegistryDown = !cluster.IsRegistryDown,
                 () => cluster.MoveTag(random.GetItems(["amd64", "amd64", "arm64"], 2)),
                 () => cluster.Nodes.Add(new ModelNode($"joined{round}")),
@@ -161,10 +172,14 @@ public sealed class SetPlannerTests
             changes[random.Next(changes.Length)]();
             cluster.Run(TimeSpan.FromSeconds(random.Next(5, 240)), () =>
             {
-                var image = cluster.Status.Images[0];
-                var runnable = cluster.Nodes.Where(each => each.CanRun);
-                image.Nodes.ShouldBe(runnable.Count(each => image.Digest.Length == 0 || each.Image!.Digest == image.Digest));
-                image.DeletedAt.ShouldBeNull();
+                templates.Values.Except(cluster.Status.Images.Select(image => image.Name)).ShouldBeEmpty();
+                foreach (var image in cluster.Status.Images)
+                {
+                    var runnable = cluster.Nodes.Where(each => each.Runs(image.Name));
+                    image.Nodes.ShouldBe(
+                        runnable.Count(each => image.Digest.Length == 0 || each.Images[image.Name]!.Digest == image.Digest));
+                    image.DeletedAt.ShouldBeNull();
+                }
             });
         }
 
@@ -172,15 +187,36 @@ public sealed class SetPlannerTests
         cluster.IsRegistryDown = false;
         cluster.MoveTag("amd64", "arm64");
         cluster.Nodes[..2].ForEach(node => node.Fault = NodeFault.None);
-        cluster.Run(2 * s_settle);
+        foreach (var (workload, image) in templates)
+        {
+            cluster.Deploy(workload, image);
+            cluster.StartPod(cluster.Nodes[0], image);
+        }
 
+        cluster.Run(3 * s_settle);
+
+        ShouldHaveConverged(cluster, copies, [.. templates.Values]);
+    }
+
+    private static void ShouldHaveConverged(ModelCluster cluster, int copies, string[] deployed)
+    {
         var healthy = cluster.Nodes.FindAll(node => node.Fault == NodeFault.None);
         healthy.Count(node => node.Image == cluster.Published)
             .ShouldBeGreaterThanOrEqualTo(copies == 0 ? healthy.Count : copies, $"{cluster}");
         cluster.Status.Images[0].Digest.ShouldBe(cluster.Published.Digest);
+        cluster.Status.Images.Skip(1).Select(image => image.Name).ShouldBe(deployed, ignoreOrder: true);
+        foreach (var image in cluster.Status.Images.Skip(1))
+        {
+            var isComplete = copies == 0 ? healthy.TrueForAll(node => node.Runs(image.Name)) : image.Nodes >= copies;
+            var isPrivate = image.Name.StartsWith(ModelCluster.Private, StringComparison.Ordinal);
+            (isComplete || (isPrivate && image.Reason == "PullDenied")).ShouldBeTrue($"{image}\n{cluster}");
+        }
+
+        healthy.SelectMany(node => node.Staged.Keys)
+            .ShouldAllBe(staged => copies == 0 && staged.StartsWith(ModelCluster.Private, StringComparison.Ordinal), $"{cluster}");
     }
 
-    private static IEnumerable<ModelNode> Nodes(int count, string architecture = "amd64") =>
+    internal static IEnumerable<ModelNode> Nodes(int count, string architecture = "amd64") =>
         Enumerable.Range(0, count).Select(index => new ModelNode($"{architecture}-{index}", architecture));
 
     private static ModelCluster Settled(ModelCluster cluster)

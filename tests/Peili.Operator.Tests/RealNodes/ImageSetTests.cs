@@ -89,7 +89,7 @@ public sealed class ImageSetTests(ITestOutputHelper output)
                 async () =>
                 {
                     var read = JsonSerializer.Deserialize(await cluster.KubectlAsync("get", key, "-n", Namespace, "-o", "json"), OperatorJson.Default.Pod)!;
-                    result = PullPod.Read(read, set.Spec, DateTimeOffset.UtcNow).Single(result => result.Image == name);
+                    result = PullPod.Read(read, PullPod.ContainersOf([name]), DateTimeOffset.UtcNow).Single();
                     return result.IsSettled;
                 },
                 $"{name} is pulled or refused as a volume");

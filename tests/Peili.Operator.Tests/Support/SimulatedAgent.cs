@@ -42,6 +42,12 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 
+    /// <summary>The state of every image that it is asked to stage; null for a release that cannot stage.</summary>
+    public StagingState? Staging { get; set; }
+
+    /// <summary>The images that it was asked to stage.</summary>
+    public StageRequest Staged { get; set; } = new();
+
     /// <summary>The images that its node has, and a digit that their digests consist of.</summary>
     public ConcurrentDictionary<string, char> Images { get; } = new();
 
@@ -80,9 +86,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
             Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
-        reply.Watched = Watched.Version;
-        reply.WatchedDigests = ByteString.CopyFrom([.. Watched.Images.SelectMany(image => Convert.FromHexString(new string(Images.GetValueOrDefault(image, '0'), 64)))]);
-        reply.WatchedSizes.AddRange(Watched.Images.Select(image => Images.ContainsKey(image) ? 1_500_000L : 0));
+        ReportImages(reply);
         reply.Registries.Add(new RegistryState { Host = "_default", State = IsReleased ? "Released" : "Mirrored" });
         if (Verdict == "NeedsConfiguration")
         {
@@ -98,5 +102,22 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
         Differs?.Invoke(reply);
         return reply;
+    }
+
+    private void ReportImages(StatusReply reply)
+    {
+        var (watched, staged) = (Watched, Staged);
+        var digests = new byte[watched.Images.Count * 32];
+        foreach (var (position, image) in watched.Images.Index())
+        {
+            var isHere = Images.TryGetValue(image, out var digit);
+            digests.AsSpan(position * 32, 32).Fill(isHere ? Convert.ToByte($"{digit}{digit}", 16) : default);
+            reply.WatchedSizes.Add(isHere ? 1_500_000L : 0);
+        }
+
+        (reply.Watched, reply.WatchedDigests) = (watched.Version, UnsafeByteOperations.UnsafeWrap(digests));
+        reply.Staging = Staging is { } state
+            ? new StagingStatus { Version = staged.Version, States = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)state)]) }
+            : null;
     }
 }

@@ -30,6 +30,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
     private readonly TaskCompletionSource _mounted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PeerCredentials? _credentials;
     private volatile Loaded _loaded = new();
+    private volatile Tuple<byte[], WatchRequest>? _lastWatch;
 
     private SimulatedAgents(ApiClient client, string inNamespace, int port)
     {
@@ -169,8 +170,11 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 agent.Change(each => each.Zone = SetNodeRequest.Parser.ParseFrom(body).Zone);
                 return new SetNodeReply();
             case AgentMethods.Watch:
-                agent.Change(each => each.Watched = WatchRequest.Parser.ParseFrom(body));
+                agent.Change(each => each.Watched = Shared(body));
                 return new WatchReply();
+            case AgentMethods.Stage:
+                agent.Change(each => each.Staged = StageRequest.Parser.ParseFrom(body));
+                return new StageReply();
             case AgentMethods.Acquire:
                 agent.Orders.Add("Acquire");
                 agent.Change(each => each.IsReleased = false);
@@ -181,6 +185,11 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 return new ReleaseReply { Left = { agent.Left } };
         }
     }
+
+    /// <summary>Thousands of agents get the same long request.</summary>
+    private WatchRequest Shared(byte[] body) => _lastWatch is { } last && last.Item1.AsSpan().SequenceEqual(body)
+        ? last.Item2
+        : (_lastWatch = Tuple.Create(body, WatchRequest.Parser.ParseFrom(body))).Item2;
 
     private MembersReply Members(ulong known)
     {

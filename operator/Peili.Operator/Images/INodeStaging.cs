@@ -1,0 +1,13 @@
+using Peili.AgentApi;
+
+namespace Peili.Operator.Images;
+
+/// <summary>What the agents have reported about staging.</summary>
+internal interface INodeStaging
+{
+    /// <summary>Whether the agent of a node is of a release that stages images.</summary>
+    bool CanStage(string node);
+
+    /// <summary>The state of a reference on a node; null until the agent has confirmed its current list.</summary>
+    StagingState? StateOf(string node, string reference);
+}

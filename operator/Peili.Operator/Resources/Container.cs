@@ -1,0 +1,11 @@
+namespace Peili.Operator.Resources;
+
+/// <summary>A container of a pod or of a pod template.</summary>
+internal sealed record Container
+{
+    public string? Name { get; init; }
+
+    public string? Image { get; init; }
+
+    public string? ImagePullPolicy { get; init; }
+}

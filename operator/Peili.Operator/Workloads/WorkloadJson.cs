@@ -1,0 +1,9 @@
+using System.Text.Json.Serialization;
+using Peili.Kubernetes.Serialization;
+
+namespace Peili.Operator.Workloads;
+
+/// <summary>Reads workloads without reflection.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, Converters = [typeof(SharedStringConverter)])]
+[JsonSerializable(typeof(Workload))]
+internal sealed partial class WorkloadJson : JsonSerializerContext;

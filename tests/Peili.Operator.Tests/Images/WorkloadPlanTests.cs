@@ -1,0 +1,138 @@
+using Peili.Crds;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Images;
+
+namespace Peili.Operator.Tests.Images;
+
+public sealed class WorkloadPlanTests
+{
+    private const string First = "registry.test/shop:1";
+    private const string Second = "registry.test/shop:2";
+
+    private static readonly TimeSpan s_settle = TimeSpan.FromMinutes(8);
+
+    [Fact]
+    public void An_image_is_staged_as_soon_as_the_first_pod_has_pulled_it_and_not_before()
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(8), images: []);
+        cluster.Deploy("cart", First);
+        cluster.Run(s_settle);
+        (cluster.AllPods, cluster.Status.Images[0].Reason, cluster.Condition("Degraded").Status).ShouldBe((0, "AwaitingPod", "False"));
+
+        cluster.StartPod(cluster.Nodes[5], First);
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Nodes.Count(node => node.Staged.Count > 0).ShouldBe(4, "as many as parallelism allows");
+        cluster.Run(s_settle);
+
+        cluster.Status.Images[0].ShouldSatisfyAllConditions(
+            image => (image.Workload, image.Nodes, image.Reason).ShouldBe(("Deployment shop/cart", 8, "")));
+        cluster.SlowPulls.ShouldBe(0);
+    }
+
+    [Fact]
+    public void The_previous_image_keeps_its_copies_until_the_rollout_has_ended()
+    {
+        var cluster = Running(First, copies: 2);
+
+        cluster.Deploy("cart", Second, isRolling: true);
+        cluster.Nodes.RemoveAt(0);
+        cluster.IsRegistryDown = true;
+        cluster.Run(s_settle);
+        cluster.Nodes.Count(node => node.Runs(First)).ShouldBe(2);
+
+        cluster.Deploy("cart", Second);
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Status.Images.Select(image => image.Name).ShouldBe([Second]);
+    }
+
+    [Fact]
+    public void Each_platform_that_uses_an_image_gets_the_copies()
+    {
+        var cluster = new ModelCluster([.. SetPlannerTests.Nodes(3), .. SetPlannerTests.Nodes(9, "arm64")], copies: 2, images: []);
+        cluster.Deploy("cart", First);
+        cluster.Deploy("shop", Second);
+        cluster.StartPod(cluster.Nodes[0], First);
+        cluster.StartPod(cluster.Nodes[0], Second);
+        cluster.StartPod(cluster.Nodes[3], Second);
+
+        cluster.Run(s_settle);
+
+        Platforms(First).ShouldBe(["linux/amd64", "linux/amd64"]);
+        Platforms(Second).ShouldBe(["linux/amd64", "linux/amd64", "linux/arm64", "linux/arm64"]);
+        (cluster.Condition("Ready").Reason, cluster.SlowPulls).ShouldBe(("Complete", 0));
+
+        IEnumerable<string> Platforms(string image) => cluster.Nodes.Where(node => node.Runs(image)).Select(node => node.Node.Platform);
+    }
+
+    [Theory]
+    [InlineData(ModelCluster.Private + "shop:1")]
+    [InlineData(ModelCluster.Hidden + "shop:1")]
+    public void An_image_that_the_credentials_cannot_pull_is_staged_and_named_but_not_kept_as_deleted(string image)
+    {
+        var cluster = Running(image, copies: 0);
+        cluster.RestartOperator();
+        cluster.Run(TimeSpan.FromHours(1));
+
+        cluster.Nodes[1..].ShouldAllBe(node => node.HasStaged(image) && !node.Runs(image));
+        var status = cluster.Status.Images[0];
+        (status.Reason, status.Nodes, status.DeletedAt).ShouldBe(("PullDenied", 1, null));
+        (cluster.Condition("Ready").Status, cluster.Condition("Degraded").Reason).ShouldBe(("True", "PullDenied"));
+        cluster.Condition("Degraded").Message.ShouldStartWith($"The credentials of the set cannot pull {image};");
+        cluster.AllPods.ShouldBeLessThan(20);
+    }
+
+    [Fact]
+    public void With_copies_such_an_image_is_not_staged_on_node_after_node()
+    {
+        const string Image = ModelCluster.Private + "shop:1";
+        var cluster = Running(Image, copies: 2);
+
+        cluster.Run(TimeSpan.FromHours(2), () => cluster.Nodes.ShouldAllBe(node => node.Staged.Count == 0));
+
+        cluster.Status.Images[0].Reason.ShouldBe("PullDenied");
+    }
+
+    [Fact]
+    public void Too_many_images_are_reported_and_do_not_displace_known_ones()
+    {
+        var cluster = Running(First, copies: 2);
+
+        for (var workload = 0; workload < ImageSetSpec.MaxImages; workload++)
+        {
+            cluster.Deploy($"a{workload}", $"a{workload}:1");
+        }
+
+        cluster.Run(TimeSpan.FromSeconds(5));
+
+        (cluster.Status.ImageCount, cluster.Status.Images[0].Name).ShouldBe((ImageSetSpec.MaxImages, First));
+        cluster.Condition("Degraded").Reason.ShouldBe("TooManyImages");
+        cluster.Condition("Degraded").Message.ShouldContain("1000 of 1001 images");
+    }
+
+    [Theory]
+    [InlineData(10, WatchList.MaxImages)]
+    [InlineData(500, 1032)]
+    public void The_list_for_the_agents_fits_a_request_and_prefers_older_sets(int length, int watched)
+    {
+        var sets = Enumerable.Range(0, 3).Select(set => new ImageSet
+        {
+            Metadata = new ObjectMeta { Name = $"set{set}", CreationTimestamp = DateTimeOffset.UnixEpoch.AddDays(-set) },
+            Spec = new ImageSetSpec { Images = [.. Enumerable.Range(0, 1000).Select(image => $"{set}-{image}:".PadRight(length, 'a'))] },
+        }).ToList();
+
+        var list = new WatchList(sets);
+
+        (list.Images.Count, list.LeftOut.Count).ShouldBe((watched, 3000 - watched));
+        list.LeftOut.Intersect(sets[2].Spec.Images).ShouldBeEmpty();
+        list.ToRequest().Length.ShouldBeLessThanOrEqualTo(AgentApi.AgentMethods.MaxWatchRequest);
+    }
+
+    private static ModelCluster Running(string image, int copies)
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(6), copies, images: []);
+        cluster.Deploy("cart", image);
+        cluster.StartPod(cluster.Nodes[0], image);
+        cluster.Run(s_settle);
+        return cluster;
+    }
+}
