@@ -18,24 +18,25 @@ internal static class BenchCommand
     private const int Failure = 1;
     private const string Agent = "agent";
     private const string Operator = "operator";
+    private const string Workloads = "workloads";
     private const string Metrics = "metrics";
     private const string Pair = "pair";
     private const string Light = "light";
     private const string Miss = "miss";
     private const string Keep = "keep";
 
-    /// <param name="part">agent, or of that metrics, the pair or how light it is alone, or operator; null for all.</param>
+    /// <param name="part">agent or operator, or one of their measurements; null for all.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Metrics or Pair or Light or Miss or Keep))
+        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep))
         {
-            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep} and {Operator}", Failure);
+            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Workloads} and {Operator}", Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
         var releases = Enum.GetValues<ContainerdRelease>();
         var release = Array.Find(releases, release => Cluster.WhyNot(release) is null);
-        var whyNot = part == Operator ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
+        var whyNot = part is Operator or Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
@@ -63,6 +64,7 @@ internal static class BenchCommand
         IReadOnlyList<Figure> figures = part switch
         {
             Operator => [],
+            Workloads => await WorkloadMeasurement.RunAsync(screen, cancellationToken),
             Metrics => await MeasureMetricsAsync(release, screen, cancellationToken),
             Pair => await MeasurePairAsync(release, screen, cancellationToken),
             Light => await MeasureLightAsync(release, screen, cancellationToken),
@@ -91,7 +93,11 @@ internal static class BenchCommand
             return [];
         }
 
-        return await OperatorMeasurement.RunAsync(screen, cancellationToken);
+        return
+        [
+            .. await OperatorMeasurement.RunAsync(screen, cancellationToken),
+            .. await WorkloadMeasurement.RunAsync(screen, cancellationToken),
+        ];
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureAgentAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)

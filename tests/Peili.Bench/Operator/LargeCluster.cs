@@ -54,6 +54,10 @@ internal sealed class LargeCluster : IAsyncDisposable
 
     public string KubeConfig => _controlPlane.KubeConfig;
 
+    public ApiClient Client => _client;
+
+    public SimulatedAgents Agents => _agents;
+
     /// <summary>Starts a proxy in front of the API server.</summary>
     public Task<ApiFront> StartProxyAsync() => ApiFront.StartAsync(_controlPlane, hasAdmission: false);
 

@@ -134,7 +134,7 @@ internal static class OperatorMeasurement
     private static Dictionary<string, long> Difference(Dictionary<string, long> before, Dictionary<string, long> after) =>
         after.ToDictionary(entry => entry.Key, entry => entry.Value - before.GetValueOrDefault(entry.Key), StringComparer.Ordinal);
 
-    private static string Describe(OperatorProcess process) => string.Create(
+    public static string Describe(OperatorProcess process) => string.Create(
         CultureInfo.InvariantCulture,
         $"memory {process.Usage.ResidentBytes / Units.Mebibyte:0} MiB, at most {process.Usage.PeakResidentBytes / Units.Mebibyte:0} MiB, processor {process.Usage.ProcessorTime.TotalSeconds:0.0} s");
 }
