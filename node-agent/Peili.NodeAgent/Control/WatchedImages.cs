@@ -28,11 +28,10 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
     public void Report(StatusReply status)
     {
         var (request, snapshot) = (_request, watcher.Current);
-        var isEmpty = request.Images.Count == 0 && request.Sought.Count == 0;
-        if (isEmpty || snapshot is null)
+        if (request.Images.Count == 0 || snapshot is null)
         {
             // Before the first list nothing is known, which is not the same as nothing being here.
-            status.Watched = isEmpty ? request.Version : 0;
+            status.Watched = request.Images.Count == 0 ? request.Version : 0;
             return;
         }
 
@@ -45,15 +44,12 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
         status.WatchedDigests = seen.Digests;
         status.WatchedSizes.AddRange(seen.Sizes);
         status.WatchedLayers.AddRange(seen.Layers.Select(image => image.State ?? filler.StateOf(image.Name)));
-        status.Found.AddRange(seen.Found);
     }
 
     private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot, ContentStore? store)
     {
         var names = request.Images.Select(ImageName.SpellOut).ToArray();
-        var present = request.Sought.Select(ImageName.SpellOut).Index().Where(image => snapshot.Targets.ContainsKey(image.Item)).ToArray();
-        var sizes = names.Union(present.Select(image => image.Item), StringComparer.Ordinal)
-            .ToDictionary(name => name, _ => 0L, StringComparer.Ordinal);
+        var sizes = names.Distinct(StringComparer.Ordinal).ToDictionary(name => name, _ => 0L, StringComparer.Ordinal);
         foreach (var blob in snapshot.Digests)
         {
             foreach (var image in snapshot.ImagesOf(blob))
@@ -77,16 +73,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
         }
 
         long[] totals = [.. names.Select(name => snapshot.TryResolve(name, out _) ? sizes[name] : 0)];
-        FoundImage[] found = [.. present.Select(image => Describe(image.Index, snapshot.Targets[image.Item], sizes[image.Item]))];
-        return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, layers, found);
-
-        FoundImage Describe(int position, Digest digest, long size)
-        {
-            Span<byte> bytes = stackalloc byte[DigestLength];
-            digest.CopyTo(bytes);
-            var state = (store is null ? null : StateOf(store, snapshot, digest)) ?? LayerState.NotKept;
-            return new FoundImage { Position = (uint)position, Digest = ByteString.CopyFrom(bytes), Size = size, Layers = state };
-        }
+        return new Seen(request, snapshot, ByteString.CopyFrom(digests), totals, layers);
     }
 
     /// <summary>Returns null if layers of this node's platform are missing: then the filler knows the state.</summary>
@@ -101,5 +88,5 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
     /// <summary>The lists have the order of the request.</summary>
     private sealed record Seen(
         WatchRequest Request, ImageStoreSnapshot Snapshot, ByteString Digests, IReadOnlyList<long> Sizes,
-        IReadOnlyList<(string Name, LayerState? State)> Layers, IReadOnlyList<FoundImage> Found);
+        IReadOnlyList<(string Name, LayerState? State)> Layers);
 }
