@@ -78,7 +78,8 @@ public abstract class KeptLayersTests(DiscardingCluster nodes) : ClusterTest(nod
 
         var listed = await Nodes.First.Agent.ReadAsync($"/images?filter={image.ByTag}", Cancelled);
         listed.GetProperty("images")[0].GetProperty("missingLayers").GetInt32().ShouldBe(2);
-        await AsOperatorAsync(Nodes.First, (client, agent) => client.WatchAsync(agent, new() { Images = { image.ByTag } }, Cancelled));
+        await AsOperatorAsync(
+            Nodes.First, (client, agent) => client.WatchAsync(agent, new WatchRequest { Images = { image.ByTag } }, Cancelled));
         await WaitForStateAsync(LayerState.NoSource);
 
         (await Nodes.Second.Containerd.RunCtrAsync(["content", "fetch", "--plain-http", image.ByDigest], Cancelled)).OutputOrThrow("fetch");
@@ -86,7 +87,8 @@ public abstract class KeptLayersTests(DiscardingCluster nodes) : ClusterTest(nod
         await Nodes.Cluster.Upstream.StopAsync();
 
         // A new request ends the wait for the next retry.
-        await AsOperatorAsync(Nodes.First, (client, agent) => client.WatchAsync(agent, new() { Images = { image.ByTag } }, Cancelled));
+        await AsOperatorAsync(
+            Nodes.First, (client, agent) => client.WatchAsync(agent, new WatchRequest { Images = { image.ByTag } }, Cancelled));
         await WaitForStateAsync(LayerState.Complete);
         await CollectAsync(Nodes.First);
         await ShouldHoldAsync(Nodes.First, image.Image);
