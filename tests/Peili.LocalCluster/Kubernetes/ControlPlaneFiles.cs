@@ -10,6 +10,13 @@ internal sealed class ControlPlaneFiles : IDisposable
 {
     private const string Administrator = "admin";
 
+    /// <summary>All certificates have one key: a cluster has a dozen, and each new key takes a fifth of a second.</summary>
+    private static readonly Lazy<string> s_issuedKey = new(() =>
+    {
+        using var key = RSA.Create(2048);
+        return key.ExportRSAPrivateKeyPem();
+    });
+
     private readonly string _directory;
     private readonly X509Certificate2 _authority;
 
@@ -118,7 +125,8 @@ internal sealed class ControlPlaneFiles : IDisposable
 
     private void Issue(string name, string subject, string usage, params ReadOnlySpan<X509Extension> more)
     {
-        using var key = RSA.Create(2048);
+        using var key = RSA.Create();
+        key.ImportFromPem(s_issuedKey.Value);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         request.CertificateExtensions.Add(new X509KeyUsageExtension(
             X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyEncipherment, critical: true));

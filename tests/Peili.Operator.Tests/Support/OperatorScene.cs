@@ -234,8 +234,9 @@ internal sealed class OperatorScene : IAsyncDisposable
     /// <summary>What this scene's operator has told: type, reason and the object's name. Others had the same server before.</summary>
     public async Task<string[]> EventsAsync() =>
     [
-        .. (await KubectlAsync("get", "events.events.k8s.io", "-A", "-o", """jsonpath={range .items[*]}{.type} {.reason} {.regarding.name} {.reportingInstance}{"\n"}{end}"""))
-            .Split('\n').Where(line => line.Contains($" {_name}_", StringComparison.Ordinal)).Select(line => line[..line.LastIndexOf(' ')]),
+        .. (await _objects.ListAsync("apis/events.k8s.io/v1/events", Cancellation))
+            .Where(told => $"{told["reportingInstance"]}".StartsWith($"{_name}_", StringComparison.Ordinal))
+            .Select(told => $"{told["type"]} {told["reason"]} {told["regarding"]?["name"]}"),
     ];
 
     /// <summary>Has the stand-in for the DaemonSet controller end what it does, and do no more.</summary>
