@@ -8,7 +8,9 @@ namespace Peili.Pulls.Tests;
 public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFixture<Cluster1_6>
 {
     private const int Transfers = 20;
-    private const long BlobSize = 256L << 20;
+
+    /// <summary>More than the native agent may use for all transfers together.</summary>
+    private const long BlobSize = 80L << 20;
 
     // The agent that users have is one native file; what make build leaves is a link to one that needs .NET.
     private static bool IsNative => File.ResolveLinkTarget(AgentOptions.DefaultProgram, returnFinalTarget: false) is null;

@@ -104,10 +104,12 @@ public abstract class PullTests(MirroredCluster nodes) : ClusterTest(nodes)
         await PullAndAnnounceAsync(Nodes.First, before);
 
         // Under load: another node is pulling from it while its containerd goes down and comes back.
-        var large = await OneLayerAsync(100_000_000);
+        var large = await OneLayerAsync(30_000_000);
         await PullAndAnnounceAsync(Nodes.First, large);
+        await Nodes.First.Machine.LimitSendingAsync(160_000_000, Cancelled);
         var underLoad = Nodes.Second.Containerd.PullAsync(large.ByDigest, Patience, Cancelled);
         await Nodes.First.Containerd.RestartAsync(Signal.Kill, Cancelled);
+        await Nodes.First.Machine.LimitSendingAsync(null, Cancelled);
         (await underLoad).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         await PullAsync(Nodes.First, after.ByTag);

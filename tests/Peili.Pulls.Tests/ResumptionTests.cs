@@ -4,15 +4,15 @@ using Peili.LocalCluster.Images;
 
 namespace Peili.Pulls.Tests;
 
-/// <summary>The serving peer dies in the middle of a 200 MB layer.</summary>
+/// <summary>The serving peer dies in the middle of a layer that is large enough to come from two nodes at once.</summary>
 public abstract class ResumptionTests(MirroredCluster nodes) : ClusterTest(nodes)
 {
-    private const long LayerSize = 200_000_000;
+    private const long LayerSize = 80_000_000;
 
     /// <summary>Slow enough to be interrupted where the test wants, on a machine of any speed.</summary>
-    private const long BitsPerSecond = 400_000_000;
+    private const long BitsPerSecond = 160_000_000;
 
-    private const long SlowBitsPerSecond = 10_000_000;
+    private const long SlowBitsPerSecond = 4_000_000;
 
     [Theory]
     [InlineData(10)]

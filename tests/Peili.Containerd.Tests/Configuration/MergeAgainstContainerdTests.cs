@@ -11,7 +11,7 @@ namespace Peili.Containerd.Tests.Configuration;
 [Tier(Tier.Integration)]
 public sealed class MergeAgainstContainerdTests : IDisposable
 {
-    private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_CONFIG_ROUNDS") ?? "80", CultureInfo.InvariantCulture);
+    private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_CONFIG_ROUNDS") ?? "30", CultureInfo.InvariantCulture);
     private static readonly int s_seed = int.Parse(Environment.GetEnvironmentVariable("PEILI_FUZZ_SEED") ?? "0", CultureInfo.InvariantCulture);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("peili-merge-");

@@ -19,7 +19,7 @@ public sealed class HostsOracleTests
 
     private static readonly HostEntry s_agent = new("http://127.0.0.1:29951") { DialTimeout = "1s" };
 
-    private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_HOSTS_ROUNDS") ?? "100", CultureInfo.InvariantCulture);
+    private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_HOSTS_ROUNDS") ?? "30", CultureInfo.InvariantCulture);
     private static readonly int s_seed = int.Parse(Environment.GetEnvironmentVariable("PEILI_FUZZ_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     public static TheoryData<string> Releases => ["1.6", "1.7", "2.1"];

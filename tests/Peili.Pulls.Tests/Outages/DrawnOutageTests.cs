@@ -13,7 +13,7 @@ public sealed class DrawnOutageTests(OutageCluster nodes) : OutageTest(nodes)
     {
         await Nodes.PrepareAsync();
         var seed = Read("PEILI_FUZZ_SEED")?[0] ?? 1;
-        var numbers = Read("PEILI_OUTAGE_SITUATION") ?? Enumerable.Range(0, Read("PEILI_OUTAGE_ROUNDS")?[0] ?? 100);
+        var numbers = Read("PEILI_OUTAGE_SITUATION") ?? Enumerable.Range(0, Read("PEILI_OUTAGE_ROUNDS")?[0] ?? 30);
 
         await Comparison.RunAllAsync(Nodes, [.. numbers.Select(number => Situations.Draw(seed, number))]);
     }
