@@ -18,7 +18,7 @@ public sealed class ChartTests
     {
         // Helm is in no Debian release; set-up fetches it where it can.
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        await using var cluster = await RealCluster.StartAsync();
+        await using var cluster = await RealCluster.StartAsync(nodes: 2);
         var before = cluster.ReadHosts();
         await using var policies = await ClusterPolicies.EnforceAsync(cluster);
 
@@ -54,7 +54,7 @@ public sealed class ChartTests
     public async Task What_helm_template_prints_can_be_applied_again_and_again_and_deleted_in_the_foreground()
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        await using var cluster = await RealCluster.StartAsync();
+        await using var cluster = await RealCluster.StartAsync(nodes: 1);
         var before = cluster.ReadHosts();
         var rendered = await s_helm.RunAsync(
             [

@@ -170,7 +170,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         for (var now = before; now == before || now.Split("BEGIN").Length > 2; now = await AuthorityAsync(cluster))
         {
             Stopwatch.GetElapsedTime(begun).ShouldBeLessThan(TimeSpan.FromMinutes(10));
-            await Task.Delay(1000, Cancellation);
+            await Task.Delay(2000, Cancellation);
         }
 
         output.WriteLine($"rotated after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s");

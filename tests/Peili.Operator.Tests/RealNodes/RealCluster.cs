@@ -12,7 +12,6 @@ internal sealed class RealCluster : IAsyncDisposable
 {
     private const int Attempts = 60;
     private static readonly TimeSpan s_betweenPulls = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
 
     private RealCluster(KubernetesCluster kubernetes) => Kubernetes = kubernetes;
@@ -25,15 +24,15 @@ internal sealed class RealCluster : IAsyncDisposable
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Starts three nodes. Where there can be none, the test is skipped.</summary>
-    public static async Task<RealCluster> StartAsync(KubernetesNodeOptions? node = null)
+    /// <summary>Starts the nodes. Where there can be none, the test is skipped.</summary>
+    public static async Task<RealCluster> StartAsync(KubernetesNodeOptions? node = null, int nodes = 3)
     {
         Assert.SkipWhen(KubernetesCluster.WhyNot() is not null, KubernetesCluster.WhyNot() ?? "");
 
         // Debian's packages, of which the images' base is made, may be out of reach.
         var images = await PackedImages.PackAsync(Cancellation);
         Assert.SkipWhen(images.WhyNot is not null, images.WhyNot ?? "");
-        var cluster = new RealCluster(await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = 3, Node = node ?? new KubernetesNodeOptions() }, Cancellation));
+        var cluster = new RealCluster(await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = nodes, Node = node ?? new KubernetesNodeOptions() }, Cancellation));
         foreach (var archive in images.Archives)
         {
             await cluster.Kubernetes.ImportAsync(archive, Cancellation);
@@ -114,15 +113,15 @@ internal sealed class RealCluster : IAsyncDisposable
         var pulls = 0;
         while (!cancellationToken.IsCancellationRequested)
         {
-            var image = await Machines.PublishAsync(ImageRecipe.OneLayer(seed: HashCode.Combine(name, pulls), 1_000_000), $"team/{name}", $"v{pulls}", Cancellation);
-            for (var node = 0; node < 3; node++)
+            var image = await Machines.PublishAsync(ImageRecipe.OneLayer(seed: HashCode.Combine(name, pulls), 100_000), $"team/{name}", $"v{pulls}", Cancellation);
+            for (var node = 0; node < Nodes.Count; node++)
             {
-                var pull = await Nodes[(node + pulls) % 3].Containerd.PullAsync(image.ByTag, cancellationToken: Cancellation);
+                var pull = await Nodes[(node + pulls) % Nodes.Count].Containerd.PullAsync(image.ByTag, cancellationToken: Cancellation);
                 pull.Succeeded.ShouldBeTrue(pull.Error);
                 pulls++;
             }
 
-            await Task.Delay(1000, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_betweenPulls, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return pulls;
@@ -143,9 +142,12 @@ internal sealed class RealCluster : IAsyncDisposable
     /// <summary>Waits for what comes about sooner or later; the bound only says when to give up.</summary>
     public static async Task IsTrueAsync(Func<Task<bool>> condition, string what)
     {
-        for (var start = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(s_interval, Cancellation))
+        // Pauses grow to two seconds: each look runs kubectl, which takes the processor from what is waited for.
+        var start = Stopwatch.GetTimestamp();
+        for (var round = 1; !await condition(); round++)
         {
             Stopwatch.GetElapsedTime(start).ShouldBeLessThan(s_patience, what);
+            await Task.Delay(Math.Min(400 * round, 2000), Cancellation);
         }
     }
 

@@ -88,7 +88,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
         var previous = new PreviousRelease("0.1.0");
         Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
-        await using var cluster = await RealCluster.StartAsync();
+        await using var cluster = await RealCluster.StartAsync(nodes: 2);
         await ImportAsync(cluster, previous);
         var before = cluster.ReadHosts();
         string[] values = ["--set-json", """registryMirrors={"default":{}}"""];

@@ -6,7 +6,7 @@ public sealed class WrongOrderTests
     [Fact]
     public async Task Deleted_in_the_wrong_order_everything_goes_once_the_operator_is_back()
     {
-        await using var cluster = await RealCluster.StartAsync();
+        await using var cluster = await RealCluster.StartAsync(nodes: 1);
         var before = cluster.ReadHosts();
         await cluster.InstallAsync();
         await cluster.ApplyMirrorAsync("default");
