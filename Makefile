@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test demo bench bench-herd bench-worst bench-large bench-field soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field soak simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -69,10 +69,13 @@ deploy: ## Build the images, push them to REGISTRY=registry.example/team (kind a
 test: export DOTNET_TieredPGO := 0
 test: export DOTNET_EnableWriteXorExecute := 0
 test: export GOGC := 400
-test: ## Set up and run every test; where that needs more than this machine has, run the rest and report what was left out
+test: ## Set up and run the tests; where that needs more than this machine has, run the rest and report what was left out
 	@[[ $$(uname) == Linux ]] || { echo "left out all tests: they need Linux"; exit 1; }
 	@$(MAKE) --no-print-directory --jobs=2 setup check-format build # one waits for the network while the other compiles
 	@scripts/run-tests
+
+test-all: export PEILI_TEST_ALL := 1
+test-all: test ## The same, and the repeats on further containerd versions that tests/version-repeats.txt lists
 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)

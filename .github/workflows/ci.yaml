@@ -38,7 +38,7 @@ jobs:
     - name: All tests
       if: matrix.containerd == 'debian'
       # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
-      run: umount /var/run/docker.sock && .ci/run
+      run: umount /var/run/docker.sock && .ci/run test-all
     - name: Pull tests on containerd's official release
       if: matrix.containerd != 'debian'
       env:
