@@ -1,5 +1,6 @@
 using Peili.Bench;
 using Peili.Bench.Clients;
+using Peili.Bench.Coverage;
 using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
@@ -13,6 +14,7 @@ return args switch
     [LargeCommand.Name, .. var large] => await LargeCommand.RunAsync(large),
     [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
     [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),
+    [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
     [var part, ..] => await BenchCommand.RunAsync(part),
     [] => await BenchCommand.RunAsync(null),
