@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>One cluster for the tests of a class, with the operator installed and a RegistryMirror that has every node.</summary>
@@ -6,7 +8,7 @@ public sealed class SharedRealCluster : IAsyncDisposable
     private RealCluster? _cluster;
 
     /// <summary>The cluster, as every test begins with it.</summary>
-    internal async Task<RealCluster> GetAsync()
+    internal async Task<RealCluster> GetAsync(JsonObject? mirrorSpec = null)
     {
         if (_cluster is null)
         {
@@ -14,7 +16,7 @@ public sealed class SharedRealCluster : IAsyncDisposable
             await _cluster.InstallAsync();
         }
 
-        await _cluster.ApplyMirrorAsync("default");
+        await _cluster.ApplyMirrorAsync("default", mirrorSpec);
         await _cluster.WaitUntilReadyAsync();
         return _cluster;
     }
