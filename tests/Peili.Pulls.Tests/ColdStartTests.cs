@@ -194,6 +194,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
             await PullPatientlyAsync(node, await LayersAsync(1));
         }
 
+        await Upstream.ForgetRequestsAsync(Cancelled);
         await Nodes.First.Machine.LimitReceivingAsync(SlowBits, Cancelled);
         try
         {
@@ -207,6 +208,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
             slowest.Error.ShouldBeNull();
             Report($"the origin takes {slowest.Elapsed.TotalSeconds:0.0} s, the others {others.Max(pull => pull.Elapsed.TotalSeconds):0.0} s at most; upstream sent {await UpstreamRatioAsync(image):0.00} x the image");
             wasDone.ShouldBeFalse(Nodes.ReadAgentLogs());
+            (await UpstreamRatioAsync(image)).ShouldBeLessThan(3.5, "not every node goes upstream itself");
         }
         finally
         {
