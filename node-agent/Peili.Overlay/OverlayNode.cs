@@ -206,6 +206,9 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         return Read(core => core.Candidates.Find(name));
     }
 
+    /// <summary>Returns true if a member is known and in another zone than this node.</summary>
+    public bool IsInOtherZone(string name) => Read(core => core.Candidates.Find(name) is { } member && member.Zone != core.SelfRecord.Zone);
+
     /// <summary>Everybody known at this moment, this node and the recently gone included.</summary>
     public IReadOnlyList<OverlayMember> GetMembers() => Read(core => core.View.ToList());
 

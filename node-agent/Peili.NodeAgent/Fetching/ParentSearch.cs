@@ -22,8 +22,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private long _plannedAt = context.Now;
     private bool _hasAsked;
 
-    /// <summary>The tracker responds for a small blob only when a node has all of it.</summary>
-    private bool IsSmall => session.Ingest.Total <= GrantRequest.SmallBlob;
+    private bool IsSmall => session.IsSmall;
 
     /// <summary>Returns null if the request does not take part in cold starts.</summary>
     public static ParentSearch? Create(FetchContext context) =>
@@ -45,6 +44,13 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
         {
             return (opening, false);
+        }
+
+        // Otherwise two gateways that have lost their holder would wait for each other.
+        if (session.IsGateway)
+        {
+            session.IsGateway = false;
+            overlay.ReportLease(AnnouncedKeys.Of(session.Digest), LeasePhase.Released, 0);
         }
 
         var start = context.Now;
@@ -82,6 +88,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             AnnouncedKeys.Of(session.Digest), _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
+            InZoneOnly = _services.Policy.ShouldStayInZone(context.State),
         };
         var grant = await overlay.AskRoleAsync(request, TransferTiming.OutageTimeout, CancellationToken.None);
         if (!grant.IsPending)
@@ -98,6 +105,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     {
         var start = context.Now;
         var holders = _services.Opener.Rank(session.Candidates.Select(name => _named[name]).Where(IsUsable), context.Content);
+        session.IsGateway = holders is [var nearest, ..] && overlay.IsInOtherZone(nearest.Name);
         var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
         context.Pull.AddDelay(start);
         context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;

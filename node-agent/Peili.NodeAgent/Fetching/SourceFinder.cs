@@ -64,6 +64,12 @@ internal sealed class SourceFinder(FetchContext context)
         var start = context.Now;
         _services.Health.ReportSlow(slow.Peer);
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
+        if (IsInOtherZone(slow.Peer) && context.State.Upstream == UpstreamCondition.Up)
+        {
+            _services.Pulls.ReportSlowZone();
+            holders = [.. holders.Where(peer => !IsInOtherZone(peer))];
+        }
+
         var opening = await OpenAsync([.. holders.Where(peer => !_services.Health.IsSlow(peer))], new ByteRange(offset, end - 1));
         context.Pull.AddDelay(start);
         return Accept(opening).Body;
@@ -140,6 +146,11 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var upstream = context.State.Upstream;
         var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, upstream == UpstreamCondition.Down);
+        if (_parents is not null && _services.Policy.ShouldStayInZone(context.State) && found.Any(IsInOtherZone))
+        {
+            (found, context.Reason) = ([.. found.Where(peer => !IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
+        }
+
         List<Peer> holders = [.. found.Where(peer => peer != lastResort && (upstream != UpstreamCondition.Up || !HasFailed(peer)))];
         var opening = await OpenAsync(holders, range);
         if (opening.Body is null && lastResort is { } last)
@@ -151,6 +162,8 @@ internal sealed class SourceFinder(FetchContext context)
         var mayRetry = opening.HasFailed && (upstream == UpstreamCondition.Down || lastResort is not null);
         return (opening, !mayRetry || (_attempts = Math.Min(_attempts + 1, MaxAttempts)) == MaxAttempts);
     }
+
+    private bool IsInOtherZone(Peer peer) => _services.Overlay.Node?.IsInOtherZone(peer.Name) == true;
 
     private bool HasFailed(Peer peer) => context.Content.Digest is { } digest && _services.Health.HasFailed(peer, digest);
 

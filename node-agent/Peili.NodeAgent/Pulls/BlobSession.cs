@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
+using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
 
@@ -12,6 +13,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public GrowingBlob Ingest => ingest;
 
     public Digest Digest => ingest.Digest;
+
+    /// <summary>True if containerd writes it in one step. A tracker names its sources only when a node has all of it.</summary>
+    public bool IsSmall => ingest.Total <= GrantRequest.SmallBlob;
 
     /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
     public Pull? Pull { get; set; }
@@ -27,6 +31,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
 
     /// <summary>The parents that a tracker named last, best first.</summary>
     public IReadOnlyList<string> Candidates { get; set; } = [];
+
+    /// <summary>True while it fetches a small blob from another zone. It holds a lease then, so that its own zone waits for it.</summary>
+    public bool IsGateway { get; set; }
 
     /// <summary>The number of responses that ended without a byte to free a download slot of containerd.</summary>
     public int Yields { get; set; }

@@ -67,6 +67,13 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <summary>Returns true if a slow source should be replaced by another node.</summary>
     public bool ShouldSwitch(in PullState pull, bool isRelay) => Remaining(pull, 0.35, isRelay) < TimeSpan.Zero;
 
+    /// <summary>
+    /// Returns true if further blobs should come from this zone or from upstream. One node of the zone then downloads each, while there
+    /// is still time to agree on which.
+    /// </summary>
+    public bool ShouldStayInZone(in PullState pull) =>
+        pull.Upstream == UpstreamCondition.Up && (pull.AreOtherZonesSlow || ShouldSwitch(pull, isRelay: false));
+
     /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
     public bool ShouldLeave(in PullState pull, bool isRelay) =>
         pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.6, isRelay) < TimeSpan.Zero;

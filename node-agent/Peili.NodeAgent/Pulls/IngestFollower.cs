@@ -93,7 +93,7 @@ internal sealed partial class IngestFollower(
 
     private void Heartbeat()
     {
-        pulls.Rates.Settle(time.GetElapsedTime(_heartbeatAt));
+        pulls.Rates.Settle(time.GetElapsedTime(_heartbeatAt), Origins.Any(origin => !origin.IsSmall));
         _heartbeatAt = time.GetTimestamp();
         foreach (var session in sessions.Active)
         {
@@ -101,6 +101,11 @@ internal sealed partial class IngestFollower(
         }
 
         RenewLeases([.. Origins]);
+        foreach (var gateway in sessions.Active.Where(session => session is { IsGateway: true, IsLive: true, IsOrigin: false }))
+        {
+            Report(gateway, LeasePhase.Granted);
+        }
+
         sessions.ForgetCommitted();
         pulls.FinishIdle();
     }
@@ -129,7 +134,7 @@ internal sealed partial class IngestFollower(
         {
             Report(session, LeasePhase.Released);
         }
-        else if (ingest.Total <= GrantRequest.SmallBlob && session.Pull?.Registry is { } registry && !sessions.HasQueuedDownload)
+        else if (session.IsSmall && session.Pull?.Registry is { } registry && !sessions.HasQueuedDownload)
         {
             pulls.Rates.AddLatency(registry, time.GetElapsedTime(session.OriginAt));
         }

@@ -24,6 +24,9 @@ internal readonly record struct PullState(UpstreamCondition Upstream)
     /// <summary>The time that the registry took for a small blob; zero if unknown.</summary>
     public TimeSpan UpstreamLatency { get; init; }
 
+    /// <summary>True if a peer in another zone has just been too slow for any pull of this node.</summary>
+    public bool AreOtherZonesSlow { get; init; }
+
     /// <summary>The pull's open requests.</summary>
     public int Requests { get; init; }
 }

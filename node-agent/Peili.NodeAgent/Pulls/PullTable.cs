@@ -17,6 +17,7 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
     private readonly Dictionary<(string?, string), Pull> _latest = [];
     private readonly HashSet<Pull> _running = [];
     private readonly Queue<PullReport> _finished = [];
+    private long _slowZoneAt = long.MinValue;
 
     public UpstreamRates Rates { get; } = new();
 
@@ -56,8 +57,17 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
         var upstream = pull.IsRetry || health.IsDown(registry) ? UpstreamCondition.Down
             : health.IsUp(registry) ? UpstreamCondition.Up
             : UpstreamCondition.Unknown;
-        return pull.Measure(upstream) with { UpstreamRate = Rates.Of(registry), UpstreamLatency = Rates.LatencyOf(registry) };
+        return pull.Measure(upstream) with
+        {
+            UpstreamRate = Rates.Of(registry),
+            UpstreamLatency = Rates.LatencyOf(registry),
+            AreOtherZonesSlow = Volatile.Read(ref _slowZoneAt) is not long.MinValue and var at
+                && time.GetElapsedTime(at) < TransferTiming.Attempt,
+        };
     }
+
+    /// <summary>Records that a peer in another zone is slow. All pulls share that link, and from containerd 2.1 on their slots.</summary>
+    public void ReportSlowZone() => Volatile.Write(ref _slowZoneAt, time.GetTimestamp());
 
     /// <summary>Returns the pulls that downloaded something, the newest first.</summary>
     public IReadOnlyList<PullReport> List()

@@ -52,11 +52,12 @@ internal sealed class UpstreamRates
 
     /// <summary>Takes what has come into the averages. Called at short intervals while containerd fetches.</summary>
     /// <param name="elapsed">Since it was last called.</param>
-    public void Settle(TimeSpan elapsed)
+    /// <param name="isDownloading">True if a large blob is still being downloaded. Only then does the time measure a rate.</param>
+    public void Settle(TimeSpan elapsed, bool isDownloading)
     {
         foreach (var rate in _registries.Values)
         {
-            rate.Settle(elapsed.TotalSeconds);
+            rate.Settle(elapsed.TotalSeconds, isDownloading);
         }
     }
 
@@ -72,11 +73,14 @@ internal sealed class UpstreamRates
         private double _seconds;
         private long _bytes;
 
-        public void Settle(double seconds)
+        public void Settle(double seconds, bool isDownloading)
         {
             var direct = Interlocked.Exchange(ref Direct, 0);
             var relayed = Interlocked.Exchange(ref Relayed, 0);
-            if (relayed > 0)
+
+            // Without a download to the end of the interval, the bytes show only a lower bound of the rate.
+            var isLowerBound = !isDownloading && _bytes + direct < SampleBytes;
+            if (relayed > 0 || isLowerBound)
             {
                 (_seconds, _bytes) = (0, 0);
                 return;

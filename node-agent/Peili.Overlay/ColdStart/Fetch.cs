@@ -50,7 +50,7 @@ internal sealed class Fetch
     /// <param name="question">What it asks.</param>
     /// <param name="holders">How many other members hold the blob.</param>
     /// <param name="now">In ticks.</param>
-    public FetchRole Decide(Participant me, in GrantRequest question, int holders, long now)
+    public FetchRole Decide(Participant me, in GrantRequest question, HolderCount holders, long now)
     {
         // Heard first: who asks does not lapse.
         me.HeardAt = now;
@@ -58,6 +58,7 @@ internal sealed class Fetch
         var isRepeated = me.IsOrigin && me.Request == question.Request && question.Reason != GrantReason.SourceLost;
         me.Mark = question.Offset;
         me.Request = question.Request;
+        me.InZoneOnly = question.InZoneOnly;
         if (isRepeated)
         {
             return FetchRole.Origin;
@@ -73,7 +74,7 @@ internal sealed class Fetch
             return DecideSmall(me, holders, now);
         }
 
-        if (holders > 0 || HasOriginFor(me, question))
+        if (HasHolder(me, holders) || HasOriginFor(me, question))
         {
             SetOrigin(me, false);
             return FetchRole.Child;
@@ -87,20 +88,21 @@ internal sealed class Fetch
         return !me.IsOrigin && question.Load > 0 && now - me.JoinedAt < ColdStartLimits.LoadedWait.Ticks ? FetchRole.Wait : MakeOrigin(me);
     }
 
-    /// <summary>Whether as many as may be have been told of a small blob's holders.</summary>
-    public bool IsWaveFull(int holders, long now)
+    /// <summary>
+    /// Returns true if a member has to wait for a small blob that others hold. Each holder in its zone serves one wave at a time. Into a
+    /// zone without a holder, one member fetches the blob for all.
+    /// </summary>
+    public bool IsWaveFull(Participant me, int holdersInZone, long now)
     {
-        var told = 0;
-        foreach (var child in children)
-        {
-            told += child.ToldAt != 0 && now - child.ToldAt < ColdStartLimits.WavePatience.Ticks ? 1 : 0;
-        }
-
-        return told >= holders * (long)ColdStartLimits.Wave;
+        var told = children.Count(child =>
+            child.Zone == me.Zone && child.ToldAt != 0 && now - child.ToldAt < ColdStartLimits.WavePatience.Ticks);
+        return holdersInZone > 0
+            ? told >= holdersInZone * (long)ColdStartLimits.Wave
+            : told > 0 || origins.Exists(origin => origin != me && origin.Zone == me.Zone);
     }
 
-    /// <summary>The next member that waits for a small blob; null for none.</summary>
-    public Participant? NextWaiting() => children.Find(static child => child.Waiting != 0);
+    /// <summary>Returns the members that wait for a small blob, in the order of their first requests.</summary>
+    public List<Participant> FindWaiting() => children.FindAll(static child => child.Waiting != 0);
 
     /// <summary>
     /// Chooses the sources of a child: its parent, the parent's neighbours, and the root as the last resort. If a parent dies, its two children go to different
@@ -223,11 +225,15 @@ internal sealed class Fetch
         (question.Reason == GrantReason.First && question.Offset > 0 && origin.Mark == 0)
         || question.Offset - origin.Mark > ColdStartLimits.MaxLead;
 
+    private static bool HasHolder(Participant me, HolderCount holders) => (me.InZoneOnly ? holders.InZone : holders.All) > 0;
+
+    private static bool CanFollow(Participant me, Participant origin) => origin != me && (!me.InZoneOnly || origin.Zone == me.Zone);
+
     private bool HasOriginFor(Participant me, in GrantRequest question)
     {
         foreach (var origin in origins)
         {
-            if (origin != me && !IsPreferred(question, origin))
+            if (CanFollow(me, origin) && !IsPreferred(question, origin))
             {
                 return true;
             }
@@ -236,13 +242,13 @@ internal sealed class Fetch
         return false;
     }
 
-    private FetchRole DecideSmall(Participant me, int holders, long now)
+    private FetchRole DecideSmall(Participant me, HolderCount holders, long now)
     {
-        if (holders > 0)
+        SetOrigin(me, false);
+        if (HasHolder(me, holders))
         {
-            SetOrigin(me, false);
             me.ToldAt = 0;
-            if (IsWaveFull(holders, now))
+            if (IsWaveFull(me, holders.InZone, now))
             {
                 return FetchRole.Wait;
             }
@@ -251,7 +257,7 @@ internal sealed class Fetch
             return FetchRole.Child;
         }
 
-        return origins.Exists(origin => origin != me) ? FetchRole.Wait : MakeOrigin(me);
+        return origins.Exists(origin => CanFollow(me, origin)) ? FetchRole.Wait : MakeOrigin(me);
     }
 
     private FetchRole Escape(Participant me, long now)

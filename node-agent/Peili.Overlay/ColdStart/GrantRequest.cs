@@ -21,5 +21,8 @@ public readonly record struct GrantRequest(DirectoryKey Key, ulong Request, long
     /// <summary>How long to wait for a role that is not decided yet, before <see cref="Grant.IsPending"/>. Defaults to no limit.</summary>
     public TimeSpan? MaxPending { get; init; }
 
+    /// <summary>True if this node prefers upstream to holders and origins in other zones. Trackers before 0.3.0 ignore it.</summary>
+    public bool InZoneOnly { get; init; }
+
     internal bool IsSmall => Size is > 0 and <= SmallBlob;
 }

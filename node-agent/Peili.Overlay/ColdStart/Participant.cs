@@ -12,6 +12,9 @@ internal sealed class Participant(ulong member, uint ordinal)
     /// <summary>The hash of its zone.</summary>
     public ulong Zone { get; init; }
 
+    /// <summary>True if its last request refused sources in other zones.</summary>
+    public bool InZoneOnly { get; set; }
+
     public bool IsOrigin { get; set; }
 
     /// <summary>The request it was answered last.</summary>

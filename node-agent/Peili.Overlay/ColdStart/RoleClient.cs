@@ -118,6 +118,7 @@ internal sealed class RoleClient
             Size = (ulong)question.Size,
             Reason = (RoleReason)question.Reason,
             Load = (uint)question.Load,
+            InZoneOnly = question.InZoneOnly,
             EarlierAreSilent = operation.Place > 0,
         };
         message.Avoid.AddRange(avoid);

@@ -51,7 +51,12 @@ internal sealed class RoleTracker
         var asker = message.Asker == 0 ? sender : view.FindSession(message.Asker);
         if (asker >= 0 && asker != view.Self)
         {
-            var question = new GrantRequest(key, message.Request, (long)message.Offset, (long)message.Size, (GrantReason)message.Reason, (int)Math.Min(message.Load, int.MaxValue), []);
+            var load = (int)Math.Min(message.Load, int.MaxValue);
+            var (offset, size) = ((long)message.Offset, (long)message.Size);
+            var question = new GrantRequest(key, message.Request, offset, size, (GrantReason)message.Reason, load, [])
+            {
+                InZoneOnly = message.InZoneOnly,
+            };
             messenger.Send(asker, new Datagram { RoleReply = Decide(asker, message.Number, question, message.Avoid) });
         }
 
@@ -68,7 +73,7 @@ internal sealed class RoleTracker
         }
 
         fetch.DropFailedOrigins(name => view.FindName(name) is var member and >= 0 && avoid.Contains(view[member].Session), timers.Now);
-        var holders = tracker.CountHolders(key, asker, avoid);
+        var holders = new HolderCount(tracker.CountHolders(key, asker, avoid), tracker.CountHolders(key, asker, avoid, inZoneOnly: true));
         var participant = fetch.Join(view[asker].NameHash, timers.Now, view[asker].Record.ZoneHash);
         var role = fetch.Decide(participant, question, holders, timers.Now);
         participant.Waiting = role == FetchRole.Wait ? number : 0;
@@ -81,8 +86,7 @@ internal sealed class RoleTracker
                 break;
             case FetchRole.Child:
                 reply.Role = Role.Child;
-                var near = question.IsSmall ? int.MaxValue : tracker.CountHolders(key, asker, avoid, inZoneOnly: true);
-                AddSources(reply, key, fetch, participant, near, avoid);
+                AddSources(reply, key, fetch, participant, question.IsSmall ? int.MaxValue : holders.InZone, avoid);
                 break;
             default:
                 reply.Role = role == FetchRole.Wait ? Role.Wait : Role.Denied;
@@ -167,13 +171,20 @@ internal sealed class RoleTracker
 
     private void ReplyToWaiting(DirectoryKey key, Fetch fetch)
     {
-        while (fetch.NextWaiting() is { } waiting)
+        HashSet<ulong> fullZones = [];
+        foreach (var waiting in fetch.FindWaiting().Where(waiting => !fullZones.Contains(waiting.Zone)))
         {
             var member = view.FindName(waiting.Member);
-            var holders = tracker.CountHolders(key, member, []);
-            if (fetch.IsWaveFull(holders, timers.Now))
+            if (member < 0)
             {
-                return;
+                continue;
+            }
+
+            var holders = tracker.CountHolders(key, member, [], inZoneOnly: true);
+            if ((holders == 0 && waiting.InZoneOnly) || fetch.IsWaveFull(waiting, holders, timers.Now))
+            {
+                fullZones.Add(waiting.Zone);
+                continue;
             }
 
             var number = waiting.Waiting;
@@ -185,7 +196,7 @@ internal sealed class RoleTracker
             {
                 RepliedToSelf?.Invoke(reply);
             }
-            else if (member >= 0)
+            else
             {
                 messenger.Send(member, new Datagram { RoleReply = reply });
             }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
@@ -40,6 +41,21 @@ public sealed class PullTableTests : IDisposable
 
         first.Measure(UpstreamCondition.Up).Delay.ShouldBe(TimeSpan.FromSeconds(5));
         second.Measure(UpstreamCondition.Up).Delay.ShouldBe(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public void A_slow_zone_keeps_all_pulls_in_their_own_zone_for_a_while_unless_upstream_is_down()
+    {
+        var (policy, pull) = (new FetchPolicy(new RelayOptions()), Begin("other:1"));
+        bool StaysInZone(UpstreamCondition upstream) => policy.ShouldStayInZone(_pulls.StateOf(pull) with { Upstream = upstream });
+        StaysInZone(UpstreamCondition.Up).ShouldBeFalse();
+
+        _pulls.ReportSlowZone();
+
+        StaysInZone(UpstreamCondition.Up).ShouldBeTrue();
+        StaysInZone(UpstreamCondition.Down).ShouldBeFalse();
+        _time.Advance(TransferTiming.Attempt);
+        StaysInZone(UpstreamCondition.Up).ShouldBeFalse();
     }
 
     [Fact]

@@ -91,7 +91,7 @@ public sealed class FetchPropertyTests
             var question = new GrantRequest(default, request, offset, size, (GrantReason)random.Next(3), random.Next(2), []);
 
             var me = _fetch.Join(member, _now);
-            var role = _fetch.Decide(me, question, _holders, _now);
+            var role = _fetch.Decide(me, question, new HolderCount(_holders, _holders), _now);
             var wasOrigin = _origins.Remove(member);
             foreach (var (silent, _) in _origins.Where(origin => _now - origin.Value.HeardAt > ColdStartLimits.Lease.Ticks).ToArray())
             {
@@ -144,7 +144,7 @@ public sealed class FetchPropertyTests
             _now += TimeSpan.FromSeconds(5).Ticks;
             var question = new GrantRequest(default, 1, 1000, size, GrantReason.SourceLost, 1, []);
             var me = _fetch.Join(1, _now);
-            for (var tries = 0; _fetch.Decide(me, question, 0, _now) != FetchRole.Origin; tries++)
+            for (var tries = 0; _fetch.Decide(me, question, default, _now) != FetchRole.Origin; tries++)
             {
                 tries.ShouldBeLessThan(20, $"{name}: waits although nobody else is there");
                 _now += ColdStartLimits.AskAgain.Ticks;

@@ -331,7 +331,7 @@ public sealed class FetchTests
     private FetchRole Ask(ulong member, GrantReason reason = GrantReason.First, long offset = 0, int holders = 0, ulong? request = null)
     {
         var question = new GrantRequest(default, request ?? ++_request + 1000, offset, 0, reason, 0, []);
-        return _fetch.Decide(_fetch.Join(member, _now), question, holders, _now);
+        return _fetch.Decide(_fetch.Join(member, _now), question, new HolderCount(holders, holders), _now);
     }
 
     private ulong[] Sources(ulong member, int holders = 0, Func<ulong, bool>? usable = null)

@@ -222,7 +222,7 @@ public sealed class RoleTests
     [Fact]
     public void Those_that_wait_for_a_small_blob_are_told_in_waves()
     {
-        using var simulation = FactFromSimulation.Settled(100);
+        using var simulation = FactFromSimulation.Settled(100, zones: 1);
         var key = simulation.NewKey();
         var grants = AskAll(simulation, key, size: Small);
         simulation.RunFor(s_roundTrip);
@@ -244,13 +244,70 @@ public sealed class RoleTests
     [Fact]
     public void A_wave_that_gets_nowhere_does_not_stop_the_next()
     {
-        using var simulation = FactFromSimulation.Settled(60);
+        using var simulation = FactFromSimulation.Settled(60, zones: 1);
         var key = simulation.NewKey();
         var grants = AskAll(simulation, key, size: Small);
         simulation.RunFor(s_roundTrip);
         simulation.Nodes.Single(node => node.Name == grants.Keys.Single()).Node!.Announce(key);
         simulation.RunFor(TimeSpan.FromMilliseconds(1500));
         grants.Values.Count(grant => grant.Kind == GrantKind.Child).ShouldBeGreaterThanOrEqualTo(32);
+    }
+
+    /// <summary>Rule: one member brings a small blob into its zone. Without it every member fetches it across zones.</summary>
+    [Fact]
+    public void A_small_blob_enters_a_zone_once()
+    {
+        using var simulation = FactFromSimulation.Settled(30, zones: 3);
+        var (key, holder) = (simulation.NewKey(), simulation.Nodes[29]);
+        holder.Node!.Announce(key);
+        simulation.RunFor(s_roundTrip);
+        var grants = AskAll(simulation, key, nodes: 29, size: Small);
+        simulation.RunFor(s_roundTrip);
+        var gateways = simulation.Nodes.Where(node => node.Zone != holder.Zone && grants.ContainsKey(node.Name)).ToArray();
+        gateways.Length.ShouldBe(2);
+        gateways[0].Zone.ShouldNotBe(gateways[1].Zone);
+
+        // Behind a thin link they take longer than a wave, and their leases keep the others waiting.
+        for (var heartbeat = 0; heartbeat < 3; heartbeat++)
+        {
+            simulation.RunFor(TimeSpan.FromMilliseconds(500));
+            Array.ForEach(gateways, gateway => gateway.Node!.ReportLease(key, LeasePhase.Granted, 0));
+        }
+
+        grants.Count.ShouldBe(9 + 2);
+        Array.ForEach(gateways, gateway => gateway.Node!.Announce(key));
+        simulation.RunFor(s_roundTrip);
+        grants.Count.ShouldBe(29);
+        simulation.Nodes.Take(29).Except(gateways).ShouldAllBe(node => grants[node.Name].Candidates[0].Zone == node.Zone);
+    }
+
+    /// <summary>Rule: a zone that refuses the others gets one origin. Without it each of its members goes upstream.</summary>
+    [Theory]
+    [InlineData(Small, true)]
+    [InlineData(Small, false)]
+    [InlineData(0, true)]
+    [InlineData(0, false)]
+    public void Members_that_refuse_other_zones_share_one_download(long size, bool isHeld)
+    {
+        using var simulation = FactFromSimulation.Settled(30, zones: 3);
+        var (key, far) = (simulation.NewKey(), simulation.Nodes[0]);
+        Ask(simulation, far, key).Kind.ShouldBe(GrantKind.Origin);
+        if (isHeld)
+        {
+            far.Node!.Announce(key);
+            simulation.RunFor(s_roundTrip);
+        }
+
+        List<Grant> grants = [];
+        foreach (var node in simulation.Nodes.Where(node => node.Zone == simulation.Nodes[1].Zone))
+        {
+            node.Node!.AskRole(Question(key, 1, size: size) with { InZoneOnly = true }, s_patience, grants.Add);
+        }
+
+        simulation.RunFor(s_roundTrip);
+        grants.Count(grant => grant.Kind == GrantKind.Origin).ShouldBe(1);
+        grants.Count.ShouldBe(size == Small ? 1 : 10);
+        grants.Where(grant => grant.Kind == GrantKind.Child).ShouldAllBe(grant => grant.Candidates[0].Zone != far.Zone);
     }
 
     /// <summary>Rule: without a tracker everybody goes upstream, and not late.</summary>
