@@ -3,6 +3,7 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Fetching;
 
@@ -15,6 +16,7 @@ internal sealed partial class BlobRelay(
     Salvage salvage,
     RefusalCheck refusals,
     PullRetries retries,
+    RegistryHealth registries,
     ILogger<BlobRelay> logger)
 {
     /// <summary>Sends the content. After <see cref="TransferOutcome.NotFound"/> nothing has been written.</summary>
@@ -26,7 +28,7 @@ internal sealed partial class BlobRelay(
         var context = new FetchContext(services, request, pull, BeginSession(request));
         var isLeft = IsLeftToUpstream(context);
         context.Session?.Pull = pull;
-        if (isLeft)
+        if (isLeft && !await HasUpstreamJustFailedAsync(context))
         {
             return TransferOutcome.NotFound;
         }
@@ -35,6 +37,12 @@ internal sealed partial class BlobRelay(
         try
         {
             var (outcome, offset) = await RelayAsync(context);
+            if (outcome == TransferOutcome.NotFound && context.Reason != UpstreamReason.NotInCluster
+                && await HasUpstreamJustFailedAsync(context))
+            {
+                (outcome, offset) = await RelayAsync(context);
+            }
+
             return outcome is not (TransferOutcome.NotFound or TransferOutcome.ClosedShort) || request.IsHead ? outcome
                 : request.IsAbandoned ? TransferOutcome.ClientGone
                 : FallBack(context, offset ?? request.Range?.First ?? 0);
@@ -55,6 +63,15 @@ internal sealed partial class BlobRelay(
     private static bool IsLeftToUpstream(FetchContext context) =>
         context.Session is { IsOrigin: true, WasClosedShort: true } session && context.Since(session.OriginAt) < TransferTiming.Attempt
         && session.Pull == context.Pull && context.State.Upstream != UpstreamCondition.Down;
+
+    /// <summary>
+    /// Probes a registry that counts as up, before the agent gives up on a holder: after a 404, containerd does not ask again. Bytes
+    /// that the pull has just received from upstream replace the probe, unless this blob's own download has broken off.
+    /// </summary>
+    private async ValueTask<bool> HasUpstreamJustFailedAsync(FetchContext context) =>
+        context is { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
+        && (session.IsOrigin || !(state.SinceUpstreamBytes < TransferTiming.Tick))
+        && !await registries.ConfirmUpAsync(registry, context.Content.Path, context.Aborted);
 
     /// <summary>Returns the outcome, and the offset at which the response ended if it has a body.</summary>
     private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(FetchContext context)

@@ -17,6 +17,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     private readonly long _startedAt = time.GetTimestamp();
     private long _activeAt = time.GetTimestamp();
     private long _progressAt = time.GetTimestamp();
+    private long _upstreamBytesAt = long.MinValue;
     private long _delayedUntil;
     private long _waitedUntil;
     private TimeSpan _delay;
@@ -75,6 +76,10 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     {
         _bytes.Add(source, bytes);
         Volatile.Write(ref _progressAt, time.GetTimestamp());
+        if (source == TransferSource.None)
+        {
+            Volatile.Write(ref _upstreamBytesAt, time.GetTimestamp());
+        }
     }
 
     public void AddFallback(UpstreamReason reason)
@@ -91,6 +96,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         Waited = _waited,
         Elapsed = time.GetElapsedTime(_startedAt),
         SinceProgress = time.GetElapsedTime(Volatile.Read(ref _progressAt)),
+        SinceUpstreamBytes = Volatile.Read(ref _upstreamBytesAt) is not long.MinValue and var at ? time.GetElapsedTime(at) : null,
         Requests = Volatile.Read(ref _requests),
     };
 

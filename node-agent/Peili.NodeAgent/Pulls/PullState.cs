@@ -18,6 +18,9 @@ internal readonly record struct PullState(UpstreamCondition Upstream)
     /// <summary>The time since any blob of the pull received a byte.</summary>
     public TimeSpan SinceProgress { get; init; }
 
+    /// <summary>The time since a blob of the pull received a byte from upstream; null if none has.</summary>
+    public TimeSpan? SinceUpstreamBytes { get; init; }
+
     /// <summary>Bytes a second that the registry gave this node; 0 if unknown.</summary>
     public double UpstreamRate { get; init; }
 

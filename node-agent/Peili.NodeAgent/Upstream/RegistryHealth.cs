@@ -66,6 +66,7 @@ internal sealed partial class RegistryHealth(
     {
         var state = StateOf(registry);
         var patience = state.Patience;
+        var askedAt = state.Now;
         var probe = Request(state, path, isSuspect, mayShare: true);
         if (probe is not null && probe.Path != path)
         {
@@ -76,7 +77,8 @@ internal sealed partial class RegistryHealth(
                 return false;
             }
 
-            probe = Request(state, path, isSuspect: false, mayShare: false);
+            // A probe that was sent before containerd failed says nothing about that failure.
+            probe = Request(state, path, isSuspect && probe.StartedAt < askedAt, mayShare: false);
         }
 
         if (probe is null)
@@ -92,6 +94,21 @@ internal sealed partial class RegistryHealth(
         }
 
         return result.IsCompleted && !(await result).IsOutage;
+    }
+
+    /// <summary>Returns true if a registry answers now. For a download that is about to begin, so the probe has no interval.</summary>
+    public async Task<bool> ConfirmUpAsync(string registry, RegistryPath path, CancellationToken cancellationToken)
+    {
+        var state = StateOf(registry);
+        var probe = state.RequestExtra(path, out var isNew);
+        if (isNew)
+        {
+            _ = Task.Run(() => RunAsync(state, probe, state.Silence), CancellationToken.None);
+        }
+
+        // A registry that is only slow must not hold up the download.
+        await Task.WhenAny(probe.Result.Task, Task.Delay(state.Silence + ProbeTiming.Prompt, time, cancellationToken));
+        return state.Outage is null;
     }
 
     /// <summary>Returns true if the registry reports that it does not have an image. Always sends a request.</summary>

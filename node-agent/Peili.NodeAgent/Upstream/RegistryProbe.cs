@@ -16,6 +16,9 @@ internal sealed class RegistryProbe(RegistryPath? path, TimeSpan startedAt)
     /// <summary>True if the probe was sent ahead of its interval.</summary>
     public bool IsEarly { get; init; }
 
+    /// <summary>True if the probe precedes a download, and does not count against the interval.</summary>
+    public bool IsExtra { get; init; }
+
     /// <summary>The end; null while the probe is pending.</summary>
     public TimeSpan? EndedAt { get; set; }
 

@@ -94,12 +94,15 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
             isNew = false;
             _neededAt = _outage is { IsGeneral: false, Path: { } failing } && failing.Repository != path?.Repository ? _neededAt : now;
             _probes.RemoveAll(probe => now - probe.EndedAt > ProbeTiming.ResultLifetime);
-            if (_probes.Find(probe => probe.Path == path) is { } same)
+            var mayBeEarly = isSuspect && path is not null && !_refused.Contains(path);
+
+            // The registry can fail between the probe of a pull and containerd's own request.
+            var isOutdated = mayBeEarly && _outage is null;
+            if (_probes.FindLast(probe => probe.Path == path) is { } same && !(isOutdated && same is { EndedAt: not null, IsEarly: false }))
             {
                 return same;
             }
 
-            var mayBeEarly = isSuspect && path is not null && !_refused.Contains(path);
             if (_outage is null && now < _nextProbeAt - (mayBeEarly ? ProbeTiming.HealthyInterval : TimeSpan.Zero))
             {
                 return null;
@@ -117,13 +120,33 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
         }
     }
 
+    /// <summary>Returns a pending probe, or else a new one that does not count against the interval.</summary>
+    /// <param name="path">The content.</param>
+    /// <param name="isNew">True if the caller must run the probe.</param>
+    public RegistryProbe RequestExtra(RegistryPath path, out bool isNew)
+    {
+        lock (_lock)
+        {
+            var now = _neededAt = Now;
+            _probes.RemoveAll(probe => now - probe.EndedAt > ProbeTiming.ResultLifetime);
+            var pending = _probes.FindLast(probe => probe.EndedAt is null);
+            isNew = pending is null;
+            if (isNew)
+            {
+                _probes.Add(new RegistryProbe(path, now) { IsExtra = true });
+            }
+
+            return pending ?? _probes[^1];
+        }
+    }
+
     /// <summary>Records that the registry itself, and not only a mirror, has answered. That counts for all of its images.</summary>
     public void RecordRegistryAnswer(RegistryProbe probe)
     {
         lock (_lock)
         {
             var next = (probe.IsEarly ? _nextProbeAt : probe.StartedAt) + ProbeTiming.HealthyInterval;
-            _nextProbeAt = _outage is null && next > _nextProbeAt ? next : _nextProbeAt;
+            _nextProbeAt = _outage is null && !probe.IsExtra && next > _nextProbeAt ? next : _nextProbeAt;
         }
     }
 

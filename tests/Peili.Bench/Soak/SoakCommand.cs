@@ -40,7 +40,11 @@ internal static class SoakCommand
         await using var links = await WideAreaNetwork.StartAsync(
             [.. cluster.Nodes.Select(node => node.Machine), cluster.Upstream.Machine], cancellationToken);
         using var authority = new CertificateAuthority();
-        var agents = new AgentOptions { Security = new SecurityFiles(Path.Combine(cluster.Directory, "security"), authority) };
+        var agents = new AgentOptions
+        {
+            Security = new SecurityFiles(Path.Combine(cluster.Directory, "security"), authority),
+            ExtraArguments = ["--log-level=debug"],
+        };
         await Task.WhenAll(cluster.Nodes.Select(node => node.Agent.StartAsync(agents, cancellationToken)));
         var images = await PublishAsync(cluster, random, cancellationToken);
         await cluster.WaitJoinedAsync(cancellationToken);

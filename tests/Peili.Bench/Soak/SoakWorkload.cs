@@ -12,6 +12,7 @@ namespace Peili.Bench.Soak;
 internal sealed class SoakWorkload(IReadOnlyList<PushedImage> images, FaultInjector faults, Screen screen)
 {
     private const int MaxImagesPerNode = 6;
+    private const int LogLines = 25;
 
     private static readonly TimeSpan s_announced = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(10);
@@ -83,6 +84,7 @@ internal sealed class SoakWorkload(IReadOnlyList<PushedImage> images, FaultInjec
             {
                 Interlocked.Increment(ref _failed);
                 screen.Step($"FAILED on {node.Name}, outage: {isOutage}, holders: {string.Join(' ', holders)}: {pull.Error}");
+                screen.Verbatim(string.Join('\n', node.Agent.Log.Split('\n').TakeLast(LogLines)));
             }
         }
 

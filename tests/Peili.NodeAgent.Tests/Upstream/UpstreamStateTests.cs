@@ -49,6 +49,32 @@ public sealed class UpstreamStateTests
     }
 
     [Fact]
+    public void A_pull_that_failed_just_after_its_own_probe_gets_one_more()
+    {
+        Ask(Image(1), s_found);
+        _time.Advance(TimeSpan.FromMilliseconds(100));
+
+        Ask(Image(1), s_limited, isSuspect: true).ShouldBeTrue();
+        Ask(Image(1), s_limited, isSuspect: true).ShouldBeFalse();
+    }
+
+    [Fact]
+    public void Probes_before_downloads_do_not_use_up_the_early_probe()
+    {
+        Ask(Image(1), s_found);
+        for (var download = 0; download < 3; download++)
+        {
+            var probe = _state.RequestExtra(Image(1), out var isNew);
+            isNew.ShouldBeTrue();
+            _state.RequestExtra(Image(2), out _).ShouldBeSameAs(probe);
+            _state.Record(probe, s_found);
+            _state.RecordRegistryAnswer(probe);
+        }
+
+        Ask(Image(2), s_limited, isSuspect: true).ShouldBeTrue();
+    }
+
+    [Fact]
     public void Neither_repeated_refusals_nor_a_recovery_use_up_the_early_probe()
     {
         Ask(Image(1), s_limited);

@@ -97,6 +97,39 @@ public sealed class HolderTests(OutageCluster nodes) : OutageTest(nodes)
         }
     }
 
+    /// <summary>The registry resolves the tag and counts as up. It fails before the agent finds the holder too slow.</summary>
+    [Fact]
+    public async Task Pull_stays_with_a_slow_holder_when_the_registry_fails_meanwhile()
+    {
+        await Nodes.PrepareAsync();
+        var holder = Nodes.Holders[0];
+        await holder.Machine.LimitSendingAsync(30_000_000, Cancelled);
+        try
+        {
+            await OnEachReleaseAsync(async node =>
+            {
+                var registry = Nodes.Internet.Add(new Behavior());
+                var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = [new(5_000_000)] };
+                var image = registry.Push("team/large", await Nodes.Cluster.BuildAsync(recipe, Cancelled));
+                await OutageCluster.HoldAsync(holder, image, node);
+
+                var pull = PullAsync(node, image.ByTag);
+                while (!pull.IsCompleted && !node.Containerd.Content.ReadIngests().Any(ingest => ingest.Written >= 1 << 20))
+                {
+                    await Task.Delay(10, Cancelled);
+                }
+
+                registry.Fault = new Fault(Step.Registry, Failure.Status503);
+                (await pull).Error.ShouldBeNull(node.Agent.Log);
+                registry.Fault = null;
+            });
+        }
+        finally
+        {
+            await holder.Machine.LimitSendingAsync(null, Cancelled);
+        }
+    }
+
     private async Task HoldOtherPlatformAsync(ClusterNode holder, PushedImage image, ClusterNode asker)
     {
         var platform = image.Image.Platforms.Single(built => built.Platform != ImageRecipe.OwnPlatform).Platform;
