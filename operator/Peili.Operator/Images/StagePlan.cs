@@ -15,7 +15,7 @@ internal sealed class StagePlan
     /// <summary>Time in which an agent confirms a request.</summary>
     private static readonly TimeSpan s_confirmTime = TimeSpan.FromMinutes(2);
 
-    /// <summary>Time in which peers find an image that a node has just pulled. The agent retries after 5 s.</summary>
+    /// <summary>Time in which peers find an image that a node has just pulled. The agent retries meanwhile.</summary>
     private static readonly TimeSpan s_announceTime = TimeSpan.FromSeconds(20);
 
     private readonly SetObservation _seen;
