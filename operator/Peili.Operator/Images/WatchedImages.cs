@@ -24,8 +24,11 @@ internal sealed class WatchedImages(
     /// <summary>Time for which a node that does not answer counts as having what it had: agents and nodes are restarted.</summary>
     private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(5);
 
-    /// <summary>Time in which all agents of a small cluster answer what they have of new images.</summary>
+    /// <summary>Time for which reports on a new image are awaited, and after which no further one is expected.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>The same while reports keep arriving. Thousands of agents take longer.</summary>
+    private static readonly TimeSpan s_longestPatience = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<string, (ulong Version, DateTimeOffset At, bool IsOutdated)> _told = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Holdings> _known = new(StringComparer.Ordinal);
@@ -34,6 +37,7 @@ internal sealed class WatchedImages(
     private HashSet<string> _leftOut = [];
     private volatile Dictionary<string, List<string>> _holders = [];
     private DateTimeOffset _changedAt;
+    private DateTimeOffset _reportedAt;
     private Task _telling = Task.CompletedTask;
 
     private WatchList Current => _lists[^1];
@@ -48,7 +52,7 @@ internal sealed class WatchedImages(
         var pause = TimeSpan.FromSeconds(nodes.Length / 100);
         var hasNews = now - _changedAt >= pause && Renew(now);
         hasNews |= Learn(nodes, now);
-        hasNews |= Settle(nodes, now - s_patience - pause);
+        hasNews |= Settle(nodes, now - (now - _reportedAt < s_patience ? s_longestPatience : s_patience + pause));
 
         // ImageSets are planned meanwhile.
         if (_telling.IsCompleted)
@@ -142,6 +146,7 @@ internal sealed class WatchedImages(
                 && (before?.List != reported || before.Images != report.Images || before.At != report.AskedAt))
             {
                 hasNews |= before?.List != reported || !before.Images.SequenceEqual(report.Images);
+                _reportedAt = before?.List != reported ? now : _reportedAt;
                 _known[node.Name] = new Holdings(reported, report.Images, node.Platform, report.AskedAt);
             }
         }
