@@ -146,7 +146,12 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var upstream = context.State.Upstream;
         var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, upstream == UpstreamCondition.Down);
-        if (_parents is not null && _services.Policy.ShouldStayInZone(context.State) && found.Any(IsInOtherZone))
+        if (upstream == UpstreamCondition.Down)
+        {
+            // A tracker that has just returned from a partition can have outdated records.
+            found = [.. found.Union(_services.Opener.Rank(context.Pull.FirstHolder, context.Content))];
+        }
+        else if (_parents is not null && _services.Policy.ShouldStayInZone(context.State) && found.Any(IsInOtherZone))
         {
             (found, context.Reason) = ([.. found.Where(peer => !IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
         }
@@ -174,6 +179,7 @@ internal sealed class SourceFinder(FetchContext context)
     {
         if (opening.Body is { } body)
         {
+            context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
             context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
             context.Pull.AddDelay(context.Now, context.IsPiece ? default : FetchPolicy.EstimateRequestTime(context.State));
         }

@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 
@@ -30,6 +31,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     public string Repository => first.Path.Repository;
 
     public bool IsRetry => isRetry;
+
+    /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
+    public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 
     /// <summary>False while only its name was resolved, as for every pod whose image is present.</summary>
     public bool HasDownloads { get; private set; }

@@ -1,4 +1,5 @@
 using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Faults;
@@ -37,6 +38,23 @@ public sealed class UnreachablePeerTests(Nodes nodes)
         await Eventually.IsTrueAsync(() => Fetch(agent).Status == 200, "the blob comes again");
 
         silent.Requests.Count.ShouldBe(asked);
+    }
+
+    [Fact]
+    public async Task Without_upstream_a_pull_asks_its_first_holder_although_no_tracker_names_it()
+    {
+        await using var holder = FakePeer.Holding(_blob);
+        await using var agent = await TestAgent.StartAsync(await nodes.EmptyAsync(), [holder.Address]);
+        var content = ContentRequest.Parse($"registry.test/app@{_blob.Digest}")!;
+        var path = $"/v2/app/blobs/{_blob.Digest}?ns=registry.test";
+
+        // A pull is forgotten after 10 s without a request, unless one is open.
+        agent.Pulls.Begin(content, isRetry: true);
+        agent.Pulls.Of(content).BeginRequest(isDownload: true);
+        (await RawClient.GetAsync(agent.Registry, path)).Status.ShouldBe(200);
+        agent.Locator.Forgotten = holder.Peer;
+
+        (await RawClient.GetAsync(agent.Registry, path)).Status.ShouldBe(200);
     }
 
     private RawResponse Fetch(TestAgent agent) => RawClient.GetAsync(agent.Registry, _blob.Path).GetAwaiter().GetResult();

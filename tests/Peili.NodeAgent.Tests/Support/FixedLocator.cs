@@ -14,10 +14,13 @@ internal sealed class FixedLocator(params IEnumerable<Peer> peers) : IPeerLocato
     /// <summary>A peer named by its address.</summary>
     public static Peer PeerAt(IPEndPoint address) => new(address.ToString(), address);
 
+    /// <summary>A peer that is no longer offered, as by a tracker with outdated records.</summary>
+    public Peer? Forgotten { get; set; }
+
     public bool IsAvoided(Peer peer) => _avoided.ContainsKey(peer);
 
     public ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
-        new([.. peers.Where(peer => isThorough || !IsAvoided(peer))]);
+        new([.. peers.Where(peer => peer != Forgotten && (isThorough || !IsAvoided(peer)))]);
 
     public bool Avoid(Peer peer) => _avoided.TryAdd(peer, true);
 
