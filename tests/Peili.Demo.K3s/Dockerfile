@@ -10,6 +10,7 @@ WORKDIR /src
 COPY Directory.Build.props Directory.Packages.props Operator.sln global.json ./
 COPY config config
 COPY crds crds
+COPY kubectl-peili kubectl-peili
 COPY libraries libraries
 COPY node-agent node-agent
 COPY operator operator
@@ -35,6 +36,7 @@ FROM runtime AS demo
 COPY --from=build /src/Operator.sln /src/
 COPY --from=build /src/config /src/config
 COPY --from=build /src/crds/manifests /src/crds/manifests
+COPY --from=build /src/artifacts/dotnet/bin/Peili.Kubectl/release /src/artifacts/bin
 COPY --from=build /src/artifacts/dotnet/bin/Peili.Demo.K3s/release /src/demo
 ENTRYPOINT ["/src/demo/Peili.Demo.K3s"]
 

@@ -60,6 +60,7 @@ internal static class K3sDemonstration
         var first = cluster.Nodes[0];
         await screen.FollowAsync($"a pod on {first.Name} needs {image}", cluster.PullAsync(first, image, cancellationToken));
         screen.Step($"{first.Name} pulled it from upstream");
+        await ShowCoverageAsync(cluster, image, screen, cancellationToken);
         await cluster.Upstream.Container.StopAsync(cancellationToken);
         screen.Step("upstream is switched off");
         foreach (var node in cluster.Nodes.Skip(1))
@@ -67,5 +68,15 @@ internal static class K3sDemonstration
             await screen.FollowAsync($"a pod on {node.Name} needs {image}", cluster.PullWithRetriesAsync(node, image, cancellationToken));
             screen.Step($"{node.Name} pulled it from other nodes");
         }
+    }
+
+    /// <summary>Shows the prediction for two workloads: one of the pulled image, and one of an image that no node has.</summary>
+    private static async Task ShowCoverageAsync(K3sCluster cluster, string image, Screen screen, CancellationToken cancellationToken)
+    {
+        await cluster.KubectlAsync($"create deployment shop --image={image} --replicas=0", cancellationToken);
+        await cluster.KubectlAsync($"create deployment report --image={K3sRegistry.Name}/demo/report:1.0 --replicas=0", cancellationToken);
+        var predicting = cluster.PluginAsync("coverage", cancellationToken);
+        await screen.FollowAsync("kubectl peili coverage: which workloads could start if upstream failed now?", predicting);
+        screen.Verbatim(await predicting);
     }
 }

@@ -76,6 +76,8 @@ internal sealed class ClusterDemonstration
             await _cluster.Machines.WaitAnnouncedAsync(first, image.Image, [second, third], cancellationToken);
         }
 
+        var coverage = new CoverageStep(_cluster, _kubectl, _screen);
+        await coverage.PredictAsync(cancellationToken);
         await _ledger.SwitchUpstreamOffAsync(cancellationToken);
         _screen.Step(
             $"""
@@ -86,6 +88,7 @@ internal sealed class ClusterDemonstration
         await StartPodAsync(second, shop, cancellationToken);
         await StartPodAsync(third, shop, cancellationToken);
         await _kubectl.ShowAsync("get pods -o wide", cancellationToken);
+        var mispredicted = await coverage.FindWrongAsync(second, shop, cancellationToken);
 
         await _cluster.StopApiServerAsync();
         _screen.Step($"the API server is stopped; {second.Name} pulls {till.Repository}, as its kubelet would");
@@ -94,6 +97,7 @@ internal sealed class ClusterDemonstration
 
         PullTable.Show(_screen, _ledger.Pulls, "shop: from the pod's creation until it is ready; till: CRI PullImage as kubelet calls it.");
         await _ledger.CheckAsync(_promises, cancellationToken);
+        _promises.Check("kubectl peili coverage predicted which image could be pulled without upstream, and which not", mispredicted);
         _promises.Check("the API server was stopped during the last pull", answer.ExitCode == 0 ? ["it answers"] : []);
         return _promises.AllKept;
     }
