@@ -36,7 +36,8 @@ public sealed class WorkloadTreeTests
     public void Static_pods_and_finished_Jobs_are_no_workloads() => Describe(
         Create("Pod", "etcd", "v1 Node node-a", "etcd:3"),
         Create("Job", "done", null, "job:1")
-            with { Status = new WorkloadStatus([new PodCondition { Type = "Complete", Status = "True" }]) },
+            with
+        { Status = new WorkloadStatus([new PodCondition { Type = "Complete", Status = "True" }]) },
         Create("Job", "running", null, "job:2"),
         Create("Pod", "bare", null, "shell:1"))
         .ShouldBe("Job running: job:2; Pod bare: shell:1");
