@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage soak simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -80,7 +80,7 @@ test-all: test ## The same, and the repeats on further containerd versions that 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)
 
-bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve; ARGS=keep: a pull on a node that discards layers)
+bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve; ARGS=keep: a pull on a node that discards layers; ARGS=workloads: the operator with 10,000 workloads)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
@@ -95,19 +95,26 @@ bench-large: setup native ## Measure blobs of gigabytes: from several nodes at o
 bench-field: setup native ## Measure pulls over four kinds of network, with agents and without (ARGS="--only edge.layers5")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench field $(ARGS)
 
+bench-rollout: setup native ## Measure a DaemonSet's rollout of a large image: without Peili, with the mirror, with staging (ARGS="--nodes 5")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench rollout $(ARGS)
+
+bench-coverage: setup native ## Measure kubectl peili coverage for 2,000 images
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench coverage $(ARGS)
+
 soak: setup native ## Pull for 20 minutes while agents, containerds, links and the registry fail (ARGS="--seed 2 --rtt 30 --loss 0.01")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench soak $(ARGS)
 
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json
 	@dotnet run --project tests/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts
 
-fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_IMAGESET_ROUNDS and PEILI_FUZZ_SEED set how long and repeat a run
+fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
 	@export PEILI_FUZZ_ROUNDS=$${PEILI_FUZZ_ROUNDS:-5000000} PEILI_FUZZ_SEED=$${PEILI_FUZZ_SEED:-$$RANDOM}; \
 	echo "PEILI_FUZZ_ROUNDS=$$PEILI_FUZZ_ROUNDS PEILI_FUZZ_SEED=$$PEILI_FUZZ_SEED"; \
 	artifacts/dotnet/bin/Peili.Overlay.Tests/release/Peili.Overlay.Tests -noLogo -noColor -class '*FuzzTests' && \
 	PEILI_HOSTS_ROUNDS=$${PEILI_HOSTS_ROUNDS:-10000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*HostsOracleTests' && \
 	PEILI_CONFIG_ROUNDS=$${PEILI_CONFIG_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*MergeAgainstContainerdTests' && \
 	PEILI_IMAGESET_ROUNDS=$${PEILI_IMAGESET_ROUNDS:-3000} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*SetPlannerTests' && \
+	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \
 	PEILI_OUTAGE_ROUNDS=$${PEILI_OUTAGE_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -class '*DrawnOutageTests'
 
 # White space and the order of usings; the build checks the rest of the style, where a warning is an error.
