@@ -169,7 +169,7 @@ internal static class ServeOptions
             ClusterKeyFile, TlsAuthorities, TlsCertificate, TlsKey, CommonOptions.StatePath,
             CommonOptions.HostsDirectory, HostsOptions.Mirrors, HostsOptions.RegistriesYaml, HostsOptions.ReplaceExisting, HostsOptions.NoUpstream, Level, Insecure,
             Format, Inspect,
-        }.Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All))
+        }.Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All).Concat(BootstrapArguments.All))
         {
             command.Options.Add(option);
         }
@@ -216,6 +216,7 @@ internal static class ServeOptions
             Inspect = parsed.GetValue(Inspect),
             Layers = LayerArguments.Bind(parsed),
             Relay = RelayArguments.Bind(parsed),
+            Bootstrap = BootstrapArguments.Bind(parsed),
             MetricsAddress = metrics?.Address,
             MetricsFiles = metrics?.Files ?? new MetricsFiles(null, null, null),
             OtlpEndpoint = MetricsArguments.BindOtlp(parsed),

@@ -76,6 +76,9 @@ internal sealed record AgentOptions
     /// <summary>Its part in cold starts.</summary>
     public RelayOptions Relay { get; init; } = new();
 
+    /// <summary>The listener for new nodes; null for none.</summary>
+    public BootstrapOptions? Bootstrap { get; init; }
+
     /// <summary>The listener for metrics alone; null for none.</summary>
     public IPEndPoint? MetricsAddress { get; init; }
 

@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Hosting;
+using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
@@ -172,6 +173,14 @@ internal static class AgentHost
         {
             services.AddSingleton(options.MetricsFiles);
             services.AddSingleton<MetricsCredentials>();
+        }
+
+        if (options.Bootstrap is not null)
+        {
+            services.AddSingleton(options.Bootstrap);
+            services.AddSingleton<BootstrapSources>();
+            services.AddSingleton<BootstrapCatalog>();
+            services.AddSingleton<BootstrapEndpoint>();
         }
 
         services.AddSingleton<MissProbe>();

@@ -16,6 +16,7 @@ namespace Peili.NodeAgent.Hosting;
 internal static class Listeners
 {
     private const int MaxConnections = 4096;
+    private const int MaxBootstrapConnections = 256;
     private const int MaxRequestLine = 8 * 1024;
     private const int MaxRequestHeaders = 16 * 1024;
 
@@ -58,6 +59,11 @@ internal static class Listeners
                 ? null
                 : endpoint => endpoint.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = HandshakeTimeout, OnConnection = _ => new(credentials!.ForServer()) }));
         }
+
+        if (options.Bootstrap is { } bootstrap)
+        {
+            Listen(kestrel, bootstrap.Address, Listener.Bootstrap, limit: new ConnectionLimit(MaxBootstrapConnections));
+        }
     }
 
     /// <summary>The listener a request came in by.</summary>
@@ -86,10 +92,17 @@ internal static class Listeners
         });
     }
 
-    private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, Listener listener, Action<ListenOptions>? useTls = null) =>
+    private static void Listen(
+        KestrelServerOptions kestrel, IPEndPoint address, Listener listener, Action<ListenOptions>? useTls = null,
+        ConnectionLimit? limit = null) =>
         kestrel.Listen(address, endpoint =>
         {
             endpoint.Protocols = HttpProtocols.Http1;
+            if (limit is not null)
+            {
+                endpoint.Use(next => connection => limit.RunAsync(connection, next));
+            }
+
             var members = listener == Listener.Peer ? kestrel.ApplicationServices.GetService<MemberAddresses>() : null;
             var handshakes = useTls is null ? null : new Handshakes(members is null ? null : members.Contains);
             if (useTls is not null)

@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
@@ -12,7 +13,7 @@ namespace Peili.NodeAgent.Hosting;
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
     RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
-    MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger)
+    MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
     public async Task HandleAsync(HttpContext http)
     {
@@ -21,6 +22,7 @@ internal sealed partial class RequestDispatcher(
             await (Listeners.Of(http) switch
             {
                 Listener.Operations => operations.HandleAsync(http),
+                Listener.Bootstrap => bootstrap!.HandleAsync(http),
                 Listener.Metrics => metrics.HandleAsync(http),
                 Listener.Peer when http.Request.Path == BulkEndpoint.Path => bulk.HandleAsync(http),
                 Listener.Peer when http.Request.Path.StartsWithSegments(OwnCopies.Path, StringComparison.Ordinal, out var digest) => copies.HandleAsync(http, digest.Value ?? string.Empty),

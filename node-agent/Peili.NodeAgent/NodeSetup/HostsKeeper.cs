@@ -161,6 +161,21 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         _ownsBackups = true;
     }
 
+    private void RemoveBootstrapEntries()
+    {
+        foreach (var (file, failure) in BootstrapEntries.Remove(options.HostsDirectory!))
+        {
+            if (failure is null)
+            {
+                LogBootstrapRemoved(file);
+            }
+            else if (_warned.Add(file))
+            {
+                LogBootstrapStays(file, failure);
+            }
+        }
+    }
+
     private HostsState KeepReverted()
     {
         // `configure` may have written them again.
@@ -259,6 +274,11 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 Restore();
             }
 
+            if (!options.Inspect)
+            {
+                RemoveBootstrapEntries();
+            }
+
             var host = new ObservedHost();
             var reading = Read(host, release).On(options.Flavor);
             var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
@@ -314,6 +334,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
     private partial void LogWritten(string path);
+
+    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Removed the bootstrap address from {Path}")]
+    private partial void LogBootstrapRemoved(string path);
+
+    [LoggerMessage(EventId = 1303, Level = LogLevel.Error, Message = "Cannot remove the bootstrap address from {Path}: {Reason}")]
+    private partial void LogBootstrapStays(string path, string reason);
 
     [LoggerMessage(EventId = 121, Level = LogLevel.Error, Message = "Cannot keep containerd's hosts in {Directory}: {Reason}")]
     private partial void LogFailed(string directory, string reason);

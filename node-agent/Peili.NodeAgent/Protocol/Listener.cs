@@ -14,4 +14,7 @@ internal enum Listener
 
     /// <summary>Metrics alone, for who has the token.</summary>
     Metrics,
+
+    /// <summary>The images that start a new node, for everybody.</summary>
+    Bootstrap,
 }

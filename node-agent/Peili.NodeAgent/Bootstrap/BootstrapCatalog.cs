@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Peili.Containerd;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Transfers;
+
+namespace Peili.NodeAgent.Bootstrap;
+
+/// <summary>
+/// The allowlist of the bootstrap listener: everything that the configured digests refer to. Only manifests that match their digest
+/// extend it, so neither a client nor a peer can add to it.
+/// </summary>
+internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSources sources, TimeProvider time)
+{
+    private const int MaxIndexDepth = 4;
+
+    /// <summary>Clients can cause lookups in the cluster this often at most.</summary>
+    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>By path, which has the repository, the kind and the digest.</summary>
+    private readonly ConcurrentDictionary<RegistryPath, BootstrapPart> _parts = new();
+    private readonly ConcurrentDictionary<RegistryPath, Descriptor[]> _children = new();
+    private readonly Lock _lock = new();
+    private Task _refresh = Task.CompletedTask;
+    private TaskCompletionSource _progress = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long? _refreshedAt;
+
+    /// <summary>Returns the part that a request names; null if it is none of the images', or its manifest is not in the cluster.</summary>
+    public async ValueTask<BootstrapPart?> FindAsync(RegistryPath path, string? registry, CancellationToken cancellationToken)
+    {
+        if (path.Reference.Digest is null || !options.Images.Any(image => image.Path.Repository == path.Repository
+            && (registry is null || registry.Equals(image.Registry, StringComparison.OrdinalIgnoreCase))))
+        {
+            return null;
+        }
+
+        // A refresh can take seconds for platforms that no node has. Requests for other platforms do not wait for its end.
+        var refresh = _parts.ContainsKey(path) ? Task.CompletedTask : Refresh();
+        while (true)
+        {
+            var (progress, isOver) = (Volatile.Read(ref _progress).Task, refresh.IsCompleted);
+            if (_parts.TryGetValue(path, out var part) || isOver)
+            {
+                return part;
+            }
+
+            await await Task.WhenAny(refresh, progress).WaitAsync(cancellationToken);
+        }
+    }
+
+    private Task Refresh()
+    {
+        lock (_lock)
+        {
+            if (_refresh.IsCompleted && (_refreshedAt is not { } last || time.GetElapsedTime(last) >= s_refreshInterval))
+            {
+                _refreshedAt = time.GetTimestamp();
+                _refresh = Task.Run(ReadImagesAsync);
+            }
+
+            return _refresh;
+        }
+    }
+
+    private async Task ReadImagesAsync()
+    {
+        using var bound = new CancellationTokenSource(TransferTiming.Attempt, time);
+        try
+        {
+            await Task.WhenAll(options.Images.Select(image => ReadTreeAsync(image, MaxIndexDepth, bound.Token)));
+        }
+        catch (OperationCanceledException) when (bound.IsCancellationRequested)
+        {
+            // The next refresh continues with the manifests that are still missing.
+        }
+    }
+
+    private async Task ReadTreeAsync(ContentRequest manifest, int depth, CancellationToken cancellationToken)
+    {
+        if (depth > 0 && (_children.GetValueOrDefault(manifest.Path) ?? await ReadAsync(manifest, cancellationToken)) is { } children)
+        {
+            await Task.WhenAll(children.Where(child => MediaTypes.IsManifest(child.MediaType))
+                .Select(child => ReadTreeAsync(manifest.At(child.Digest), depth - 1, cancellationToken)));
+        }
+    }
+
+    /// <summary>Adds a manifest and its blobs. Returns its children; null if no node has an intact copy.</summary>
+    private async Task<Descriptor[]?> ReadAsync(ContentRequest manifest, CancellationToken cancellationToken)
+    {
+        await foreach (var body in sources.OpenAsync(manifest, null, cancellationToken))
+        {
+            using (body)
+            {
+                var bytes = new byte[body.Length <= Manifest.MaxLength ? body.Length : 0];
+                var children = new List<Descriptor>();
+                if (await body.ReadAsync(bytes, 0) == body.Length && Digest.Of(SHA256.HashData(bytes)) == manifest.Digest
+                    && Manifest.TryReadChildren(bytes, children))
+                {
+                    Add(new BootstrapPart(manifest, Manifest.DetectMediaType(bytes)!, bytes.Length), children);
+                    return _children[manifest.Path] = [.. children];
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private void Add(BootstrapPart manifest, List<Descriptor> children)
+    {
+        foreach (var child in children.Where(child => !MediaTypes.IsManifest(child.MediaType)))
+        {
+            var blob = (manifest.Content with { Path = manifest.Content.Path with { Kind = ContentKind.Blob } }).At(child.Digest);
+            _parts[blob.Path] = new BootstrapPart(blob, ContentTypes.Blob, child.Size);
+        }
+
+        _parts[manifest.Content.Path] = manifest;
+        Interlocked.Exchange(ref _progress, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+}
