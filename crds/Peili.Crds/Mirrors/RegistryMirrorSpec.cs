@@ -11,6 +11,10 @@ namespace Peili.Crds;
     "!has(self.registries) || self.registries.size() == 0 || !has(self.additionalMirrors) || "
     + "self.additionalMirrors.all(mirror, !has(mirror.registries) || mirror.registries.all(host, host in self.registries))",
     Messages.RegistriesOfMirrors)]
+[Rule(
+    "!has(self.bootstrap.address) || self.bootstrap.address == '' || "
+    + "!(self.bootstrap.port in [self.ports.registry, self.ports.peer, self.ports.ops, self.ports.metrics])",
+    Messages.BootstrapPort)]
 public sealed record RegistryMirrorSpec
 {
     /// <summary>
@@ -124,6 +128,9 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>Limits for uploads from a node to other nodes.</summary>
     public UploadsSpec Uploads { get; init => field = value ?? new UploadsSpec(); } = new();
+
+    /// <summary>Serving of the agent's image and the sandbox image to new nodes, so that they start while the registry is down.</summary>
+    public BootstrapSpec Bootstrap { get; init => field = value ?? new BootstrapSpec(); } = new();
 
     /// <summary>Metrics of the agents.</summary>
     public MetricsSpec Metrics { get; init => field = value ?? new MetricsSpec(); } = new();

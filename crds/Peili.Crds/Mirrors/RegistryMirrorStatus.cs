@@ -18,6 +18,10 @@ public sealed record RegistryMirrorStatus
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];
 
+    /// <summary>Image of the agents: spec.agent.image, or else the operator's default. At most 512 characters.</summary>
+    [Length(512)]
+    public string AgentImage { get; init => field = Bounded.Text(value, 512); } = "";
+
     /// <summary>Number of selected nodes by state.</summary>
     public NodeCounts Nodes { get; init => field = value ?? new NodeCounts(); } = new();
 

@@ -46,6 +46,8 @@ internal static class Messages
 
     public const string FourPorts = "must be four different ports";
 
+    public const string BootstrapPort = "must have a bootstrap.port that differs from all ports";
+
     public const string WaitAtMost = "must be at most 1m";
 
     public const string ImageSetName = "must have a metadata.name of at most 40 lower-case letters, digits and dashes, with a letter or digit first and last: pods are named after it";

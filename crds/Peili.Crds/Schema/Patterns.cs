@@ -25,6 +25,16 @@ internal static class Patterns
     public const string ImageReference = @"^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$";
     public const string ImageReferenceMessage = "must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...";
 
+    public const string PinnedImage =
+        "^" + HostLabel + @"((\." + HostLabel + ")+(" + Port + ")?|" + Port + ")"
+        + @"(/[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*)+(:[A-Za-z0-9_][-A-Za-z0-9_.]{0,127})?@sha256:[0-9a-f]{64}$";
+    public const string PinnedImageMessage = "must be an image with its registry and a digest, such as registry.k8s.io/pause@sha256:...";
+
+    /// <summary>No IPv6 address: containerd 1 ignores a hosts.toml that has one in a table's header.</summary>
+    public const string BootstrapAddress = "^" + HostLabel + @"(\." + HostLabel + ")*(" + Port + ")?$";
+    public const string BootstrapAddressMessage =
+        "must be a DNS name or an IPv4 address with an optional port, such as 10.0.0.5:29954, without scheme and path; use a name for IPv6";
+
     public const string AnyImage = "^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$";
     public const string AnyImageMessage = "must be an image reference as in a pod, such as docker.io/library/redis:7 or one with @sha256:...";
 
@@ -61,4 +71,7 @@ internal static class Patterns
 
     public const string DecimalNumber = "^[0-9]+$";
     public const string DecimalNumberMessage = "must be a decimal number";
+
+    private const string HostLabel = "[A-Za-z0-9]+(-+[A-Za-z0-9]+)*";
+    private const string Port = ":([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])";
 }

@@ -63,6 +63,16 @@ public static class RegistryMirrorValidation
         check.Matches("spec.relay.minRate", spec.Relay.MinRate, Patterns.Rate, Patterns.RateMessage);
         check.MatchesIfAny("spec.uploads.rate", spec.Uploads.Rate, Patterns.PositiveRate, Patterns.PositiveRateMessage);
         check.Matches("spec.updateStrategy.maxUnavailable", spec.UpdateStrategy.MaxUnavailable, Patterns.IntOrPercent, Patterns.IntOrPercentMessage);
+        Check(check, spec.Bootstrap, spec.Ports);
+    }
+
+    private static void Check(FieldCheck check, BootstrapSpec bootstrap, PortsSpec ports)
+    {
+        check.MatchesIfAny("spec.bootstrap.address", bootstrap.Address, Patterns.BootstrapAddress, Patterns.BootstrapAddressMessage);
+        check.MatchesIfAny("spec.bootstrap.sandboxImage", bootstrap.SandboxImage, Patterns.PinnedImage, Patterns.PinnedImageMessage);
+        check.MatchesIfAny("spec.bootstrap.rate", bootstrap.Rate, Patterns.PositiveRate, Patterns.PositiveRateMessage);
+        int[] taken = [ports.Registry, ports.Peer, ports.Ops, ports.Metrics];
+        check.Holds("spec", bootstrap.Address.Length == 0 || !taken.Contains(bootstrap.Port), Messages.BootstrapPort);
     }
 
     private static void Check(FieldCheck check, string path, AdditionalMirror mirror)

@@ -738,6 +738,44 @@ spec:
                     default: 0
                 default:
                   concurrent: 0
+              bootstrap:
+                description: >-
+                  Serving of the agent's image and the sandbox image to new nodes, so that they start while the registry is down.
+                type: object
+                properties:
+                  address:
+                    description: >-
+                      Address at which new nodes reach the agents, as a DNS name or IPv4 address with an optional port. It must work before kube-proxy
+                      and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Requires an agent image with a digest.
+                      If unset, agents serve nothing to new nodes. At most 260 characters.
+                    type: string
+                    maxLength: 260
+                    pattern: >-
+                      ^$|^[A-Za-z0-9]+(-+[A-Za-z0-9]+)*(\.[A-Za-z0-9]+(-+[A-Za-z0-9]+)*)*(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?$
+                  port:
+                    description: >-
+                      TCP port at which agents serve new nodes, without authentication. Between 1024 and 65535. Defaults to 29954.
+                    type: integer
+                    format: int32
+                    minimum: 1024
+                    maximum: 65535
+                    default: 29954
+                  sandboxImage:
+                    description: >-
+                      Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, new nodes must
+                      already have their sandbox image. At most 512 characters.
+                    type: string
+                    maxLength: 512
+                    pattern: >-
+                      ^$|^[A-Za-z0-9]+(-+[A-Za-z0-9]+)*((\.[A-Za-z0-9]+(-+[A-Za-z0-9]+)*)+(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?|:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))(/[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*)+(:[A-Za-z0-9_][-A-Za-z0-9_.]{0,127})?@sha256:[0-9a-f]{64}$
+                  rate:
+                    description: >-
+                      Maximum rate of an agent to all new nodes in bytes per second, such as 100M. If unset, the rate is 50M.
+                    type: string
+                    maxLength: 16
+                    pattern: "^$|^[1-9][0-9]{0,11}(k|M|G|Ki|Mi|Gi)?$"
+                default:
+                  port: 29954
               metrics:
                 description: "Metrics of the agents."
                 type: object
@@ -821,6 +859,8 @@ spec:
                 minRate: "256Ki"
               uploads:
                 concurrent: 0
+              bootstrap:
+                port: 29954
               metrics:
                 mode: Loopback
               updateStrategy:
@@ -891,6 +931,11 @@ spec:
                       description: "Human-readable details."
                       type: string
                       maxLength: 32768
+              agentImage:
+                description: >-
+                  Image of the agents: spec.agent.image, or else the operator's default. At most 512 characters.
+                type: string
+                maxLength: 512
               nodes:
                 description: "Number of selected nodes by state."
                 type: object

@@ -118,5 +118,13 @@ internal static class AgentArguments
         }
     }
 
+    /// <summary>The options for new nodes; none without images, because older agents do not know them.</summary>
+    public static IEnumerable<string> Of(BootstrapSpec spec, IReadOnlyList<PinnedImage> images) => images.Count == 0 ? [] :
+    [
+        .. images.Select(image => $"--bootstrap-image={image}"),
+        .. spec.Port == new BootstrapSpec().Port ? [] : new[] { Port("--bootstrap-address=[::]", spec.Port) },
+        .. spec.Rate.Length == 0 ? [] : new[] { $"--bootstrap-rate={spec.Rate}" },
+    ];
+
     private static string Port(string option, int port) => string.Create(CultureInfo.InvariantCulture, $"{option}:{port}");
 }

@@ -68,10 +68,20 @@ internal static class AgentDaemonSet
         var volumes = pod["volumes"]!.AsArray();
         var mounts = container["volumeMounts"]!.AsArray();
         container["image"] = image;
-        container["args"] = new JsonArray([.. AgentArguments.Of(spec, flavor, paths, inNamespace, configuration is not null).Select(argument => JsonValue.Create(argument))]);
+        var bootstrapImages = BootstrapImages.Of(spec, image);
+        var arguments = AgentArguments.Of(spec, flavor, paths, inNamespace, configuration is not null)
+            .Concat(AgentArguments.Of(spec.Bootstrap, bootstrapImages));
+        container["args"] = new JsonArray([.. arguments.Select(argument => JsonValue.Create(argument))]);
         container["ports"] = new JsonArray(
             new JsonObject { ["name"] = "peer", ["containerPort"] = spec.Ports.Peer, ["hostPort"] = spec.Ports.Peer, ["protocol"] = "TCP" },
             new JsonObject { ["name"] = "overlay", ["containerPort"] = spec.Ports.Peer, ["hostPort"] = spec.Ports.Peer, ["protocol"] = "UDP" });
+        if (bootstrapImages.Count > 0)
+        {
+            var port = spec.Bootstrap.Port;
+            container["ports"]!.AsArray().Add(
+                (JsonNode)new JsonObject { ["name"] = "bootstrap", ["containerPort"] = port, ["hostPort"] = port, ["protocol"] = "TCP" });
+        }
+
         foreach (var probe in new[] { "startupProbe", "livenessProbe", "readinessProbe" })
         {
             container[probe]!["httpGet"]!["port"] = spec.Ports.Ops;

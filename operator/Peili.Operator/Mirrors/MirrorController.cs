@@ -114,6 +114,7 @@ internal sealed partial class MirrorController(
             options.Namespace,
             cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "")
         {
+            AgentImage = image,
             Refused = [.. refusals.Of(name), .. refusedPods],
             Failures = failures.Of(name),
             IsStuck = refused is not (null or ApiException { IsRefused: true }),

@@ -31,6 +31,9 @@ internal sealed record MirrorObservation(
     string Namespace,
     string Enforce)
 {
+    /// <summary>The image that the agents are to run.</summary>
+    public string AgentImage { get; init; } = "";
+
     /// <summary>Writes and pods that the API server refuses; what concerns all nodes comes first.</summary>
     public IReadOnlyList<Refusal> Refused { get; init; } = [];
 

@@ -13,6 +13,7 @@ internal static class MirrorStatusReport
         return new RegistryMirrorStatus
         {
             ObservedGeneration = seen.Mirror.Metadata.Generation,
+            AgentImage = seen.AgentImage,
             Conditions = MirrorConditions.Of(seen, now),
             Nodes = new NodeCounts
             {

@@ -93,6 +93,36 @@ public static class RuleCases
                 """{"ports":{"peer":29952}}""",
                 """{"ports":{"ops":29950}}""",
             ]),
+        new(
+            Messages.BootstrapPort,
+            ["""{"bootstrap":{"address":"a"}}""", """{"ports":{"registry":29954}}""", """{"bootstrap":{"port":29951}}"""],
+            ["""{"bootstrap":{"address":"a"},"ports":{"registry":29954}}""", """{"bootstrap":{"address":"a","port":29951}}"""]),
+        new(
+            Patterns.BootstrapAddressMessage,
+            [
+                """{"bootstrap":{"address":"10.0.0.5:65535"}}""",
+                """{"bootstrap":{"address":"Lb-1.example"}}""",
+                """{"bootstrap":{"address":""}}""",
+            ],
+            [
+                """{"bootstrap":{"address":"http://a"}}""",
+                """{"bootstrap":{"address":"a:65536"}}""",
+                """{"bootstrap":{"address":"[fd00::1]:80"}}""",
+                """{"bootstrap":{"address":"a\n"}}""",
+            ],
+            IsPattern: true),
+        new(
+            Patterns.PinnedImageMessage,
+            [
+                $$$"""{"bootstrap":{"sandboxImage":"registry.k8s.io/pause:3.10@sha256:{{{s_digest}}}"}}""",
+                $$$"""{"bootstrap":{"sandboxImage":"registry:5000/a/b__c@sha256:{{{s_digest}}}"}}""",
+            ],
+            [
+                """{"bootstrap":{"sandboxImage":"registry.k8s.io/pause:3.10"}}""",
+                $$$"""{"bootstrap":{"sandboxImage":"rancher/pause@sha256:{{{s_digest}}}"}}""",
+                $$$"""{"bootstrap":{"sandboxImage":"registry.k8s.io/Pause@sha256:{{{s_digest}}}"}}""",
+            ],
+            IsPattern: true),
         new(Messages.WaitAtMost, ["""{"relay":{"wait":"1m"}}""", """{"relay":{"wait":"0"}}"""], ["""{"relay":{"wait":"1m1s"}}""", """{"relay":{"wait":"60001ms"}}"""]),
         new(
             Messages.HttpsWithAuthority,
