@@ -18,6 +18,9 @@ paths:
 restart: 'systemctl restart containerd'
 # A reimage or a node image upgrade reverts the edit.
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: None
+  text: 'AKS runs no script of yours before kubelet starts.'
 verdict: Compatible
 why: 'config_path is a single directory, and layers are kept.'
 registryAuth: header

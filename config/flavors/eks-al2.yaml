@@ -18,6 +18,9 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: None
+  text: 'bootstrap.sh generates containerd''s configuration with a sandbox image by tag. Use Amazon Linux 2023.'
 verdict: Compatible
 why: 'The agent keeps the layers that containerd would discard. Amazon Linux 2 has reached its end of life.'
 registryAuth: header

@@ -46,6 +46,10 @@ remediation:
               discard_unpacked_layers = false
             [plugins."io.containerd.cri.v1.images".registry]
               config_path = "/etc/containerd/certs.d"
+bootstrap:
+  edits: Hosts
+  text: 'Add it to the user data as a MIME part of type text/x-shellscript. The AMI has the sandbox image. These nodes discard the
+    layers of the agent''s image, so keep it with an ImageSet.'
 verdict: Compatible
 why: 'The agent keeps the layers that containerd would discard.'
 registryAuth: header

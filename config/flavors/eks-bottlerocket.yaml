@@ -16,6 +16,10 @@ paths:
 remediation:
   edits: None
   why: 'Bottlerocket generates containerd''s configuration from its settings at each boot.'
+bootstrap:
+  edits: None
+  text: 'Mirrors in Bottlerocket''s settings can resolve tags, and the agent could not remove the address. Put the agent''s image
+    into a snapshot of the data volume.'
 verdict: NeedsConfiguration
 why: 'Bottlerocket replaces certs.d as a whole. Mirrors can be set only in its settings.'
 registryAuth: none

@@ -17,6 +17,9 @@ restart: 'systemctl restart containerd'
 remediation:
   edits: None
   why: 'GKE generates containerd''s configuration at each boot. Set registryHosts through the GKE API.'
+bootstrap:
+  edits: None
+  text: 'GKE writes registryHosts again at each boot, so the agent could not remove the address.'
 verdict: NeedsConfiguration
 why: 'config_path is not set by default. The node pool setting registryHosts sets it and configures the mirrors.'
 registryAuth: none

@@ -17,6 +17,10 @@ paths:
 restart: 'k0s restarts containerd when a file in /etc/k0s/containerd.d changes'
 # k0s watches this directory but not its subdirectories: it restarts containerd for the drop-in, but not for a hosts.toml.
 remediation: {edits: DropIn, path: /etc/k0s/containerd.d/cri-registry.toml}
+bootstrap:
+  edits: K0s
+  path: /etc/k0s/containerd.d/peili-bootstrap.toml
+  text: 'Run it as root after installing the program k0s, before k0s starts.'
 verdict: NeedsConfiguration
 why: 'config_path is not set in k0s 1.35 and earlier. From 1.36 on its default works without a restart, if the hosts directory is /etc/containerd/certs.d.'
 registryAuth: header

@@ -18,6 +18,11 @@ restart: 'systemctl restart k3s (on a server) or k3s-agent'
 remediation:
   edits: None
   why: 'k3s generates containerd''s configuration at each start. Other settings come from your own template or drop-in.'
+bootstrap:
+  edits: K3s
+  path: /etc/rancher/k3s/config.yaml.d/90-peili.yaml
+  registries: /etc/rancher/k3s/registries.yaml
+  text: 'Run it as root after writing registries.yaml, before k3s starts.'
 verdict: Compatible
 why: 'config_path is always a single directory, and layers are kept.'
 registryAuth: header

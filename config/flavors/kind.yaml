@@ -14,6 +14,9 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: None
+  text: 'Its nodes have no user data. Load the agent''s image with kind load.'
 verdict: Compatible
 why: 'The agent keeps the layers that containerd would discard. Node images with containerd 2.1 or earlier need config_path.'
 registryAuth: header

@@ -16,6 +16,9 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: Config
+  text: 'Run it as root after installing containerd, before kubeadm join.'
 verdict: NeedsConfiguration
 why: 'Depends on the containerd package. config_path is not set by default in containerd 2.1 and earlier. From 2.2 on the default works without a restart.'
 registryAuth: header

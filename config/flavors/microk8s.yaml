@@ -15,6 +15,11 @@ restart: 'snap restart microk8s.daemon-containerd'
 remediation:
   edits: None
   why: 'MicroK8s generates containerd''s configuration at each start from a template that only you should edit.'
+bootstrap:
+  edits: Config
+  path: /var/snap/microk8s/current/args/containerd-template.toml
+  unit: snap.microk8s.daemon-containerd.service
+  text: 'Run it as root after snap install microk8s, before microk8s join.'
 verdict: Compatible
 why: 'config_path is a single directory, and layers are kept.'
 registryAuth: header

@@ -15,6 +15,9 @@ paths:
   units: /etc/systemd/system
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: None
+  text: 'Its nodes have no user data. Load the agent''s image with minikube image load.'
 verdict: Compatible
 why: 'The agent keeps the layers that containerd would discard.'
 registryAuth: header

@@ -18,6 +18,12 @@ restart: 'systemctl restart rke2-server (on a server) or rke2-agent'
 remediation:
   edits: None
   why: 'RKE2 generates containerd''s configuration at each start. Other settings come from your own template or drop-in.'
+bootstrap:
+  edits: K3s
+  path: /etc/rancher/rke2/config.yaml.d/90-peili.yaml
+  registries: /etc/rancher/rke2/registries.yaml
+  text: 'Run it as root after writing registries.yaml, before RKE2 starts. RKE2 pulls rke2-runtime without containerd, so the node
+    needs that image as a tarball.'
 verdict: Compatible
 why: 'config_path is always a single directory, and layers are kept.'
 registryAuth: header

@@ -16,6 +16,10 @@ restart: 'talosctl reboot (not required from Talos 1.14 on)'
 remediation:
   edits: None
   why: 'Talos generates containerd''s configuration from the machine configuration, on a read-only file system.'
+bootstrap:
+  edits: None
+  text: 'Mirrors in the machine configuration can resolve tags, and the agent could not remove the address. Put the agent''s image
+    into the image cache of Talos.'
 verdict: NeedsConfiguration
 why: 'Talos deletes hosts.toml files that it did not write.'
 registryAuth: none

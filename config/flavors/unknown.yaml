@@ -9,6 +9,9 @@ paths:
   root: /var/lib/containerd
 restart: 'systemctl restart containerd'
 remediation: {edits: Config, units: [containerd.service]}
+bootstrap:
+  edits: Config
+  text: 'Run it as root after installing containerd, before kubelet starts.'
 verdict: Unknown
 why: 'The node matches no known flavor. The verdict depends on the configuration of its containerd.'
 registryAuth: header

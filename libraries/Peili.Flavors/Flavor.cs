@@ -21,6 +21,9 @@ public sealed record Flavor
     /// <summary>How the remedy is applied to a host.</summary>
     public required FlavorRemediation Remediation { get; init; }
 
+    /// <summary>How a new node starts from its peers.</summary>
+    public required FlavorBootstrap Bootstrap { get; init; }
+
     /// <summary>What a node is as shipped.</summary>
     public required FlavorVerdict Verdict { get; init; }
 

@@ -33,6 +33,7 @@ public static class FlavorFile
 
     private static Flavor Read(FlavorFields fields, string fileName)
     {
+        var why = fields.Required("why");
         var flavor = new Flavor
         {
             Name = fields.Required("name"),
@@ -44,7 +45,8 @@ public static class FlavorFile
             Restart = fields.Optional("restart"),
             Remediation = ReadRemediation(fields.Mapping("remediation")),
             Verdict = fields.RequiredOneOf<FlavorVerdict>("verdict"),
-            Why = fields.Required("why"),
+            Why = why,
+            Bootstrap = fields.Names.Contains("bootstrap") ? ReadBootstrap(fields.Mapping("bootstrap")) : new(BootstrapKind.None, why),
             RegistryAuth = fields.Required("registryAuth") switch
             {
                 "header" => true,
@@ -114,6 +116,20 @@ public static class FlavorFile
         return remediation.BootFile is null == (remediation.BootSnippets.Count == 0)
             ? remediation
             : throw fields.Wrong("bootFile", "must be set together with bootText or bootTexts");
+    }
+
+    private static FlavorBootstrap ReadBootstrap(FlavorFields fields)
+    {
+        var bootstrap = new FlavorBootstrap(fields.RequiredOneOf<BootstrapKind>("edits"), fields.Required("text"))
+        {
+            Path = ReadPath(fields, "path"),
+            Unit = fields.Optional("unit"),
+            Registries = ReadPath(fields, "registries"),
+        };
+        fields.Done();
+        return bootstrap is { Edits: BootstrapKind.K0s or BootstrapKind.K3s, Path: null } ? throw fields.Wrong("path", "must be set")
+            : bootstrap is { Edits: BootstrapKind.K3s, Registries: null } ? throw fields.Wrong("registries", "must be set")
+            : bootstrap;
     }
 
     private static IEnumerable<FlavorStep> ReadSteps(FlavorFields fields)

@@ -68,6 +68,7 @@ internal static class PluginCommandLine
             PullsCommand.Create(),
             CoverageCommand.Create(),
             BundleCommand.Create(),
+            BootstrapCommand.Create(),
             version,
         };
         foreach (var option in ClusterOptions.All)

@@ -99,7 +99,7 @@ public sealed class KubernetesCluster : IAsyncDisposable
         try
         {
             await ConnectPodsAsync(node.Machine, cancellationToken);
-            foreach (var archive in _archives)
+            foreach (var archive in options.UserData is null ? _archives : [])
             {
                 await node.Containerd.ImportAsync(archive, cancellationToken);
             }
@@ -109,6 +109,13 @@ public sealed class KubernetesCluster : IAsyncDisposable
         finally
         {
             _changing.Release();
+        }
+
+        if (options.UserData is { } script)
+        {
+            var path = $"PATH={ContainerdInstallation.Find(options.Containerd).SearchPath}";
+            (await node.Machine.RunAsync("env", [path, "sh", "-c", script], cancellationToken)).OutputOrThrow($"user data of {node.Name}");
+            await node.Containerd.RestartAsync(Signal.Terminate, cancellationToken);
         }
 
         await _controlPlane.Started.WaitAsync(cancellationToken);

@@ -17,6 +17,9 @@ public sealed record KubernetesNodeOptions
     /// </summary>
     public bool Systemd { get; init; }
 
+    /// <summary>A shell script that runs on the node before kubelet starts. A node that has one gets no imported images.</summary>
+    public string? UserData { get; init; }
+
     /// <summary>Labels it registers with.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
