@@ -52,6 +52,12 @@ internal static partial class PullErrors
             };
         }
 
+        // The host has a layer that the probe asked for, and containerd finds it too large for a manifest.
+        if (words.Contains(" byte manifest for ", StringComparison.Ordinal))
+        {
+            return new HostAnswer(HostOutcome.Found, url);
+        }
+
         // containerd 1 does not report a 404 if a later request fails: the one among the blobs, which the agent aborts.
         if (words.EndsWith(": not found", StringComparison.Ordinal) || error.Contains($"/blobs/{marker}", StringComparison.Ordinal))
         {

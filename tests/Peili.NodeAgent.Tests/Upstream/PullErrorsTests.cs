@@ -18,6 +18,7 @@ public sealed class PullErrorsTests
         ($"unexpected status from HEAD request to {Url}: 401 Unauthorized", "Refused"),
         ($"unexpected status from HEAD request to {Url}: 403 Forbidden\ndenied: tls: is required", "Refused"),
         ($"{Reference}: not found", "Missing"),
+        ($"rejecting 6001664 byte manifest for {Reference}: not found", "Found"),
         ($"failed to do request: Head \"http://127.0.0.1:29950/v2/NAME/blobs/{Marker}?ns=x\": read: connection reset by peer", "Missing"),
         ("pull access denied, repository does not exist or may require authorization: server message: insufficient_scope", "Refused"),
         ($"{Request}remote error: tls: certificate required", "Refused"),
