@@ -64,6 +64,8 @@ internal sealed class ClusterDemonstration
     {
         var (first, second, third) = (_cluster.Machines.Nodes[0], _cluster.Machines.Nodes[1], _cluster.Machines.Nodes[2]);
         await new MirrorRollout(_cluster, _kubectl, _screen, _promises).RunAsync(cancellationToken);
+        var newNode = new NewNodeStep(_cluster, _kubectl, _screen, _promises);
+        await newNode.PrepareAsync(cancellationToken);
 
         var shop = await _cluster.Machines.PublishAsync(DemoImages.RunnableShop, "demo/shop", "1.0", cancellationToken);
         var till = await _cluster.Machines.PublishAsync(DemoImages.Till, "demo/till", "1.0", cancellationToken);
@@ -87,6 +89,7 @@ internal sealed class ClusterDemonstration
              """);
         await StartPodAsync(second, shop, cancellationToken);
         await StartPodAsync(third, shop, cancellationToken);
+        await newNode.JoinAsync(shop, cancellationToken);
         await _kubectl.ShowAsync("get pods -o wide", cancellationToken);
         var mispredicted = await coverage.FindWrongAsync(second, shop, cancellationToken);
 
