@@ -4,6 +4,7 @@ using Peili.Bench.Coverage;
 using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
+using Peili.Bench.Rollout;
 using Peili.Bench.Soak;
 using Peili.Bench.Worst;
 
@@ -15,6 +16,7 @@ return args switch
     [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
     [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),
     [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
+    [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
     [var part, ..] => await BenchCommand.RunAsync(part),
     [] => await BenchCommand.RunAsync(null),

@@ -72,7 +72,7 @@ internal static class UnpackMeasurement
         return pull.Elapsed.TotalSeconds;
     }
 
-    private static ImageRecipe RecipeOfSdk()
+    public static ImageRecipe RecipeOfSdk()
     {
         var root = new DirectoryInfo(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
         var files = root.EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint })
