@@ -111,6 +111,9 @@ internal sealed class OperatorScene : IAsyncDisposable
                 MetricsAddress = new IPEndPoint(IPAddress.Loopback, 0),
                 StartupTaint = StartupTaint,
                 LogLevel = LogLevel.Debug,
+
+                // On a busy machine the API server can stall for longer than the default deadline.
+                Election = new() { LeaseDuration = TimeSpan.FromSeconds(45), RenewDeadline = TimeSpan.FromSeconds(40) },
             }),
             Configuration(_kubeConfig, s_operator),
             services => services.AddSingleton<TimeProvider>(Time));
@@ -309,24 +312,17 @@ internal sealed class OperatorScene : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // With the operator still there: it lets RegistryMirrors go.
-        await _objects.DeleteAllAsync(Mirrors);
-        await _objects.DeleteAllAsync(Nodes);
-        if (_operator is null)
+        try
         {
-            await StartOperatorAsync();
+            await RemoveMirrorsAsync();
+        }
+        finally
+        {
+            // Otherwise this scene's operator and stand-in would act in the next tests.
+            await StopOperatorAsync();
+            await _stopping.CancelAsync();
         }
 
-        await Eventually.IsTrueAsync(
-            async () =>
-            {
-                // Again, for a server whose definition has just changed lists none of them for a moment.
-                await _objects.DeleteAllAsync(Mirrors);
-                return (await Client.ListAsync(CrdKinds.RegistryMirror, new ListOptions(), CancellationToken.None)).Items.Count == 0;
-            },
-            "every RegistryMirror is gone");
-        await StopOperatorAsync();
-        await _stopping.CancelAsync();
         await Task.WhenAll(_background);
         string[] left =
         [
@@ -343,6 +339,26 @@ internal sealed class OperatorScene : IAsyncDisposable
         await Agents.DisposeAsync();
         Client.Dispose();
         _stopping.Dispose();
+    }
+
+    private async Task RemoveMirrorsAsync()
+    {
+        // With the operator still there: it lets RegistryMirrors go.
+        await _objects.DeleteAllAsync(Mirrors);
+        await _objects.DeleteAllAsync(Nodes);
+        if (_operator is null)
+        {
+            await StartOperatorAsync();
+        }
+
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                // Again, for a server whose definition has just changed lists none of them for a moment.
+                await _objects.DeleteAllAsync(Mirrors);
+                return (await Client.ListAsync(CrdKinds.RegistryMirror, new ListOptions(), CancellationToken.None)).Items.Count == 0;
+            },
+            "every RegistryMirror is gone");
     }
 
     private static ClusterConfiguration Configuration(string kubeConfig, Impersonation? impersonation = null)
