@@ -269,7 +269,9 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     /// <summary>Changes a byte that has been written, as a failing disk would.</summary>
     private static void Corrupt(ClusterNode node, BlobDescriptor layer)
     {
+        // The empty ingests of probes come and go.
         var data = Directory.EnumerateDirectories(Path.Combine(node.Containerd.Content.Root, "ingest"))
+            .Where(directory => new FileInfo(Path.Combine(directory, "data")) is { Exists: true, Length: > 0 })
             .Single(directory => File.ReadAllText(Path.Combine(directory, "ref")).Contains(layer.Hex, StringComparison.Ordinal));
         using var file = new FileStream(Path.Combine(data, "data"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         file.Position = LayerSize / 8;

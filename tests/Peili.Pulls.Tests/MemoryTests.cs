@@ -29,6 +29,13 @@ public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFi
         using var client = Nodes.Second.Machine.CreateHttpClient();
         client.Timeout = Timeout.InfiniteTimeSpan;
         var address = new Uri($"http://{AgentProcess.RegistryEndpoint}/v2/{image.Repository}/blobs/{layer.Digest}");
+        await EventuallyAsync(async () =>
+        {
+            // The agent that was just restarted may not have found its peer yet.
+            using var request = new HttpRequestMessage(HttpMethod.Head, address);
+            using var response = await client.SendAsync(request, Cancelled);
+            return response.IsSuccessStatusCode;
+        });
 
         var transfers = Task.WhenAll(Enumerable.Range(0, Transfers).Select(_ => DownloadAsync(client, address)));
         var (serving, relaying) = await WatchMemoryAsync(transfers);
