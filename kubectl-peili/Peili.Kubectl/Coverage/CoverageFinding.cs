@@ -11,7 +11,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     /// <summary>For a container that the kubelet never pulls for.</summary>
     public static CoverageFinding NeverPulled { get; } = new(
         CoverageVerdict.RefusedByPolicy, "its pull policy is Never",
-        "Set the pull policy to IfNotPresent, or bring the image to every node with an ImageSet.");
+        "Set the pull policy to IfNotPresent. This check assumes a node without the image.");
 
     /// <summary>For nodes that do not pull from their peers.</summary>
     public static CoverageFinding OfNodes(NodeGroup group) => new(

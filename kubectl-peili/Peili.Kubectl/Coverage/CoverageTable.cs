@@ -82,11 +82,11 @@ internal static class CoverageTable
         var isSandbox = coverage.Workloads.ToLookup(workload => workload.Kind == CoveragePlan.SandboxKind, workload => workload.Verdict);
         var verdicts = isSandbox[false].ToList();
         var counts = verdicts.CountBy(verdict => verdict).OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}");
-        return verdicts.Count == 0 ? "No workloads found."
+        return verdicts.Count == 0 ? "No workloads found, so nothing was checked. Is the namespace or selector right?"
             : $"{verdicts.Count(verdict => verdict <= CoverageVerdict.OneCopy)} of {verdicts.Count} workloads could start on another node "
                 + $"if the registries failed now ({string.Join(", ", counts)})."
                 + (isSandbox[true].Any(verdict => verdict > CoverageVerdict.Unknown)
-                    ? " None could on a node without the sandbox image; --skip-sandbox assumes that nodes come with it."
+                    ? " None could where the sandbox image fails; --skip-sandbox assumes that nodes come with it."
                     : "");
     }
 }
