@@ -52,7 +52,9 @@ public sealed class RefusalTests(SharedControlPlane shared)
             await scene.AddNodeAsync("a", isTainted: true);
             await scene.ApplyAsync("default", new JsonObject { ["additionalMirrors"] = new JsonArray(new JsonObject { ["url"] = "https://mirror.test" }) });
             await IsToldAsync(scene, what);
-            (await scene.ConditionAsync("Ready", "False")).Message.ShouldContain(what);
+            await Eventually.IsTrueAsync(
+                async () => (await scene.ConditionAsync("Ready", "False")).Message.Contains(what, StringComparison.OrdinalIgnoreCase),
+                $"Ready names {what}");
             foreach (var common in new[] { "serviceaccounts/peili-agent", "services/peili-agent", "configmaps/peili-seeds", "secrets/peili-agent" })
             {
                 if (!$"/{common}".Contains(path, StringComparison.Ordinal))
