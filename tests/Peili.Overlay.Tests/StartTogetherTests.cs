@@ -73,6 +73,24 @@ public sealed class StartTogetherTests
         simulation.Nodes[0].Find(simulation, simulation.NewKey()).Outcome.ShouldBe(LookupOutcome.NotFound, "by now they know");
     }
 
+    /// <summary>The first one may complete its own join while the second is not a tracker yet.</summary>
+    [Fact]
+    public void A_member_that_started_alone_becomes_sure_whenever_the_second_one_arrives()
+    {
+        for (var delay = 0; delay <= 800; delay += 20)
+        {
+            using var simulation = new Simulation.Simulation(1);
+            var (first, second) = (simulation.Add(), simulation.Add());
+            second.Seeds = [first.Address];
+            first.Start();
+            simulation.RunFor(TimeSpan.FromMilliseconds(delay));
+            second.Start();
+            simulation.RunFor(TimeSpan.FromSeconds(15));
+
+            first.Find(simulation, simulation.NewKey()).Outcome.ShouldBe(LookupOutcome.NotFound, $"the second started after {delay} ms");
+        }
+    }
+
     private static Simulation.Simulation StartTogether(int members, int digests, TimeSpan between, bool inRing)
     {
         var simulation = new Simulation.Simulation(1);

@@ -10,7 +10,6 @@ internal sealed class Joiner(
     TimerQueue timers,
     Choice choice,
     MemberView view,
-    PlacementTable placement,
     LocalMember local,
     PushPull pushPull,
     SlotTransfer transfer,
@@ -157,7 +156,9 @@ internal sealed class Joiner(
         NoteFormerStart(answer);
         pushPull.Merge(answer, -1);
         changes.Apply();
-        if (!local.HasJoined && (placement.Count > 1 || view[view.Self].Status == MemberStatus.Warming))
+
+        // Also if the others are no trackers yet: what this member concluded while it was alone no longer holds.
+        if (!local.HasJoined && (!view.IsAlone || view[view.Self].Status == MemberStatus.Warming))
         {
             transfer.CoolDown();
         }
