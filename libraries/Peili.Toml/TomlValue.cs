@@ -67,23 +67,8 @@ public abstract class TomlValue
     /// <exception cref="TomlException">It is of another type, as for all that follow.</exception>
     public string AsString() => this is TomlScalar { Value: string value } ? value : throw IsNot("a string");
 
-    /// <summary>The value as an integer.</summary>
-    public long AsInteger() => this is TomlScalar { Value: long value } ? value : throw IsNot("an integer");
-
-    /// <summary>The value as a float.</summary>
-    public double AsFloat() => this is TomlScalar { Value: double value } ? value : throw IsNot("a float");
-
-    /// <summary>The value as a boolean.</summary>
-    public bool AsBoolean() => this is TomlScalar { Value: bool value } ? value : throw IsNot("a boolean");
-
-    /// <summary>The value as a date or time.</summary>
-    public TomlDateTime AsDateTime() => this is TomlScalar { Value: TomlDateTime value } ? value : throw IsNot("a date or time");
-
     /// <summary>The value as an array.</summary>
     public TomlArray AsArray() => this as TomlArray ?? throw IsNot("an array");
-
-    /// <summary>The value as a table.</summary>
-    public TomlTable AsTable() => this as TomlTable ?? throw IsNot("a table");
 
     /// <summary>The value on one line, as it could stand behind a key.</summary>
     public override string ToString() => TomlText.Of(this, TomlText.BasicQuote);

@@ -15,7 +15,6 @@ namespace Peili.Containerd;
 public sealed class ContainerdClient : IDisposable
 {
     private const string ContentPlugin = "io.containerd.content.v1";
-    private const string MetadataPlugin = "io.containerd.metadata.v1";
     private const int WriteBlock = 32 * 1024;
 
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
@@ -78,14 +77,12 @@ public sealed class ContainerdClient : IDisposable
     }
 
     /// <summary>The directory of the content store, with <c>blobs</c> and <c>ingest</c> in it; null when containerd does not tell.</summary>
-    public Task<string?> GetContentRootAsync(CancellationToken cancellationToken = default) =>
-        GetExportAsync(ContentPlugin, "root", cancellationToken);
-
-    /// <summary>
-    /// Whether a namespace may adopt another's blob by its digest alone: <c>shared</c> or <c>isolated</c>; null when containerd does not tell.
-    /// </summary>
-    public Task<string?> GetSharingPolicyAsync(CancellationToken cancellationToken = default) =>
-        GetExportAsync(MetadataPlugin, "policy", cancellationToken);
+    public async Task<string?> GetContentRootAsync(CancellationToken cancellationToken = default)
+    {
+        var request = new PluginsRequest { Filters = { $"type=={ContentPlugin}" } };
+        var response = await _introspection.PluginsAsync(request, Options(s_callTimeout, cancellationToken));
+        return response.Plugins.Select(plugin => plugin.Exports.GetValueOrDefault("root")).FirstOrDefault(value => value is not null);
+    }
 
     /// <summary>Lists the images. Those whose target is not named by SHA-256 are left out.</summary>
     public async Task<IReadOnlyList<Image>> ListImagesAsync(CancellationToken cancellationToken = default)
@@ -359,13 +356,6 @@ public sealed class ContainerdClient : IDisposable
 
     private async Task PublishMarkerAsync(CancellationToken cancellationToken) =>
         await _events.PublishAsync(EventSubscription.Marker, Options(s_callTimeout, cancellationToken));
-
-    private async Task<string?> GetExportAsync(string pluginType, string key, CancellationToken cancellationToken)
-    {
-        var request = new PluginsRequest { Filters = { $"type=={pluginType}" } };
-        var response = await _introspection.PluginsAsync(request, Options(s_callTimeout, cancellationToken));
-        return response.Plugins.Select(plugin => plugin.Exports.GetValueOrDefault(key)).FirstOrDefault(value => value is not null);
-    }
 
     private Metadata HeadersOf(string? lease) => lease is null ? _headers : [.. _headers, new("containerd-lease", lease)];
 

@@ -34,17 +34,6 @@ public sealed class ContainerdClientTests
         blob!.Length.ShouldBe(image.Blobs[image.Target].Length);
     }
 
-    [Theory]
-    [InlineData("shared")]
-    [InlineData("isolated")]
-    public async Task The_sharing_policy_is_that_of_the_configuration(string policy)
-    {
-        await using var containerd = await ContainerdProcess.StartAsync(policy);
-        using var client = containerd.CreateClient();
-
-        (await client.GetSharingPolicyAsync(Cancellation)).ShouldBe(policy);
-    }
-
     [Fact]
     public async Task Plugins_are_listed_with_why_they_did_not_start()
     {

@@ -65,7 +65,7 @@ public sealed class ContainerdTests
         var discard = TomlDocument.Parse(Version2)
             .Find("plugins", "io.containerd.grpc.v1.cri", "containerd", "discard_unpacked_layers");
 
-        discard!.AsBoolean().ShouldBeTrue();
+        discard.ShouldNotBeNull().As<bool>().ShouldBeTrue();
         discard.Position.ShouldBe(new TomlPosition(14, 33));
     }
 
@@ -173,7 +173,7 @@ public sealed class ContainerdTests
             n = 1
 
             """);
-        TomlDocument.Parse(writer.ToString()).Root["host"].AsTable().Count.ShouldBe(1);
+        TomlDocument.Parse(writer.ToString()).Root["host"].ShouldBeOfType<TomlTable>().Count.ShouldBe(1);
     }
 
     [Fact]

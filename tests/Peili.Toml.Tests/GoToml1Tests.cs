@@ -12,8 +12,8 @@ public sealed class GoToml1Tests
     {
         var document = TomlDocument.ParseAsGoToml1(text);
 
-        document.Find("a", "b", "x")!.AsInteger().ShouldBe(1);
-        document.Find("a", "b", "y")!.AsInteger().ShouldBe(2);
+        document.Find("a", "b", "x")!.As<long>().ShouldBe(1);
+        document.Find("a", "b", "y")!.As<long>().ShouldBe(2);
         Should.Throw<TomlException>(() => TomlDocument.Parse(text));
     }
 
@@ -27,7 +27,7 @@ public sealed class GoToml1Tests
 
     [Fact]
     public void Tables_of_an_element_can_have_the_headers_of_the_last_ones() =>
-        TomlDocument.ParseAsGoToml1("[[a]]\n[a.b]\nx = 1\n[[a]]\n[a.b]\nx = 2\n").Find("a", 1, "b", "x")!.AsInteger().ShouldBe(2);
+        TomlDocument.ParseAsGoToml1("[[a]]\n[a.b]\nx = 1\n[[a]]\n[a.b]\nx = 2\n").Find("a", 1, "b", "x")!.As<long>().ShouldBe(2);
 
     [Fact]
     public void Escape_sequences_stay_in_headers_alone()

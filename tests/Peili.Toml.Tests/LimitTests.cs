@@ -90,7 +90,7 @@ public sealed class LimitTests
     {
         var key = new string('k', 500_000);
 
-        TomlDocument.Parse($"{key}=1").Root[key].AsInteger().ShouldBe(1);
+        TomlDocument.Parse($"{key}=1").Root[key].As<long>().ShouldBe(1);
         Should.Throw<TomlException>(() => TomlDocument.Parse($"{key}=1\n{key}=2")).Message.Length.ShouldBeLessThan(250);
         Should.Throw<TomlException>(() => TomlDocument.Parse($"a={key}")).Message.Length.ShouldBeLessThan(250);
     }
@@ -132,7 +132,7 @@ public sealed class LimitTests
         });
 
         document.Find("t", "t7", "other")!.AsString().ShouldBe("value");
-        document.Find("t")!.AsTable().Count.ShouldBe(Many);
+        document.Find("t")!.ShouldBeOfType<TomlTable>().Count.ShouldBe(Many);
     }
 
     [Theory]

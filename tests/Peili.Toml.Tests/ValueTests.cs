@@ -8,11 +8,11 @@ public sealed class ValueTests
         var root = TomlDocument.Parse("# ü\n  \"ü\" .b  =  [ 1, 'x' ]\r\n\n[t.s] # c\nk = {z = '\U0001F600', y = 2}\n[[a]]\n[[a]]").Root;
 
         root.KeyPosition("ü").ShouldBe(new TomlPosition(2, 3));
-        root["ü"].AsTable().KeyPosition("b").ShouldBe(new TomlPosition(2, 8));
+        root["ü"].ShouldBeOfType<TomlTable>().KeyPosition("b").ShouldBe(new TomlPosition(2, 8));
         root.Find("ü", "b")!.Position.ShouldBe(new TomlPosition(2, 14));
         root.Find("ü", "b", 1)!.Position.ShouldBe(new TomlPosition(2, 19));
         root.KeyPosition("t").ShouldBe(new TomlPosition(4, 2));
-        root["t"].AsTable().KeyPosition("s").ShouldBe(new TomlPosition(4, 4));
+        root["t"].ShouldBeOfType<TomlTable>().KeyPosition("s").ShouldBe(new TomlPosition(4, 4));
         root.Find("t", "s")!.Position.ShouldBe(new TomlPosition(4, 1));
         root.Find("t", "s", "k", "y")!.Position.ShouldBe(new TomlPosition(5, 19));
         root.Find("a", 1)!.Position.ShouldBe(new TomlPosition(7, 1));
@@ -59,11 +59,7 @@ public sealed class ValueTests
 
         value.Kind.ShouldBe(kind);
         Check(TomlKind.String, value.AsString);
-        Check(TomlKind.Integer, () => value.AsInteger());
-        Check(TomlKind.Float, () => value.AsFloat());
-        Check(TomlKind.Boolean, () => value.AsBoolean());
         Check(TomlKind.Array, value.AsArray);
-        Check(TomlKind.Table, value.AsTable);
 
         void Check(TomlKind wanted, Func<object> read)
         {
@@ -98,7 +94,7 @@ public sealed class ValueTests
 
     [Fact]
     public void Tables_keep_the_order_of_the_document()
-        => TomlDocument.Parse("[host.z]\n[host.a]\n[host.m]").Root["host"].AsTable().Keys.ShouldBe(["z", "a", "m"]);
+        => TomlDocument.Parse("[host.z]\n[host.a]\n[host.m]").Root["host"].ShouldBeOfType<TomlTable>().Keys.ShouldBe(["z", "a", "m"]);
 
     [Theory]
     [InlineData("9223372036854775807", long.MaxValue)]
@@ -110,7 +106,7 @@ public sealed class ValueTests
     [InlineData("+99", 99L)]
     [InlineData("-0", 0L)]
     public void Integers_reach_to_their_limits(string text, long expected)
-        => TomlDocument.Parse($"a = {text}").Root["a"].AsInteger().ShouldBe(expected);
+        => TomlDocument.Parse($"a = {text}").Root["a"].As<long>().ShouldBe(expected);
 
     [Theory]
     [InlineData("2000-02-29")]
@@ -119,7 +115,7 @@ public sealed class ValueTests
     [InlineData("1979-05-27T07:32:00")]
     [InlineData("07:32:00")]
     public void Dates_and_times_are_kept_as_they_are_written(string text)
-        => TomlDocument.Parse($"a = {text}").Root["a"].AsDateTime().Text.ShouldBe(text);
+        => TomlDocument.Parse($"a = {text}").Root["a"].As<TomlDateTime>().Text.ShouldBe(text);
 
     [Theory]
     [InlineData("\"\"\"a\"\"\"\"\"", "a\"\"")]

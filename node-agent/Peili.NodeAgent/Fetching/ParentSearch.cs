@@ -22,8 +22,6 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private long _plannedAt = context.Now;
     private bool _hasAsked;
 
-    private bool IsSmall => session.IsSmall;
-
     /// <summary>Returns null if the request does not take part in cold starts.</summary>
     public static ParentSearch? Create(FetchContext context) =>
         context is { Session: { } session, Content.Registry: not null, Services: { Options.Relay.IsOn: true, Overlay.Node: { } overlay } }
@@ -38,7 +36,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
     {
         // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
-        var isPlanned = !IsSmall && (!isNeeded || context.Since(_plannedAt) < TransferTiming.OutageTimeout);
+        var isPlanned = !session.IsSmall && (!isNeeded || context.Since(_plannedAt) < TransferTiming.OutageTimeout);
         IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. session.Path.TakeLast(1), .. session.Candidates];
         var opening = isPlanned ? await PollAsync([.. known, .. session.Path.Reverse()], range, wait, isNeeded) : default;
         if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
@@ -54,8 +52,8 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         }
 
         var start = context.Now;
-        var isFirst = !_hasAsked && session.Path.Count == 0;
-        var grant = await AskTrackerAsync(range?.First ?? 0, isFirst ? GrantReason.First : GrantReason.SourceLost, IsSmall ? wait : null);
+        var reason = !_hasAsked && session.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
+        var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsSmall ? wait : null);
         if (grant is { Kind: not GrantKind.Child, IsPending: false })
         {
             context.Pull.AddDelay(start);
@@ -70,7 +68,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         }
 
         (_plannedAt, session.Candidates) = (context.Now, [.. grant.Candidates.Select(candidate => Remember(candidate).Name)]);
-        return (IsSmall ? await OpenSmallAsync(range) : await PollAsync(session.Candidates, range, wait, isNeeded), false);
+        return (session.IsSmall ? await OpenSmallAsync(range) : await PollAsync(session.Candidates, range, wait, isNeeded), false);
     }
 
     /// <summary>Returns true if a tracker lets this node become one more origin. It lets one node go at a time.</summary>
@@ -120,8 +118,8 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     /// <summary>Asks parents in turn, because each takes few children. One that is full names its children instead.</summary>
     private async ValueTask<Opening> PollAsync(IEnumerable<string> names, ByteRange? range, TimeSpan wait, bool isNeeded)
     {
-        var (search, avoided, awaited) = (new SourceSearch(), FindAvoided(), _awaited);
-        search.Offer(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
+        var (avoided, awaited) = (FindAvoided(), _awaited);
+        var search = new SourceSearch(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
         _awaited = null;
         while (search.Next() is { } name && !context.Request.IsAbandoned)
         {
@@ -149,7 +147,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
                 return isPending ? new Opening(null) { IsPending = true } : new Opening(new BodyStream(answer));
             }
 
-            search.Refused(answer.Instead);
+            search.Prefer(answer.Instead);
             context.Reason = answer.Outcome == PeerOutcome.Failed ? UpstreamReason.PeerFailed : context.Reason;
             if (answer.Outcome == PeerOutcome.Absent)
             {

@@ -1,82 +1,29 @@
 namespace Peili.Overlay.ColdStart;
 
-/// <summary>
-/// A child's search for somebody to stream from: candidates in turn, those that a full parent names before the rest, nobody twice, and not for
-/// ever. It holds node names alone; who they are is for the caller to know.
-/// </summary>
+/// <summary>One search of a child for a parent. The nodes that a full parent names go first, and no node is asked twice.</summary>
 public sealed class SourceSearch
 {
-    /// <summary>Questions to members between two bytes; after that the child goes upstream.</summary>
-    private const int MostTries = 24;
+    /// <summary>The most nodes that one search asks.</summary>
+    public const int MaxAttempts = 24;
 
-    private readonly LinkedList<string> candidates = [];
+    private readonly Stack<string> candidates = [];
     private readonly HashSet<string> seen = new(StringComparer.Ordinal);
-    private readonly HashSet<string> failed = new(StringComparer.Ordinal);
-    private int tries;
+    private int attempts;
 
-    /// <summary>Those that failed: not to be offered again.</summary>
-    public IReadOnlyCollection<string> Failed => failed;
+    /// <summary>Begins a search.</summary>
+    /// <param name="names">The names of the first candidates, best first.</param>
+    public SourceSearch(IEnumerable<string> names) => Prefer(names);
 
-    /// <summary>Whether so many were asked in vain that it is time to go upstream.</summary>
-    public bool IsHopeless => tries >= MostTries;
+    /// <summary>Returns the next node to ask; null if a tracker has to name more.</summary>
+    public string? Next() => attempts++ < MaxAttempts && candidates.TryPop(out var name) ? name : null;
 
-    /// <summary>A tracker's candidates; what was left of the last ones is forgotten.</summary>
-    /// <param name="names">Best first.</param>
-    public void Offer(IEnumerable<string> names)
+    /// <summary>Puts nodes before the remaining candidates.</summary>
+    /// <param name="names">Their names, best first.</param>
+    public void Prefer(IEnumerable<string> names)
     {
-        candidates.Clear();
-        seen.Clear();
-        foreach (var name in names)
+        foreach (var name in names.Where(seen.Add).Reverse())
         {
-            Add(name, first: false);
-        }
-    }
-
-    /// <summary>The next to ask; null when a tracker must be asked for more.</summary>
-    public string? Next()
-    {
-        if (IsHopeless || candidates.First is not { } first)
-        {
-            return null;
-        }
-
-        candidates.RemoveFirst();
-        tries++;
-        return first.Value;
-    }
-
-    /// <summary>One refused, and named others.</summary>
-    /// <param name="instead">Best first.</param>
-    public void Refused(IReadOnlyList<string> instead)
-    {
-        ArgumentNullException.ThrowIfNull(instead);
-        for (var at = instead.Count - 1; at >= 0; at--)
-        {
-            Add(instead[at], first: true);
-        }
-    }
-
-    /// <summary>One could not be reached, broke off or sent nothing.</summary>
-    /// <param name="name">Its name.</param>
-    public void Fail(string name) => failed.Add(name);
-
-    /// <summary>Bytes came: the search begins anew when they end, with those of the candidates that are left.</summary>
-    public void Progressed() => tries = 0;
-
-    private void Add(string name, bool first)
-    {
-        if (failed.Contains(name) || !seen.Add(name))
-        {
-            return;
-        }
-
-        if (first)
-        {
-            candidates.AddFirst(name);
-        }
-        else
-        {
-            candidates.AddLast(name);
+            candidates.Push(name);
         }
     }
 }

@@ -53,7 +53,7 @@ public sealed class FoundConfigurationsTests
         var configPath = images.Find("registry", "config_path")!.AsString();
         (configPath.Length == 0 && read.Images.ConfigPath.Source is null ? string.Empty : read.Images.ConfigPath.Value).ShouldBe(configPath);
         read.Images.Mirrors.Count.ShouldBe((images.Find("registry", "mirrors") as TomlTable)?.Count ?? 0);
-        read.Images.DiscardUnpackedLayers.Value.ShouldBe(storage!.Find("discard_unpacked_layers")!.AsBoolean());
+        read.Images.DiscardUnpackedLayers.Value.ShouldBe(storage!.Find("discard_unpacked_layers")!.As<bool>());
     }
 
     private static bool IsRefused(string path, ReleaseNumber release)

@@ -47,8 +47,8 @@ public sealed class MergeAgainstContainerdTests : IDisposable
             var configPath = top!.Find("registry", "config_path")!.AsString();
             (configPath.Length == 0 && read.Images.ConfigPath.Source is null ? string.Empty : read.Images.ConfigPath.Value).ShouldBe(configPath, because);
             read.Images.Mirrors.Count.ShouldBe((top.Find("registry", "mirrors") as TomlTable)?.Count ?? 0, because);
-            read.Images.MaxConcurrentDownloads.Value.ShouldBe(top.Find("max_concurrent_downloads")!.AsInteger(), because);
-            read.Images.DiscardUnpackedLayers.Value.ShouldBe(storage!.Find("discard_unpacked_layers")!.AsBoolean(), because);
+            read.Images.MaxConcurrentDownloads.Value.ShouldBe(top.Find("max_concurrent_downloads")!.As<long>(), because);
+            read.Images.DiscardUnpackedLayers.Value.ShouldBe(storage!.Find("discard_unpacked_layers")!.As<bool>(), because);
             read.Images.Snapshotter.Value.ShouldBe(storage.Find("snapshotter")!.AsString(), because);
             var sandbox = number.Major < 2 ? top.Find("sandbox_image") : top.Find("pinned_images", "sandbox");
             read.SandboxImage.ShouldBe(sandbox!.AsString(), because);

@@ -58,9 +58,8 @@ internal sealed partial class ContainerdProcess : IAsyncDisposable
 
     public string ContentRoot => Path.Combine(_directory, "root", "io.containerd.content.v1.content");
 
-    /// <param name="sharingPolicy">Whether a namespace may adopt another's blobs.</param>
     /// <param name="release"><c>1.6</c>, <c>1.7</c> or <c>2.1</c>, of those that scripts/fetch-containerd has fetched; null for the machine's own.</param>
-    public static async Task<ContainerdProcess> StartAsync(string sharingPolicy = "shared", string? release = null)
+    public static async Task<ContainerdProcess> StartAsync(string? release = null)
     {
         SkipUnlessAvailable(release);
         if (release == OfMachine)
@@ -81,8 +80,6 @@ internal sealed partial class ContainerdProcess : IAsyncDisposable
               address = "{containerd.Socket}"
             [ttrpc]
               address = "{containerd._directory}/t.sock"
-            [plugins."io.containerd.metadata.v1.bolt"]
-              content_sharing_policy = "{sharingPolicy}"
             # Garbage is collected when a test asks for it.
             [plugins."io.containerd.gc.v1.scheduler"]
               startup_delay = "1h"

@@ -27,9 +27,11 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     /// <summary>From containerd's request to upstream's first byte.</summary>
     private static readonly TimeSpan UpstreamLatency = TimeSpan.FromMilliseconds(50);
 
-    private readonly SourceSearch search = new();
+    private readonly HashSet<string> failed = new(StringComparer.Ordinal);
     private readonly Admission admission = new();
     private readonly List<SimulatedFetch> children = [];
+    private SourceSearch search = new([]);
+    private int attempts;
     private IReadOnlyList<string> path = [];
     private Upload? upload;
     private SimulatedFetch? parent;
@@ -81,7 +83,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
         Received = Math.Min(herd.Settings.Size, Received + bytes);
         progressAt = herd.Now;
-        search.Progressed();
+        attempts = 0;
         if (upload is not null)
         {
             upload.Sent = (long)Received;
@@ -123,7 +125,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     {
         if (!isThere && State == FetchState.Streaming && parent == doubted && progressAt == since)
         {
-            search.Fail(doubted.Name);
+            failed.Add(doubted.Name);
             LoseSource();
         }
     });
@@ -145,7 +147,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
     private void Next()
     {
-        if (herd.Now >= deadline || search.IsHopeless)
+        if (herd.Now >= deadline || attempts >= SourceSearch.MaxAttempts)
         {
             BecomeOrigin();
             return;
@@ -153,13 +155,14 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
         if (search.Next() is { } name)
         {
+            attempts++;
             After(Request, () => Ask(herd.Find(name)));
             return;
         }
 
         var left = TimeSpan.FromTicks(deadline - herd.Now);
         var number = searchNumber;
-        node.Node!.AskRole(new GrantRequest(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, search.Failed), left, grant =>
+        node.Node!.AskRole(new GrantRequest(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, failed), left, grant =>
         {
             if (number == searchNumber && State == FetchState.Searching)
             {
@@ -179,7 +182,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
         var isFirst = reason == GrantReason.First;
         reason = GrantReason.SourceLost;
-        search.Offer(grant.Candidates.Select(candidate => candidate.Name));
+        search = new SourceSearch(grant.Candidates.Select(candidate => candidate.Name).Except(failed));
         After(isFirst ? TimeSpan.Zero : Pause, Next);
     }
 
@@ -187,7 +190,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     {
         if (asked.State == FetchState.Dead)
         {
-            search.Fail(asked.Name);
+            failed.Add(asked.Name);
             After(ConnectTimeout, Next);
             return;
         }
@@ -203,7 +206,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
         var answer = asked.admission.TryAdmit(Name, herd.Key, (long)Received, () => asked.Mark, asked.State == FetchState.Done ? [] : asked.path);
         if (answer.Upload is null)
         {
-            search.Refused(answer.Instead);
+            search.Prefer(answer.Instead.Except(failed));
             Next();
             return;
         }

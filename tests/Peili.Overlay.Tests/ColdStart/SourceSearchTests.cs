@@ -2,116 +2,53 @@ using Peili.Overlay.ColdStart;
 
 namespace Peili.Overlay.Tests.ColdStart;
 
-/// <summary>How a child looks for a parent (overlay.md, "The tree"): each test names the rule without which it fails.</summary>
+/// <summary>The order in which a child asks possible parents.</summary>
 public sealed class SourceSearchTests
 {
-    private const int MostTries = 24;
-
-    private readonly SourceSearch _search = new();
-
-    /// <summary>Rule: best first. Without it the tree that the tracker planned is not built.</summary>
+    /// <summary>Otherwise the tree that the tracker planned is not built.</summary>
     [Fact]
-    public void Candidates_are_asked_in_their_order_and_then_the_tracker()
+    public void Candidates_are_asked_in_their_order() => TakeAll(new SourceSearch(["a", "b", "c"])).ShouldBe(["a", "b", "c"]);
+
+    /// <summary>Otherwise parents that name each other are asked in a circle.</summary>
+    [Fact]
+    public void No_node_is_asked_twice()
     {
-        _search.Next().ShouldBeNull("a tracker must be asked first");
-        _search.Offer(["a", "b", "c"]);
-        TakeAll().ShouldBe(["a", "b", "c"]);
-        _search.Next().ShouldBeNull();
-        _search.IsHopeless.ShouldBeFalse();
+        var search = new SourceSearch(["a", "b", "a"]);
+        search.Next().ShouldBe("a");
+        search.Prefer(["b", "c", "a", "c"]);
+        TakeAll(search).ShouldBe(["c", "b"]);
+        search.Prefer(["a", "b", "c"]);
+        search.Next().ShouldBeNull();
     }
 
-    /// <summary>Rule: nobody twice. Without it parents that name each other are asked in a circle.</summary>
+    /// <summary>Otherwise the search climbs to the root instead of going down the tree.</summary>
     [Fact]
-    public void Nobody_is_asked_twice_whoever_names_it()
+    public void The_nodes_that_a_full_parent_names_are_asked_first()
     {
-        _search.Offer(["a", "b", "a"]);
-        _search.Next().ShouldBe("a");
-        _search.Refused(["b", "c", "a", "c"]);
-        TakeAll().ShouldBe(["c", "b"]);
-        _search.Refused(["a", "b", "c"]);
-        _search.Next().ShouldBeNull();
+        var search = new SourceSearch(["a", "b"]);
+        search.Next().ShouldBe("a");
+        search.Prefer(["x", "y"]);
+        search.Next().ShouldBe("x");
+        search.Prefer(["z"]);
+        TakeAll(search).ShouldBe(["z", "y", "b"]);
     }
 
-    /// <summary>Rule: names from a full parent come before the rest. Without it the search climbs to the root instead of going down the tree.</summary>
     [Fact]
-    public void Whom_a_full_parent_names_is_asked_before_the_other_candidates()
+    public void A_search_ends_after_24_nodes()
     {
-        _search.Offer(["a", "b"]);
-        _search.Next().ShouldBe("a");
-        _search.Refused(["x", "y"]);
-        _search.Next().ShouldBe("x");
-        _search.Refused(["z"]);
-        TakeAll().ShouldBe(["z", "y", "b"]);
+        var search = new SourceSearch(Enumerable.Range(0, 60).Select(node => $"node-{node}"));
+        TakeAll(search).Count.ShouldBe(24);
+        search.Prefer(["other"]);
+        search.Next().ShouldBeNull();
     }
 
-    /// <summary>Rule: a failed one never again. Without it a dead node is tried at every turn.</summary>
     [Fact]
-    public void Who_failed_is_not_asked_again_whoever_names_it()
-    {
-        _search.Offer(["a", "b"]);
-        _search.Fail(_search.Next()!);
-        _search.Refused(["a"]);
-        TakeAll().ShouldBe(["b"]);
-        _search.Offer(["a", "b", "c"]);
-        TakeAll().ShouldBe(["b", "c"]);
-        _search.Failed.ShouldBe(["a"]);
-    }
+    public void Names_that_differ_in_case_are_different_nodes() => TakeAll(new SourceSearch(["node", "Node"])).ShouldBe(["node", "Node"]);
 
-    /// <summary>Rule: a tracker's word is new. Without it those that were full a moment ago are never asked again, and nobody is left.</summary>
-    [Fact]
-    public void A_new_offer_has_those_again_that_only_refused_and_forgets_what_was_left()
-    {
-        _search.Offer(["a", "b", "left"]);
-        _search.Next();
-        _search.Fail(_search.Next()!);
-        _search.Offer(["a", "b"]);
-        TakeAll().ShouldBe(["a"]);
-    }
-
-    /// <summary>Rule: not for ever. Without it a child asks full parents until containerd gives up.</summary>
-    [Fact]
-    public void After_twenty_four_in_vain_it_is_hopeless_even_with_candidates_left()
-    {
-        for (var tries = 0; tries < MostTries; tries++)
-        {
-            _search.IsHopeless.ShouldBeFalse();
-            _search.Offer(["a", "b"]);
-            _search.Next().ShouldBe("a");
-        }
-
-        _search.IsHopeless.ShouldBeTrue();
-        _search.Next().ShouldBeNull();
-        _search.Refused(["c"]);
-        _search.Next().ShouldBeNull();
-    }
-
-    /// <summary>Rule: progress begins the count anew. Without it a long download goes upstream after its 24th parent.</summary>
-    [Fact]
-    public void After_bytes_came_there_are_twenty_four_tries_again_with_those_that_are_left()
-    {
-        _search.Offer(Enumerable.Range(0, 60).Select(node => $"node-{node}"));
-        TakeAll().Count.ShouldBe(MostTries);
-        _search.Progressed();
-        _search.IsHopeless.ShouldBeFalse();
-        var second = TakeAll();
-        second.Count.ShouldBe(MostTries);
-        second[0].ShouldBe("node-24");
-        _search.IsHopeless.ShouldBeTrue();
-    }
-
-    /// <summary>Rule: names are node names, byte for byte.</summary>
-    [Fact]
-    public void Names_that_differ_in_case_are_different_nodes()
-    {
-        _search.Offer(["node", "Node"]);
-        _search.Fail("NODE");
-        TakeAll().ShouldBe(["node", "Node"]);
-    }
-
-    private List<string> TakeAll()
+    private static List<string> TakeAll(SourceSearch search)
     {
         var taken = new List<string>();
-        while (_search.Next() is { } next)
+        while (search.Next() is { } next)
         {
             taken.Add(next);
         }

@@ -65,6 +65,6 @@ public sealed class ReplaceTests
         Should.Throw<TomlException>(() => document.Set(["a"], "\ud800"));
 
         document.ToString().ShouldBe("a = 1");
-        document.Root["a"].AsInteger().ShouldBe(1);
+        document.Root["a"].As<long>().ShouldBe(1);
     }
 }

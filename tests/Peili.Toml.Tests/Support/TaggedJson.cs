@@ -24,7 +24,7 @@ internal static partial class TaggedJson
         }
         else
         {
-            var table = value.AsTable();
+            var table = value.ShouldBeOfType<TomlTable>();
             table.Keys.ShouldBe(json.EnumerateObject().Select(property => property.Name), ignoreOrder: true);
             foreach (var property in json.EnumerateObject())
             {
@@ -46,17 +46,17 @@ internal static partial class TaggedJson
                 value.AsString().ShouldBe(expected);
                 break;
             case "integer":
-                value.AsInteger().ShouldBe(long.Parse(expected, CultureInfo.InvariantCulture));
+                value.As<long>().ShouldBe(long.Parse(expected, CultureInfo.InvariantCulture));
                 break;
             case "float":
-                value.AsFloat().ShouldBe(ParseFloat(expected));
+                value.As<double>().ShouldBe(ParseFloat(expected));
                 break;
             case "bool":
-                value.AsBoolean().ShouldBe(expected == "true");
+                value.As<bool>().ShouldBe(expected == "true");
                 break;
             default:
                 NameOf(value.Kind).ShouldBe(type);
-                Normalize(value.AsDateTime().Text).ShouldBe(Normalize(expected));
+                Normalize(value.As<TomlDateTime>().Text).ShouldBe(Normalize(expected));
                 break;
         }
     }
