@@ -30,6 +30,7 @@ internal sealed partial class ClusterOverlay(
     private const int PeriodsBetweenSaves = 2;
 
     private readonly TaskCompletionSource<OverlayNode> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private UdpTransport? _transport;
     private long _faultsBefore;
     private readonly long[] _droppedBefore = new long[Enum.GetValues<DropReason>().Length];
 
@@ -41,6 +42,9 @@ internal sealed partial class ClusterOverlay(
 
     /// <summary>The zone: what was given or told last, or else that of the last start.</summary>
     public string Zone { get; private set; } = options.Zone ?? state.Current.Zone;
+
+    /// <summary>The number of datagrams that could not be sent.</summary>
+    public long SendFailures => _transport?.SendFailures ?? 0;
 
     /// <summary>Every member but this node; none before it has started.</summary>
     public IEnumerable<OverlayMember> Others => (Node?.GetMembers() ?? []).Where(member => member.Name != options.NodeName);
@@ -71,7 +75,7 @@ internal sealed partial class ClusterOverlay(
             Membership.AdvertisedAddress.IsLocal,
             current => Membership.AdvertisedAddress.Find(listen.Address, current));
         AdvertisedAddress = new IPEndPoint(addresses.Refresh(), options.AdvertiseAddress is { Port: > 0 } said ? said.Port : listen.Port);
-        await using var transport = Bind(listen);
+        await using var transport = _transport = Bind(listen);
         using var node = Create(transport);
         transport.Start(node);
         node.Start();

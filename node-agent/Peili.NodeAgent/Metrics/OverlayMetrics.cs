@@ -18,6 +18,8 @@ internal static class OverlayMetrics
         meter.CreateObservableGauge("peili.overlay.records", () => Count(overlay, Records), "{record}", "Directory records: owned, of what this node has; held, of what others have.");
         meter.CreateObservableCounter("peili.overlay.sent", () => Count(overlay, Sent), "By", "Gossip sent, without IP, UDP, HTTP and TLS.");
         Add(meter, overlay, "peili.overlay.datagrams.sent", "{datagram}", "Datagrams sent.", counters => counters.DatagramsSent);
+        meter.CreateObservableCounter(
+            "peili.overlay.datagrams.failed", () => overlay.SendFailures, "{datagram}", "Datagrams that could not be sent.");
         Add(meter, overlay, "peili.overlay.datagrams.received", "{datagram}", "Datagrams received, dropped ones included.", counters => counters.DatagramsReceived);
         meter.CreateObservableCounter("peili.overlay.datagrams.dropped", () => Count(overlay, Dropped), "{datagram}", "Datagrams dropped, by reason.");
         Add(meter, overlay, "peili.overlay.lookups", "{lookup}", "Questions who holds a content.", counters => counters.Lookups);
