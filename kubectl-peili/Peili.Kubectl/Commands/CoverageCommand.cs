@@ -112,6 +112,9 @@ internal static class CoverageCommand
         var older = (await statuses).Count(CopiesClient.IsOlder);
         string[] notes = older == 0 ? [] :
             [$"{older} nodes run agents before 0.3.0. Their copies count, but pulls on these nodes may differ from the prediction."];
+
+        // In a pipeline, a misspelt namespace must not pass as safe.
+        unread = workloads.Count == 0 && unread.Count == 0 ? ["no workload was found: check the namespace and the selector"] : unread;
         report = report with { Unread = [.. unread, .. report.Unread], Notes = [.. report.Notes, .. notes] };
         return new Answer(
             JsonSerializer.SerializeToUtf8Bytes(report, CoverageJson.Default.CoverageReport),

@@ -82,7 +82,7 @@ internal static class CoverageTable
         var isSandbox = coverage.Workloads.ToLookup(workload => workload.Kind == CoveragePlan.SandboxKind, workload => workload.Verdict);
         var verdicts = isSandbox[false].ToList();
         var counts = verdicts.CountBy(verdict => verdict).OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}");
-        return verdicts.Count == 0 ? "No workloads found, so nothing was checked. Is the namespace or selector right?"
+        return verdicts.Count == 0 ? "No workload was checked."
             : $"{verdicts.Count(verdict => verdict <= CoverageVerdict.OneCopy)} of {verdicts.Count} workloads could start on another node "
                 + $"if the registries failed now ({string.Join(", ", counts)})."
                 + (isSandbox[true].Any(verdict => verdict > CoverageVerdict.Unknown)

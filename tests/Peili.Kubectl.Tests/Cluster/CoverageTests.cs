@@ -103,6 +103,17 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_misspelt_namespace_does_not_pass_as_safe()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+
+        var result = await RunAsync(agent, "-n", "shpo");
+
+        result.Output.ShouldContain("no workload was found");
+        result.ExitCode.ShouldBe(3);
+    }
+
+    [Fact]
     public async Task Kinds_that_the_user_may_not_list_are_named()
     {
         using var agent = new AgentStandIn(copies: s_report).Forwarding();
