@@ -24,9 +24,10 @@ internal static class HerdCommand
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments)
     {
         var pieces = arguments.Contains("--pieces");
-        if (Parse([.. arguments.Where(argument => argument != "--pieces")]) is not { } release || (pieces && release != ContainerdRelease.V2_1))
+        var onlyFaults = arguments.Contains("--faults");
+        if (Parse([.. arguments.Except(["--pieces", "--faults"])]) is not { } release || (pieces && release != ContainerdRelease.V2_1))
         {
-            return Refuse("usage: herd [--containerd 1.6|1.7|2.1], or herd --containerd 2.1 --pieces", Usage);
+            return Refuse("usage: herd [--faults] [--containerd 1.6|1.7|2.1], or herd [--faults] --containerd 2.1 --pieces", Usage);
         }
 
         if (Cluster.WhyNot(release) is { } reason)
@@ -37,7 +38,7 @@ internal static class HerdCommand
         using var interruption = new Interruption();
         try
         {
-            return await RunAsync(release, pieces, new Screen(), interruption.Token);
+            return await RunAsync(release, pieces, onlyFaults, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -58,14 +59,14 @@ internal static class HerdCommand
     };
 
     private static async Task<int> RunAsync(
-        ContainerdRelease release, bool pieces, Screen screen, CancellationToken cancellationToken)
+        ContainerdRelease release, bool pieces, bool onlyFaults, Screen screen, CancellationToken cancellationToken)
     {
         var name = NameOf(release) + (pieces ? ".pieces" : "");
         var key = release == ContainerdRelease.V1_6 ? "herd" : $"herd.containerd{name}";
         screen.Step($"starting {Nodes} nodes with containerd {name}; links of 1 Gbit/s, upstream of 100 Mbit/s, an image of 4 x 50 MB");
         await using var herd = await HerdCluster.StartAsync(Nodes, release, pieces, cancellationToken);
         List<HerdPull> alone = [], together = [];
-        for (var round = 0; round < Rounds; round++)
+        for (var round = 0; round < (onlyFaults ? 1 : Rounds); round++)
         {
             alone.Add(Show(screen, "one node, without agents", await herd.PullAsync([.. herd.Nodes.Take(1)], withAgents: false, cancellationToken)));
             together.Add(Show(screen, $"{Nodes} nodes at once, with agents", await herd.PullAsync(herd.Nodes, withAgents: true, cancellationToken)));
@@ -73,6 +74,11 @@ internal static class HerdCommand
 
         var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen)
             .RunAsync(key, cancellationToken);
+        if (onlyFaults)
+        {
+            return FigureTable.Report(screen, faults);
+        }
+
         var without = Show(screen, $"{Nodes} nodes at once, without agents", await herd.PullAsync(herd.Nodes, withAgents: false, cancellationToken));
         var rolling = await RollAsync(herd, screen, withAgents: true, cancellationToken);
         var rollingWithout = await RollAsync(herd, screen, withAgents: false, cancellationToken);

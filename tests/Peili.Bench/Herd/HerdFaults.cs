@@ -44,12 +44,29 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
 
         var longest = results.Where((_, at) => herd.Nodes[at] != fault.Victim).Max(pull => pull.Elapsed.TotalSeconds);
         screen.Line($"{what}: the last pull took {longest:0.0} s, one alone {alone:0.0} s, upstream sent {await herd.ReadUpstreamRatioAsync(image, cancellationToken):0.00} x");
+        await ShowDownloadsAsync(cancellationToken);
         await herd.RemoveAsync(image, cancellationToken);
         return
         [
             new($"{key}.failed_pulls", $"{what}: pulls that failed", failed.Count, "", Target.AtMost(0)),
             new($"{key}.late_s", $"{what}: the last pull's time beyond 1.5 x one alone", longest - (1.5 * alone), "s", Target.AtMost(5)),
         ];
+    }
+
+    /// <summary>Shows who downloaded from upstream, and why. A restarted agent has no record.</summary>
+    private async Task ShowDownloadsAsync(CancellationToken cancellationToken)
+    {
+        foreach (var node in herd.Nodes)
+        {
+            foreach (var pull in (await node.Agent.ReadAsync("/status", cancellationToken)).GetProperty("pulls").EnumerateArray().Take(1))
+            {
+                if (pull.GetProperty("upstreamBytes").GetInt64() / 1_000_000 is > 0 and var megabytes)
+                {
+                    var reasons = pull.GetProperty("upstreamReasons").EnumerateObject().Select(reason => $"{reason.Name}: {reason.Value}");
+                    screen.Line($"  {node.Name} downloaded {megabytes} MB ({string.Join(", ", reasons)})");
+                }
+            }
+        }
     }
 
     private async Task<Fault> KillOriginAsync(PushedImage image, CancellationToken cancellationToken)

@@ -16,6 +16,9 @@ internal static class WorstFaults
     /// <summary>As the DaemonSet has it.</summary>
     private static readonly LivenessProbeOptions Liveness = new() { Period = TimeSpan.FromSeconds(4) };
 
+    /// <summary>Only containerd's commit detects a damaged copy. That fails one attempt, and kubelet retries after 10 s.</summary>
+    private static readonly TimeSpan s_failedAttempt = TimeSpan.FromSeconds(10 + 2);
+
     public static IReadOnlyList<WorstFault> All { get; } =
     [
         new("nobody has the image", static _ => Task.CompletedTask),
@@ -62,7 +65,7 @@ internal static class WorstFaults
         {
             await HoldAsync(scene, null);
             scene.Holder.Containerd.Content.Corrupt(scene.Layer, scene.Layer.Size / 2);
-        }),
+        }) { Allowed = s_failedAttempt },
         new("the holder's disk lost half of a layer", static async scene =>
         {
             await HoldAsync(scene, null);
@@ -117,7 +120,7 @@ internal static class WorstFaults
             await scene.LimitSendingAsync(scene.Other, Trickle);
             await HoldAsync(scene, null);
             scene.Holder.Containerd.Content.Corrupt(scene.Layer, scene.Layer.Size / 2);
-        }),
+        }) { Allowed = s_failedAttempt },
         new("upstream answers 429 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 429)),
         new("upstream answers 500 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 500)),
         new("upstream answers 401 from the middle on, and a node has it", static scene => HoldAsync(scene, Watchable), static scene => RefuseAsync(scene, 401)),
@@ -170,7 +173,7 @@ internal static class WorstFaults
         {
             await HoldBothAsync(scene);
             scene.Holder.Containerd.Content.CorruptThroughout(scene.Layer);
-        }) { IsLarge = true },
+        }) { IsLarge = true, Allowed = s_failedAttempt },
     ];
 
     private static async Task HoldAsync(WorstScene scene, long? bits)
