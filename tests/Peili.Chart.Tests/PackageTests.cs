@@ -36,6 +36,7 @@ public sealed class PackageTests : IDisposable
             text.ShouldContain("imagePullPolicy: IfNotPresent");
         }
 
+        (await File.ReadAllTextAsync(Path.Combine(dist, "workloads.yaml"), Cancellation)).ShouldContain("kind: ClusterRoleBinding");
         var version = typeof(PackageTests).Assembly.GetName().Version!.ToString(3);
         chart.Output.ShouldContain($"runbook_url: \"https://git.example/team/peili/blob/v{version}/docs/operations.md#peiliagentdown\"");
         (await File.ReadAllTextAsync(Path.Combine(dist, "krew.yaml"), Cancellation))
