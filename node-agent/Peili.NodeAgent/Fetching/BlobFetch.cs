@@ -28,8 +28,7 @@ internal sealed class BlobFetch : IDisposable
     private ParentMonitor? _parent;
     private PullState _state;
     private TimeSpan _silenceTimeout;
-    private long _sampledAt;
-    private long _sampledOffset;
+    private (long At, long Offset, long PullBytes) _sample;
     private long _reviewedAt;
 
     /// <summary>The time that the current source has lost against upstream.</summary>
@@ -202,15 +201,16 @@ internal sealed class BlobFetch : IDisposable
             return _services.Policy.ShouldLeave(_state, body.IsGrowing) ? UpstreamReason.PeersTooSlow : null;
         }
 
-        var elapsed = _context.Since(_sampledAt);
+        var elapsed = _context.Since(_sample.At);
         if (!body.IsGrowing || elapsed < FetchPolicy.OriginSampleTime(body.Answer.Path.Count))
         {
             return null;
         }
 
-        var rate = (Offset - _sampledOffset) / elapsed.TotalSeconds;
-        (_sampledAt, _sampledOffset) = (_context.Now, Offset);
-        var isTooSlow = _services.Policy.IsOriginTooSlow(_state, rate, _services.Sessions.Count, End - Offset);
+        var (before, seconds) = (_sample, elapsed.TotalSeconds);
+        _sample = (_context.Now, Offset, _context.Pull.ColdBytes);
+        var (rate, pullRate) = ((Offset - before.Offset) / seconds, (_sample.PullBytes - before.PullBytes) / seconds);
+        var isTooSlow = _services.Policy.IsOriginTooSlow(_state, rate, _services.Sessions.Count, pullRate, End - Offset);
         return isTooSlow && await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
     }
 
@@ -233,7 +233,7 @@ internal sealed class BlobFetch : IDisposable
         }
 
         (_body, _parent, _lost) = (body, body.IsGrowing ? new ParentMonitor(_context, body) : null, TimeSpan.Zero);
-        (_sampledAt, _sampledOffset, _reviewedAt) = (_context.Now, Offset, _context.Now);
+        (_sample, _reviewedAt) = ((_context.Now, Offset, _context.Pull.ColdBytes), _context.Now);
         Refresh(body);
         if (body.Peer != before)
         {

@@ -23,11 +23,13 @@ internal sealed partial class BlobRelay(
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)
     {
         // Only a whole content can be verified. So a range that asks for all of it gets 200, and containerd does not split it.
-        request = request.IsHead || request.Range is { IsWhole: true } ? request with { Range = null } : request;
+        var offersPieces = request.Range is { IsWhole: true };
+        request = request.IsHead || offersPieces ? request with { Range = null } : request;
         var pull = services.Pulls.Of(request.Content);
         var context = new FetchContext(services, request, pull, BeginSession(request));
         var isLeft = IsLeftToUpstream(context);
         context.Session?.Pull = pull;
+        context.Session?.IsInPieces |= offersPieces;
         if (isLeft && !await HasUpstreamJustFailedAsync(context))
         {
             return TransferOutcome.NotFound;

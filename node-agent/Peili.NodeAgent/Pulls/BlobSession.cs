@@ -35,6 +35,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>True while it fetches a small blob from another zone. It holds a lease then, so that its own zone waits for it.</summary>
     public bool IsGateway { get; set; }
 
+    /// <summary>True if containerd downloads it from upstream in pieces, each of which queues for a download slot.</summary>
+    public bool IsInPieces { get; set; }
+
     /// <summary>The number of responses that ended without a byte to free a download slot of containerd.</summary>
     public int Yields { get; set; }
 

@@ -98,12 +98,13 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="pull">The pull.</param>
     /// <param name="rate">Bytes a second that this blob arrives at.</param>
     /// <param name="downloads">The blobs that this node is receiving, which may all share one uplink.</param>
+    /// <param name="pullRate">Bytes a second that the whole pull gets. An origin may give its blobs turns on its uplink.</param>
     /// <param name="remaining">The bytes that are still to come.</param>
-    public bool IsOriginTooSlow(in PullState pull, double rate, int downloads, long remaining)
+    public bool IsOriginTooSlow(in PullState pull, double rate, int downloads, double pullRate, long remaining)
     {
         // The default minimum does not count here: a thin uplink is below it, and every node would get as little.
         var minRate = Math.Max(pull.UpstreamRate / 4, options.MinRate == s_defaults.MinRate ? 0 : options.MinRate);
-        return pull.Upstream == UpstreamCondition.Up && rate * downloads < minRate
+        return pull.Upstream == UpstreamCondition.Up && Math.Max(rate * downloads, pullRate) < minRate
             && remaining > Math.Max(TransferLimits.MaxBuffered, rate * TransferTiming.Attempt.TotalSeconds);
     }
 

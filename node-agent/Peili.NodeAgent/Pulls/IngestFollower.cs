@@ -170,7 +170,7 @@ internal sealed partial class IngestFollower(
         foreach (var origin in origins)
         {
             var mayBeQueued = sessions.RequeuesDownloads && !origin.Progress.HasGrown;
-            if ((mayBeQueued && areSlotsTaken) || !_stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued))
+            if ((mayBeQueued && areSlotsTaken) || !_stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued || origin.IsInPieces))
             {
                 origin.KeepAlive();
                 Report(origin, origin.Ingest.Length > 0 ? LeasePhase.Fetching : LeasePhase.Granted);

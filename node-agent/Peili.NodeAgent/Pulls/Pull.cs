@@ -38,6 +38,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>False while only its name was resolved, as for every pod whose image is present.</summary>
     public bool HasDownloads { get; private set; }
 
+    /// <summary>The bytes that come from upstream, to this node or through others.</summary>
+    public long ColdBytes => _bytes[TransferSource.None] + _bytes[TransferSource.Relay];
+
     /// <summary>The time since its last request or download ended.</summary>
     public TimeSpan Idle => Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _activeAt));
 

@@ -137,8 +137,13 @@ public sealed class FetchPolicyTests
     [InlineData(250e3, false)]
     [InlineData(20e6, true)]
     public void An_origin_is_too_slow_only_for_a_node_that_has_measured_much_more(double upstreamRate, bool expected) =>
-        _policy.IsOriginTooSlow(Up with { UpstreamRate = upstreamRate }, rate: 80e3, downloads: 3, remaining: 50_000_000)
+        _policy.IsOriginTooSlow(Up with { UpstreamRate = upstreamRate }, rate: 80e3, downloads: 3, pullRate: 80e3, remaining: 50_000_000)
             .ShouldBe(expected);
+
+    [Fact]
+    public void A_blob_that_waits_for_its_turn_at_a_fast_origin_stays_there() =>
+        _policy.IsOriginTooSlow(Up with { UpstreamRate = 20e6 }, rate: 0, downloads: 3, pullRate: 10e6, remaining: 50_000_000)
+            .ShouldBeFalse();
 
     private void Pass(TimeSpan duration, Action<long> account)
     {
