@@ -117,7 +117,7 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \
 	PEILI_OUTAGE_ROUNDS=$${PEILI_OUTAGE_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -class '*DrawnOutageTests'
 
-# White space and the order of usings; the build checks the rest of the style, where a warning is an error.
+# White space; the build checks the rest of the style, where a warning is an error.
 FORMAT := dotnet format whitespace . --folder --exclude artifacts
 
 format: ## Put the code into the repository's format

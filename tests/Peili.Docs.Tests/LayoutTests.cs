@@ -17,6 +17,7 @@ public sealed partial class LayoutTests
     [InlineData("node-agent")]
     [InlineData("node-agent/Peili.NodeAgent")]
     [InlineData("operator/Peili.Operator")]
+    [InlineData("kubectl-peili/Peili.Kubectl")]
     [InlineData("libraries")]
     public void Every_folder_of_these_is_named(string folder) => Directory.EnumerateDirectories(Checkout.PathOf(folder.Split('/')))
         .Select(path => Path.GetRelativePath(Checkout.PathOf(), path))

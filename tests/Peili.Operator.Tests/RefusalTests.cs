@@ -172,7 +172,7 @@ public sealed class RefusalTests(SharedControlPlane shared)
     public async Task Pods_that_are_refused_show_with_the_servers_words_and_those_of_nodes_that_joined_later_do_not()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        scene.CreatesPods = false;
+        scene.DaemonSets.CreatesPods = false;
         await scene.AddNodeAsync("a");
         await scene.ApplyAsync("default");
         await Eventually.IsTrueAsync(async () => await scene.DaemonSetAsync("peili-default-kubeadm") is not null, "there is a DaemonSet");

@@ -130,7 +130,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         await scene.AddNodeAsync("a");
         await scene.ApplyAsync("default");
         await scene.MirrorsAsync();
-        await scene.HoldRolloutsAsync();
+        await scene.DaemonSets.HoldAsync();
         var generation = (await scene.MirrorAsync())!.Metadata.Generation + 1;
         var told = new ConcurrentQueue<string>();
         using var watching = scene.Api.Refuse(write =>
@@ -152,7 +152,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         }
 
         told.ShouldNotContain("True", "whoever waits for it would go on with the agents of before");
-        scene.RollsOut = true;
+        scene.DaemonSets.RollsOut = true;
         await scene.MirrorsAsync();
     }
 

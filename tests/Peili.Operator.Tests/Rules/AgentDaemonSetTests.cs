@@ -102,6 +102,18 @@ public sealed class AgentDaemonSetTests
     }
 
     [Fact]
+    public void Upload_limits_become_arguments_only_if_they_are_set()
+    {
+        var spec = new RegistryMirrorSpec { Uploads = new UploadsSpec { Rate = "1G", Concurrent = 8 } };
+
+        Find(spec).ShouldBe(["--upload-rate=1G", "--uploads=8"]);
+        Find(new RegistryMirrorSpec()).ShouldBeEmpty();
+
+        static string[] Find(RegistryMirrorSpec spec) =>
+            [.. Arguments(Pod(Render("kubeadm", spec))).Where(argument => argument.StartsWith("--upload", StringComparison.Ordinal))];
+    }
+
+    [Fact]
     public void Agents_are_nobodys_dependents_so_that_none_goes_before_its_node_is_given_back() =>
         Render("kubeadm")["metadata"]!["ownerReferences"].ShouldBeNull("deleted in the foreground, a RegistryMirror takes its dependents first");
 

@@ -45,10 +45,12 @@ internal sealed class OperatorScene : IAsyncDisposable
     private readonly string _name = $"test-{Guid.NewGuid():N}";
     private WebApplication? _operator;
     private int _lastNode;
-    private int _rounds;
 
-    private OperatorScene(ApiFront api, string kubeConfig, ApiClient client, SimulatedAgents agents) =>
-        (Api, _kubeConfig, Client, Agents, _objects) = (api, kubeConfig, client, agents, new ApiObjects(new HttpClient { BaseAddress = api.Address }));
+    private OperatorScene(ApiFront api, string kubeConfig, ApiClient client, SimulatedAgents agents)
+    {
+        (Api, _kubeConfig, Client, Agents, DaemonSets) = (api, kubeConfig, client, agents, new SimulatedDaemonSets(client));
+        _objects = new ApiObjects(new HttpClient { BaseAddress = api.Address });
+    }
 
     /// <summary>What operator and tests talk to; it refuses the operator's writes where a test says so.</summary>
     public ApiFront Api { get; }
@@ -56,6 +58,8 @@ internal sealed class OperatorScene : IAsyncDisposable
     public ApiClient Client { get; }
 
     public SimulatedAgents Agents { get; }
+
+    public SimulatedDaemonSets DaemonSets { get; }
 
     /// <summary>What the running operator is made of.</summary>
     public IServiceProvider Services => _operator!.Services;
@@ -69,12 +73,6 @@ internal sealed class OperatorScene : IAsyncDisposable
     /// <summary>The running operator's metrics listener.</summary>
     public Uri Metrics => MetricsOf(_operator!);
 
-    /// <summary>Whether the stand-in for the DaemonSet controller does its work.</summary>
-    public bool RollsOut { get; set; } = true;
-
-    /// <summary>Whether it finds its pods admitted.</summary>
-    public bool CreatesPods { get; set; } = true;
-
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static Uri MetricsOf(WebApplication replica) => new(replica.Urls.Single(url => url.StartsWith("https:", StringComparison.Ordinal)));
@@ -85,7 +83,7 @@ internal sealed class OperatorScene : IAsyncDisposable
         var client = new ApiClient(Configuration(shared.KubeConfig));
         var scene = new OperatorScene(api, shared.KubeConfig, client, await SimulatedAgents.StartAsync(client, Namespace));
         scene.Agents.Time = scene.Time;
-        scene._background.Add(scene.RollOutAsync(scene._stopping.Token));
+        scene._background.Add(scene.DaemonSets.RunAsync(scene._stopping.Token));
         await scene.StartOperatorAsync();
         return scene;
     }
@@ -242,16 +240,6 @@ internal sealed class OperatorScene : IAsyncDisposable
             .Select(told => $"{told["type"]} {told["reason"]} {told["regarding"]?["name"]}"),
     ];
 
-    /// <summary>Has the stand-in for the DaemonSet controller end what it does, and do no more.</summary>
-    public async Task HoldRolloutsAsync()
-    {
-        RollsOut = false;
-        var rounds = Volatile.Read(ref _rounds);
-
-        // The round that is under way may have begun before.
-        await Eventually.IsTrueAsync(() => Volatile.Read(ref _rounds) >= rounds + 2, "the stand-in rests");
-    }
-
     /// <summary>Lets two minutes pass for a silent agent. They begin with the operator's first vain call, which a busy machine delays.</summary>
     public Task WaitOutAsync(string node) => Eventually.IsTrueAsync(
         async () =>
@@ -381,57 +369,4 @@ internal sealed class OperatorScene : IAsyncDisposable
         }),
         Cancellation,
         "status");
-
-    private async Task RollOutAsync(CancellationToken cancellationToken)
-    {
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                await RollOutOnceAsync(cancellationToken);
-            }
-            catch (ApiException)
-            {
-                // Something went in between; the next round finds it so.
-            }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-            {
-                return;
-            }
-
-            Interlocked.Increment(ref _rounds);
-            await Task.Delay(200, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task RollOutOnceAsync(CancellationToken cancellationToken)
-    {
-        if (!RollsOut)
-        {
-            return;
-        }
-
-        foreach (var set in (await Client.ListAsync(Kinds.DaemonSet, new ListOptions { Namespace = Namespace }, cancellationToken)).Items)
-        {
-            var labels = set.Metadata.Labels!;
-            var nodes = await Client.ListAsync(
-                Kinds.Node, new ListOptions { LabelSelector = $"{Node.MirrorLabel}={labels[Node.MirrorLabel]},{Node.FlavorLabel}={labels[Node.FlavorLabel]}" }, cancellationToken);
-            var count = nodes.Items.Count;
-            var created = CreatesPods ? count : 0;
-            if (set.Status?.ObservedGeneration != set.Metadata.Generation || set.Status?.DesiredNumberScheduled != count || set.Status?.CurrentNumberScheduled != created)
-            {
-                var status = new JsonObject
-                {
-                    ["observedGeneration"] = set.Metadata.Generation,
-                    ["desiredNumberScheduled"] = count,
-                    ["updatedNumberScheduled"] = created,
-                    ["numberAvailable"] = created,
-                    ["numberReady"] = created,
-                    ["currentNumberScheduled"] = created,
-                    ["numberMisscheduled"] = 0,
-                };
-                await Client.PatchAsync(Kinds.DaemonSet, set.Key, Patch.Merge(new JsonObject { ["status"] = status }), cancellationToken, "status");
-            }
-        }
-    }
 }
