@@ -47,7 +47,7 @@ public sealed class PeerCredentials
 
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(certificate);
-        var own = X509Certificate2.CreateFromPem(certificate, key);
+        var own = KeyPair.FromPem(certificate, key);
         return new PeerCredentials(own, trusted, SslStreamCertificateContext.Create(own, chain, offline: true));
     }
 

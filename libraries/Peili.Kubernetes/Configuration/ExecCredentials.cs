@@ -181,7 +181,7 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
                 token is null ? null : new AuthenticationHeaderValue("Bearer", token),
                 status.ClientCertificateData is { Length: > 0 } certificate ? X509Certificate2.CreateFromPem(certificate, status.ClientKeyData) : null);
         }
-        catch (CryptographicException exception)
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
             throw Wrong($"printed a certificate or key that is none: {exception.Message}", exception);
         }

@@ -69,7 +69,7 @@ internal static class KubeConfigContext
             {
                 X509Certificate2.CreateFromPem(certificate, key).Dispose();
             }
-            catch (CryptographicException exception)
+            catch (Exception exception) when (exception is CryptographicException or ArgumentException)
             {
                 throw fields.Wrong("client-certificate", $"and client-key are no certificate and its key: {exception.Message}", exception);
             }

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Peili.AgentApi.Security;
 using Peili.Hosting;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Security;
@@ -92,7 +93,7 @@ internal sealed partial class MetricsCredentials
 
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(texts[^2]);
-        return new Loaded(tokens, SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(texts[^2], texts[^1]), chain, offline: true));
+        return new Loaded(tokens, SslStreamCertificateContext.Create(KeyPair.FromPem(texts[^2], texts[^1]), chain, offline: true));
     }
 
     [LoggerMessage(EventId = 620, Level = LogLevel.Information, Message = "Reloaded the certificate and token for metrics")]

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Peili.AgentApi.Security;
 using Peili.Containerd.Hosts;
 
 namespace Peili.NodeAgent.Upstream;
@@ -39,7 +40,11 @@ internal sealed class RegistryConnection : IDisposable
             MaxResponseHeadersLength = 32,
         };
         handler.SslOptions.RemoteCertificateValidationCallback = IsTrusted;
-        handler.SslOptions.ClientCertificates = [.. settings.Clients.Select(client => X509Certificate2.CreateFromPemFile(client.Certificate, client.Key))];
+        handler.SslOptions.ClientCertificates =
+        [
+            .. settings.Clients.Select(client =>
+                KeyPair.FromPem(File.ReadAllText(client.Certificate), File.ReadAllText(client.Key ?? client.Certificate))),
+        ];
         _http = new HttpMessageInvoker(handler);
     }
 
