@@ -39,7 +39,7 @@ internal sealed class ImageSetController(
     private static readonly TimeSpan s_resync = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, PullHistory> _histories = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (string? Over, ImageSetStatus Status)> _written = new(StringComparer.Ordinal);
+    private readonly WrittenStatuses _written = new();
     private bool _hasImageVolumes = true;
 
     /// <summary>Called when the agents have reported a change.</summary>
@@ -66,10 +66,7 @@ internal sealed class ImageSetController(
             return null;
         }
 
-        // The informer may not have the last status yet.
-        set = _written.TryGetValue(key.Name, out var written) && written.Over == set.Metadata.ResourceVersion
-            ? set with { Status = written.Status }
-            : set;
+        set = _written.Complete(set);
         if (ImageSetValidation.Validate(set) is { Count: > 0 } errors)
         {
             staging.Remove(key.Name);
@@ -208,6 +205,6 @@ internal sealed class ImageSetController(
         }
 
         await writer.ApplyStatusAsync(CrdKinds.ImageSet, set.Key.Name, status, CrdJson.Default.ImageSetStatus, cancellationToken, NoMirror);
-        _written[set.Key.Name] = (set.Metadata.ResourceVersion, status);
+        _written.Add(set, status);
     }
 }
