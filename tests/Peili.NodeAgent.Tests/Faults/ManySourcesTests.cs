@@ -54,7 +54,8 @@ public sealed class ManySourcesTests(Nodes nodes)
     [Fact]
     public Task Without_upstream_an_only_holder_that_closed_all_its_streams_is_asked_again() => FaultScenario.RunAsync(nodes, async scenario =>
     {
-        const int good = 6;
+        // One part starts the split. On a busy machine its trial could end before many more.
+        const int good = 1;
         var parts = 0;
         var holder = scenario.Add(FakePeer.Holding(_blob, exchange =>
             exchange.Request.SliceOf(_blob.Length).End == _blob.Length || Interlocked.Increment(ref parts) <= good ? SendAsync(exchange) : exchange.SendBlobShortAsync(_blob, 1000)));
