@@ -10,7 +10,8 @@ export DOTNET_NOLOGO := 1
 # One compiler for all projects of a build, and not one a project; it ends by itself when it has nothing to do.
 export UseSharedCompilation := true
 
-DOTNET_BUILD := dotnet build Operator.sln --configuration Release --verbosity quiet --nologo
+# The compilers collect garbage less often with a young generation of 256 MiB.
+DOTNET_BUILD := DOTNET_GCgen0size=10000000 dotnet build Operator.sln --configuration Release --verbosity quiet --nologo
 
 help: ## Say what each target does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -75,7 +76,7 @@ test: ## Set up and run the tests; where that needs more than this machine has, 
 	@scripts/run-tests
 
 test-all: export PEILI_TEST_ALL := 1
-test-all: test ## The same, and the repeats on further containerd versions that tests/version-repeats.txt lists
+test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, and with more nodes
 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)

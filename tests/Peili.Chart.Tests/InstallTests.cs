@@ -10,6 +10,9 @@ public sealed class InstallTests(ITestOutputHelper output)
 {
     private const string Mirror = """registryMirrors={"default":{}}""";
 
+    /// <summary>Each row starts an API server. Helm 3 runs in the first test, and on real nodes.</summary>
+    public static TheoryData<string> Versions => TestScope.IsAll ? new Helms() : [Helm.Four.Version];
+
     [Theory]
     [ClassData(typeof(Helms))]
     public async Task From_install_to_uninstall(string helm)
@@ -49,7 +52,7 @@ public sealed class InstallTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [ClassData(typeof(Helms))]
+    [MemberData(nameof(Versions))]
     public async Task A_rollback_gives_no_node_back_that_the_values_still_have(string helm)
     {
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);
@@ -80,7 +83,7 @@ public sealed class InstallTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [ClassData(typeof(Helms))]
+    [MemberData(nameof(Versions))]
     public async Task RegistryMirrors_go_with_their_values(string helm)
     {
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);
@@ -110,7 +113,7 @@ public sealed class InstallTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [ClassData(typeof(Helms))]
+    [MemberData(nameof(Versions))]
     public async Task While_nodes_are_not_given_back_nothing_is_removed_and_the_same_command_goes_on(string helm)
     {
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);

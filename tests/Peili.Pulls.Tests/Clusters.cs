@@ -39,9 +39,12 @@ public sealed class Herd1_6() : Herd(ContainerdRelease.V1_6);
 public sealed class Herd2_1() : Herd(ContainerdRelease.V2_1);
 
 /// <summary>As many nodes as tell a cluster from a handful.</summary>
-public sealed class ThirtyNodes() : MirroredCluster(new ClusterOptions { Nodes = 30, Node = new NodeOptions { Containerd = ContainerdRelease.V1_6 } })
+public sealed class ManyNodes()
+    : MirroredCluster(new ClusterOptions { Nodes = Count, Node = new NodeOptions { Containerd = ContainerdRelease.V1_6 } })
 {
-    /// <summary>What thirty programs compile anew in the background after every start would keep two processors from everything else.</summary>
+    public static int Count => TestScope.IsAll ? 30 : 12;
+
+    /// <summary>What so many programs compile anew in the background after every start would keep two processors busy.</summary>
     protected override IReadOnlyDictionary<string, string> Environment { get; } = new Dictionary<string, string> { ["DOTNET_TieredCompilation"] = "0" };
 }
 

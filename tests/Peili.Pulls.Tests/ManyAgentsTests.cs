@@ -4,12 +4,9 @@ using Peili.LocalCluster.Security;
 
 namespace Peili.Pulls.Tests;
 
-/// <summary>Thirty nodes with mutual TLS and sealed datagrams: what a cluster goes through in its life, and no pull or lookup fails.</summary>
-public sealed class ManyAgentsTests(ThirtyNodes nodes) : ClusterTest(nodes), IClassFixture<ThirtyNodes>
+/// <summary>Many nodes with mutual TLS and sealed datagrams: crashes, rotations and restarts fail no pull or lookup.</summary>
+public sealed class ManyAgentsTests(ManyNodes nodes) : ClusterTest(nodes), IClassFixture<ManyNodes>
 {
-    private const int Holders = 6;
-    private const int Killed = 10;
-    private const int Pulling = 6;
     private const long LargeSize = 150_000_000;
     private const long SlowBitsPerSecond = 2_000_000;
 
@@ -17,8 +14,14 @@ public sealed class ManyAgentsTests(ThirtyNodes nodes) : ClusterTest(nodes), ICl
     private const string NewKeys = "Loaded new cluster keys";
     private const string NewCertificates = "Loaded a new certificate";
 
+    private static int Holders => Math.Max(3, ManyNodes.Count / 5);
+
+    private static int Pulling => Holders;
+
+    private static int Killed => ManyNodes.Count / 3;
+
     [Fact]
-    public async Task Ten_agents_killed_at_once_during_pulls_fail_no_pull()
+    public async Task A_third_of_the_agents_killed_at_once_during_pulls_fail_no_pull()
     {
         await PrepareAsync();
         var image = await PrepareImageAsync(40_000_000);
@@ -36,7 +39,8 @@ public sealed class ManyAgentsTests(ThirtyNodes nodes) : ClusterTest(nodes), ICl
         results.ShouldAllBe(result => result.Error == null, Nodes.ReadAgentLogs());
         var late = await Nodes.Cluster.Nodes[Holders + Pulling].Containerd.PullAsync(image.ByDigest, Patience, Cancelled);
         late.Error.ShouldBeNull(Nodes.ReadAgentLogs());
-        Report($"{dying.Length} of 30 agents killed while {running} of {Pulling} pulls ran: no pull failed; slowest {results.Max(result => result.Elapsed).TotalSeconds:0.0} s, the next one {late.Elapsed.TotalSeconds:0.0} s");
+        Report($"{dying.Length} agents killed while {running} of {Pulling} pulls ran: no pull failed; "
+            + $"slowest {results.Max(result => result.Elapsed).TotalSeconds:0.0} s, the next one {late.Elapsed.TotalSeconds:0.0} s");
     }
 
     [Fact]
@@ -96,7 +100,7 @@ public sealed class ManyAgentsTests(ThirtyNodes nodes) : ClusterTest(nodes), ICl
         }
 
         var (done, repeated, failed) = await lookups.StopAsync();
-        Report($"30 agents restarted in turn: {done} lookups, {failed.Count} failed, {repeated} asked twice");
+        Report($"All agents restarted in turn: {done} lookups, {failed.Count} failed, {repeated} asked twice");
         failed.ShouldBeEmpty(Nodes.ReadAgentLogs());
         repeated.ShouldBeLessThan(Math.Max(10, done / 20));
         done.ShouldBeGreaterThan(20);

@@ -19,9 +19,11 @@ public sealed class WorstTests
         ("the holder's disk lost half of a layer", WorstCluster.LayerSize),
     ];
 
+    public static TheoryData<ContainerdRelease> Releases =>
+        TestScope.IsAll ? [ContainerdRelease.V1_7, ContainerdRelease.V2_1] : [ContainerdRelease.V2_1];
+
     [Theory]
-    [InlineData(ContainerdRelease.V1_7)]
-    [InlineData(ContainerdRelease.V2_1)]
+    [MemberData(nameof(Releases))]
     public async Task A_faulty_peer_fails_no_pull_and_is_left_for_upstream(ContainerdRelease release)
     {
         Assert.SkipWhen(Cluster.WhyNot(release) is not null, Cluster.WhyNot(release) ?? string.Empty);

@@ -14,9 +14,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    /// <summary>The test with Helm begins at 0.1.0.</summary>
+    public static TheoryData<string> Releases => TestScope.IsAll ? ["0.1.0", "0.2.0"] : ["0.2.0"];
+
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
+    [MemberData(nameof(Releases))]
     public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release(string version)
     {
         var previous = new PreviousRelease(version);

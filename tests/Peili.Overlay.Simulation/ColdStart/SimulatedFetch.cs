@@ -162,7 +162,8 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
         var left = TimeSpan.FromTicks(deadline - herd.Now);
         var number = searchNumber;
-        node.Node!.AskRole(new GrantRequest(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, failed), left, grant =>
+        var request = new GrantRequest(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, failed);
+        node.Node!.AskRole(request, left, grant =>
         {
             if (number == searchNumber && State == FetchState.Searching)
             {
