@@ -60,7 +60,7 @@ add_entries() {
             if grep -q '^[[:space:]]*host[[:space:]]*=' "$root$folder/hosts.toml"; then
                 fail "$folder/hosts.toml has its hosts in braces; write them as [host.\"URL\"] tables"
             fi
-            others=$(cat "$root$folder/hosts.toml")
+            others=$(sed "/ $entry_mark\$/d" "$root$folder/hosts.toml") # without the address of an earlier run
         else
             others=$(printf '%s\nserver = ""\n' "$mark" && if [ -n "$found" ]; then certificates_of "$found"; fi)
         fi

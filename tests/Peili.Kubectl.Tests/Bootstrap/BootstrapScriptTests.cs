@@ -51,6 +51,18 @@ public sealed class BootstrapScriptTests
         node.ReadAll().ShouldBe(first);
     }
 
+    [Fact]
+    public async Task A_run_with_a_new_address_replaces_the_old_one()
+    {
+        using var node = new MachineImage();
+        await RunAsync(node, "kubeadm");
+        var expected = node.ReadAll().Select(file => file.Replace("lb.test", "new.test", StringComparison.Ordinal)).ToArray();
+
+        await RunAsync(node, "kubeadm", s_spec with { Bootstrap = s_spec.Bootstrap with { Address = "new.test" } });
+
+        node.ReadAll().ShouldBe(expected);
+    }
+
     [Theory]
     [InlineData(2, "")]
     [InlineData(2, "[plugins.\"io.containerd.grpc.v1.cri\".registry.mirrors]\n")]
