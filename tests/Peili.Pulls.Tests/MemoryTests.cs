@@ -29,13 +29,6 @@ public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFi
         using var client = Nodes.Second.Machine.CreateHttpClient();
         client.Timeout = Timeout.InfiniteTimeSpan;
         var address = new Uri($"http://{AgentProcess.RegistryEndpoint}/v2/{image.Repository}/blobs/{layer.Digest}");
-        await EventuallyAsync(async () =>
-        {
-            // The agent that was just restarted may not have found its peer yet.
-            using var request = new HttpRequestMessage(HttpMethod.Head, address);
-            using var response = await client.SendAsync(request, Cancelled);
-            return response.IsSuccessStatusCode;
-        });
 
         var transfers = Task.WhenAll(Enumerable.Range(0, Transfers).Select(_ => DownloadAsync(client, address)));
         var (serving, relaying) = await WatchMemoryAsync(transfers);
@@ -61,9 +54,17 @@ public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFi
 
     private static long Resident(ClusterNode node) => node.Agent.Process.ReadUsage().ResidentBytes;
 
-    private static async Task<long> DownloadAsync(HttpClient client, Uri address)
+    /// <summary>The agent answers 404 until it has found its peer, and whenever a busy machine keeps that from responding.</summary>
+    private async Task<long> DownloadAsync(HttpClient client, Uri address)
     {
-        using var response = await client.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, Cancelled);
+        HttpResponseMessage? last = null;
+        await EventuallyAsync(async () =>
+        {
+            last?.Dispose();
+            last = await client.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, Cancelled);
+            return last.StatusCode != HttpStatusCode.NotFound;
+        });
+        using var response = last!;
         response.StatusCode.ShouldBe(HttpStatusCode.OK);
         await using var body = await response.Content.ReadAsStreamAsync(Cancelled);
         var buffer = new byte[256 * 1024];

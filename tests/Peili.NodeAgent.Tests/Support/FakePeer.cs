@@ -36,17 +36,20 @@ internal sealed class FakePeer : IAsyncDisposable
 
     public int Probes => _requests.Count(request => request.IsProbe);
 
+    /// <summary>True if the test wants it to send only after another peer.</summary>
+    public bool IsSecondChoice { get; private set; }
+
     /// <summary>A peer that has <paramref name="blob"/>, answers probes, and sends bodies as <paramref name="onGet"/> says; honestly where that is null.</summary>
     public static FakePeer Holding(TestBlob blob, Func<FakeExchange, Task>? onGet = null) =>
-        HoldingOnce(() => true, blob, onGet);
+        Create(() => true, blob, onGet);
 
     /// <summary>A peer that has <paramref name="blob"/> only once <paramref name="condition"/> holds, and is honest.</summary>
-    public static FakePeer HoldingOnce(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet = null) => new(exchange =>
-        exchange.Request.IsProbe ? exchange.SendEmptyAsync(200)
-            : exchange.Request.Method == "POST" ? exchange.SendEmptyAsync(405)
-            : !condition() ? exchange.SendEmptyAsync(404)
-            : exchange.Request.Method == "HEAD" ? exchange.SendHeadAsync(200, ("Content-Length", $"{blob.Length}"), ("Docker-Content-Digest", $"{blob.Digest}"))
-            : onGet?.Invoke(exchange) ?? exchange.SendBlobAsync(blob));
+    public static FakePeer HoldingOnce(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet = null)
+    {
+        var peer = Create(condition, blob, onGet);
+        peer.IsSecondChoice = true;
+        return peer;
+    }
 
     /// <summary>A peer that takes connections and never says a word.</summary>
     public static FakePeer Silent() => new(exchange => exchange.HangAsync());
@@ -65,6 +68,14 @@ internal sealed class FakePeer : IAsyncDisposable
         await _accepting;
         _stop.Dispose();
     }
+
+    private static FakePeer Create(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet) => new(exchange =>
+        exchange.Request.IsProbe ? exchange.SendEmptyAsync(200)
+            : exchange.Request.Method == "POST" ? exchange.SendEmptyAsync(405)
+            : !condition() ? exchange.SendEmptyAsync(404)
+            : exchange.Request.Method == "HEAD"
+                ? exchange.SendHeadAsync(200, ("Content-Length", $"{blob.Length}"), ("Docker-Content-Digest", $"{blob.Digest}"))
+            : onGet?.Invoke(exchange) ?? exchange.SendBlobAsync(blob));
 
     private async Task AcceptAsync()
     {

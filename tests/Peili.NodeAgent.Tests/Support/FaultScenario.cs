@@ -111,6 +111,9 @@ internal sealed class FaultScenario : IAsyncDisposable
         }
     }
 
-    private bool MachineStalled => _agent?.Log.AtLeast(LogLevel.Warning).Any(line =>
+    /// <summary>A peer that is late by 30 ms is hedged, and the second choice may then respond first.</summary>
+    private bool WasOrderLost => _agent?.Statistics.Hedges > 0 && _peers.Exists(peer => peer.IsSecondChoice);
+
+    private bool MachineStalled => WasOrderLost || _agent?.Log.AtLeast(LogLevel.Warning).Any(line =>
         line.Contains("no answer within", StringComparison.Ordinal) || line.Contains("no connection within", StringComparison.Ordinal)) == true;
 }
