@@ -83,6 +83,9 @@ public sealed class PiecesTests
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<RegistryHealth>()
             .IsUpAsync(registry, null, false, CancellationToken.None), "upstream answers");
         using var sink = ImitatedIngest.Open(agent.Store, Length);
+
+        // Before the first byte: the agent takes an ingest that grows without a session for a download from upstream.
+        await agent.BeginSessionAsync(sink);
         sink.Write(Piece);
         var session = await agent.BeginSessionAsync(sink);
         session.Follow(["gone"]);

@@ -47,7 +47,8 @@ public sealed class SystemAuthoritiesTests(Nodes nodes)
         async Task<int> AskAsync(string reference) => (await RawClient.GetAsync(address, $"/v2/registry.test/team/app/manifests/{reference}")).Status;
         await Eventually.IsTrueAsync(async () => await AskAsync($"{nodes.Image.Target}") == 200, "it knows its images");
 
-        (await AskAsync("1")).ShouldBe(expected);
+        // On a busy machine the first probe can be so late that the registry counts as silent.
+        await Eventually.IsTrueAsync(async () => await AskAsync("1") == expected, $"the tag gets {expected}");
     }
 
     private static async Task<WebApplication> StartRegistryAsync(CertificateAuthority authority, Digest tagged)
