@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Peili.AgentApi.Security;
 
 namespace Peili.Operator.Installation;
 
@@ -51,10 +52,10 @@ internal sealed record Authority(string Certificate, string Key)
     {
         try
         {
-            X509Certificate2.CreateFromPem(certificate, key).Dispose();
+            KeyPair.FromPem(certificate, key).Dispose();
             return true;
         }
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (CryptographicException)
         {
             return false;
         }

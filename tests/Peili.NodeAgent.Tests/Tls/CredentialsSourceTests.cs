@@ -3,20 +3,21 @@ using Microsoft.Extensions.Time.Testing;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Tls;
 
 /// <summary>A rotation writes the key and the certificate one after the other.</summary>
 public sealed class CredentialsSourceTests : IDisposable
 {
-    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("peili-tls-");
+    private readonly TestDirectory _directory = new();
     private readonly CertificateAuthority _authority = new();
     private readonly FakeTimeProvider _time = new();
     private readonly TlsFiles _files;
 
     public CredentialsSourceTests()
     {
-        _files = new TlsFiles(PathOf("ca.crt"), PathOf("tls.crt"), PathOf("tls.key"));
+        _files = new TlsFiles(_directory.PathOf("ca.crt"), _directory.PathOf("tls.crt"), _directory.PathOf("tls.key"));
         var (certificate, key) = _authority.Issue();
         File.WriteAllText(_files.Authorities, _authority.Pem);
         File.WriteAllText(_files.Certificate, certificate);
@@ -58,10 +59,8 @@ public sealed class CredentialsSourceTests : IDisposable
     public void Dispose()
     {
         _authority.Dispose();
-        _directory.Delete(recursive: true);
+        _directory.Dispose();
     }
 
     private CredentialsSource Create() => new(_files, _time, NullLogger<CredentialsSource>.Instance);
-
-    private string PathOf(string name) => Path.Combine(_directory.FullName, name);
 }
