@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 
@@ -22,7 +21,7 @@ internal sealed class BlobFetch : IDisposable
     private readonly FetchContext _context;
     private readonly FetchServices _services;
     private readonly StallWatch _watch;
-    private readonly Splitter? _splitter;
+    private readonly bool _maySplit;
     private readonly Func<ValueTask<bool>> _keepWaiting;
     private BodyStream? _body;
     private ParentMonitor? _parent;
@@ -30,6 +29,7 @@ internal sealed class BlobFetch : IDisposable
     private TimeSpan _silenceTimeout;
     private (long At, long Offset, long PullBytes) _sample;
     private long _reviewedAt;
+    private bool _isInOtherZone;
 
     /// <summary>The time that the current source has lost against upstream.</summary>
     private TimeSpan _lost;
@@ -38,10 +38,10 @@ internal sealed class BlobFetch : IDisposable
     /// <param name="first">The first source, which this instance owns.</param>
     /// <param name="end">The offset after the last byte.</param>
     /// <param name="watch">Bounds every read.</param>
-    /// <param name="splitter">Decides when to fetch from several nodes at once; null for never.</param>
-    public BlobFetch(SourceFinder finder, BodyStream first, long end, StallWatch watch, Splitter? splitter = null)
+    /// <param name="maySplit">True if several holders may send it at once, which needs a request for the whole blob.</param>
+    public BlobFetch(SourceFinder finder, BodyStream first, long end, StallWatch watch, bool maySplit = false)
     {
-        (_finder, _context, _services, _watch, _splitter) = (finder, finder.Context, finder.Context.Services, watch, splitter);
+        (_finder, _context, _services, _watch, _maySplit) = (finder, finder.Context, finder.Context.Services, watch, maySplit);
         (Offset, End, TotalLength, _keepWaiting) = (first.Answer.Offset, end, first.Answer.TotalLength, KeepWaitingAsync);
         Take(first, first.Peer);
     }
@@ -102,7 +102,6 @@ internal sealed class BlobFetch : IDisposable
                 await ReviewAsync(body);
             }
 
-            _body = _splitter is not null && _body == body ? _splitter.Consider(body, Offset) : _body;
             return read;
         }
 
@@ -123,8 +122,12 @@ internal sealed class BlobFetch : IDisposable
         if (isAvailable)
         {
             var credit = _services.Policy.EstimateUpstreamTime(_state, read, body.IsGrowing);
-            _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + _context.Since(start) - credit).Ticks));
-            _context.Pull.AddDelay(start, credit);
+            _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + _context.Since(start) - (credit * _state.Pulls)).Ticks));
+            _context.Pull.AddDelay(start, credit * _state.Pulls);
+            if (_isInOtherZone)
+            {
+                _services.Pulls.OtherZones.Add(start, credit);
+            }
         }
         else if (read == 0 && !body.WasClosed)
         {
@@ -159,17 +162,8 @@ internal sealed class BlobFetch : IDisposable
 
     private async ValueTask ReplaceAsync(BodyStream ended)
     {
-        var successor = ended.Successor;
         ended.Dispose();
-        _body = null;
-        if (_context.Request.IsAbandoned)
-        {
-            return;
-        }
-
-        var rest = _context.CreateRequest(new ByteRange(Offset, End - 1));
-        var body = successor is { } peer ? (await _services.Opener.OpenAsync(rest, [peer], _context.Aborted)).Body : null;
-        Take(body ?? await _finder.ReplaceAsync(ended, Offset, End), successor ?? ended.Peer);
+        Take(_context.Request.IsAbandoned ? null : await _finder.ReplaceAsync(ended, Offset, End), ended.Peer);
     }
 
     /// <summary>Replaces a slow source by another node, or leaves it for upstream.</summary>
@@ -178,7 +172,12 @@ internal sealed class BlobFetch : IDisposable
         _ = _parent?.PollAsync();
         Refresh(body);
         var isSlow = _lost > TransferTiming.Tick && _services.Policy.ShouldSwitch(_state, body.IsGrowing);
-        if (isSlow && body is not SplitBody && await _finder.FindFasterAsync(body, Offset, End) is { } faster)
+        if (_context.IsNeeded(Offset) && _finder.ShouldLeaveZoneOf(body.Peer))
+        {
+            body.Dispose();
+            Take(await _finder.FindInZoneAsync(Offset, End), body.Peer);
+        }
+        else if (isSlow && !body.IsSplit && await _finder.FindFasterAsync(body, Offset, End) is { } faster)
         {
             body.Dispose();
             Take(faster, body.Peer);
@@ -217,7 +216,7 @@ internal sealed class BlobFetch : IDisposable
     private void Refresh(BodyStream body)
     {
         _context.Session?.KeepAlive();
-        _state = _context.State;
+        (_state, _isInOtherZone) = (_context.State, _context.IsInOtherZone(body.Peer));
         _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
     }
 
@@ -232,7 +231,8 @@ internal sealed class BlobFetch : IDisposable
             return;
         }
 
-        (_body, _parent, _lost) = (body, body.IsGrowing ? new ParentMonitor(_context, body) : null, TimeSpan.Zero);
+        _body = _maySplit && !body.IsGrowing && End - Offset >= SplitBody.MinLength ? new SplitBody(_context, body) : body;
+        (_parent, _lost) = (body.IsGrowing ? new ParentMonitor(_context, body) : null, TimeSpan.Zero);
         (_sample, _reviewedAt) = ((_context.Now, Offset, _context.Pull.ColdBytes), _context.Now);
         Refresh(body);
         if (body.Peer != before)

@@ -20,13 +20,13 @@ internal class BodyStream(PeerAnswer answer) : IDisposable
     public bool IsGrowing => answer.Path.Count > 0;
 
     /// <summary>The reason why the last read returned no byte.</summary>
-    public string Failure { get; protected set; } = "the connection ended early";
+    public string Failure { get; private set; } = "the connection ended early";
 
     /// <summary>True if the peer closed the connection, and did not just fall silent.</summary>
     public bool WasClosed { get; protected set; }
 
-    /// <summary>The node to continue with, if this body ended on purpose.</summary>
-    public virtual Peer? Successor => null;
+    /// <summary>True while several nodes send it.</summary>
+    public virtual bool IsSplit => false;
 
     /// <summary>Reads the next bytes. Returns zero if the peer ended, failed or stalled.</summary>
     /// <param name="buffer">The destination.</param>

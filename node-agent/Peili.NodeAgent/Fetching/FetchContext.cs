@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
@@ -37,6 +38,11 @@ internal sealed class FetchContext(FetchServices services, MirrorRequest request
     public long Now => services.Time.GetTimestamp();
 
     public TimeSpan Since(long timestamp) => services.Time.GetElapsedTime(timestamp);
+
+    public bool IsInOtherZone(Peer peer) => services.Overlay.Node?.IsInOtherZone(peer.Name) == true;
+
+    /// <summary>Returns true for a peer in another zone, while the link there is slower than upstream.</summary>
+    public bool IsBehindSlowLink(Peer peer) => services.Pulls.OtherZones.IsSlow && State.StaysInZone && IsInOtherZone(peer);
 
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public bool IsNeeded(long offset) =>

@@ -86,7 +86,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             AnnouncedKeys.Of(session.Digest), _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
-            InZoneOnly = _services.Policy.ShouldStayInZone(context.State),
+            InZoneOnly = context.State.StaysInZone,
         };
         var grant = await overlay.AskRoleAsync(request, TransferTiming.OutageTimeout, CancellationToken.None);
         if (!grant.IsPending)
@@ -102,8 +102,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private async ValueTask<Opening> OpenSmallAsync(ByteRange? range)
     {
         var start = context.Now;
-        var holders = _services.Opener.Rank(session.Candidates.Select(name => _named[name]).Where(IsUsable), context.Content);
-        session.IsGateway = holders is [var nearest, ..] && overlay.IsInOtherZone(nearest.Name);
+        var usable = session.Candidates.Select(name => _named[name]).Where(peer => IsUsable(peer) && !context.IsBehindSlowLink(peer));
+        var holders = _services.Opener.Rank(usable, context.Content);
+        session.IsGateway = holders is [var nearest, ..] && context.IsInOtherZone(nearest);
         var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
         context.Pull.AddDelay(start);
         context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;
@@ -123,7 +124,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         _awaited = null;
         while (search.Next() is { } name && !context.Request.IsAbandoned)
         {
-            if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name))
+            if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name) || context.IsBehindSlowLink(peer))
             {
                 continue;
             }

@@ -111,11 +111,12 @@ internal sealed partial class PeerOpener(
         var timeout = FetchPolicy.WithRoundTrips(request.Timeout + (request.Relay?.Wait ?? default), locator.RoundTripOf(peer).Timeout);
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var digest = request.Content.Digest ?? default;
+        var (digest, start) = (request.Content.Digest ?? default, time.GetTimestamp());
         _streams.Begin(digest, peer);
         var answer = await client.SendAsync(
             request.Method, peer, request.Content, request.Range, either.Token, request.Relay, TransferTiming.Attempt,
             request.Architecture);
+        answer.AskedAt = start;
         answer.OnEnd(() => _streams.End(digest, peer));
         return (answer, timeout);
     }

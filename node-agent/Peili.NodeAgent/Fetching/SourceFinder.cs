@@ -64,15 +64,20 @@ internal sealed class SourceFinder(FetchContext context)
         var start = context.Now;
         _services.Health.ReportSlow(slow.Peer);
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
-        if (IsInOtherZone(slow.Peer) && context.State.Upstream == UpstreamCondition.Up)
-        {
-            _services.Pulls.ReportSlowZone();
-            holders = [.. holders.Where(peer => !IsInOtherZone(peer))];
-        }
-
-        var opening = await OpenAsync([.. holders.Where(peer => !_services.Health.IsSlow(peer))], new ByteRange(offset, end - 1));
+        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && !context.IsBehindSlowLink(peer))];
+        var opening = await OpenAsync(others, new ByteRange(offset, end - 1));
         context.Pull.AddDelay(start);
         return Accept(opening).Body;
+    }
+
+    /// <summary>Returns true if a source is behind a slow link, and a tracker can choose one node of this zone to replace it.</summary>
+    public bool ShouldLeaveZoneOf(Peer source) => _parents is not null && context.IsBehindSlowLink(source);
+
+    /// <summary>Returns a source in this zone; null if this node is to continue upstream.</summary>
+    public async ValueTask<BodyStream?> FindInZoneAsync(long offset, long end)
+    {
+        context.Reason = UpstreamReason.PeersTooSlow;
+        return (await SearchAsync(new ByteRange(offset, end - 1), lastResort: null, mayYield: false)).Body;
     }
 
     /// <summary>Asks a tracker whether this node may leave a slow origin for upstream.</summary>
@@ -151,9 +156,9 @@ internal sealed class SourceFinder(FetchContext context)
             // A tracker that has just returned from a partition can have outdated records.
             found = [.. found.Union(_services.Opener.Rank(context.Pull.FirstHolder, context.Content))];
         }
-        else if (_parents is not null && _services.Policy.ShouldStayInZone(context.State) && found.Any(IsInOtherZone))
+        else if (found.Any(ShouldLeaveZoneOf))
         {
-            (found, context.Reason) = ([.. found.Where(peer => !IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
+            (found, context.Reason) = ([.. found.Where(peer => !context.IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
         }
 
         List<Peer> holders = [.. found.Where(peer => peer != lastResort && (upstream != UpstreamCondition.Up || !HasFailed(peer)))];
@@ -168,20 +173,32 @@ internal sealed class SourceFinder(FetchContext context)
         return (opening, !mayRetry || (_attempts = Math.Min(_attempts + 1, MaxAttempts)) == MaxAttempts);
     }
 
-    private bool IsInOtherZone(Peer peer) => _services.Overlay.Node?.IsInOtherZone(peer.Name) == true;
-
     private bool HasFailed(Peer peer) => context.Content.Digest is { } digest && _services.Health.HasFailed(peer, digest);
 
     private ValueTask<Opening> OpenAsync(List<Peer> holders, ByteRange? range) =>
         holders.Count == 0 ? default : _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
 
+    /// <summary>Records the result of a search. A download that other nodes want saves upstream a request, as a source does.</summary>
     private Opening Accept(Opening opening)
     {
-        if (opening.Body is { } body)
+        var state = context.State;
+        var credit = context.IsPiece || (opening.Body is null && !_services.Sessions.IsShared) ? default
+            : FetchPolicy.EstimateRequestTime(state);
+        context.Pull.AddDelay(context.Now, credit * state.Pulls);
+        if (opening.Body is not { } body)
         {
-            context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
-            context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
-            context.Pull.AddDelay(context.Now, context.IsPiece ? default : FetchPolicy.EstimateRequestTime(context.State));
+            return opening;
+        }
+
+        context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
+        context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
+        if (context.IsInOtherZone(body.Peer))
+        {
+            _services.Pulls.OtherZones.Add(body.IsGrowing ? context.Now : body.Answer.AskedAt, credit);
+        }
+        else
+        {
+            _services.Pulls.OtherZones.Adopt(body.Answer.ZoneDelay);
         }
 
         return opening;

@@ -1,46 +1,55 @@
+using Peili.NodeAgent.Common;
+
 namespace Peili.NodeAgent.Fetching;
 
-/// <summary>How many streams are worth having for one blob: twice as many as before, as long as that adds speed.</summary>
-/// <param name="rate">What one gives, in bytes a second.</param>
+/// <summary>Decides how many streams fetch one blob, without I/O: the number doubles as long as that adds speed.</summary>
+/// <param name="rate">Bytes a second that one stream gave.</param>
 internal sealed class StreamCount(double rate)
 {
-    /// <summary>As many as a link of 25 Gbit/s takes of flows that a cloud holds to 5, and some that are slower.</summary>
-    public const int Most = 8;
+    /// <summary>Enough for a link of 25 Gbit/s in a cloud that limits each flow to 5.</summary>
+    public const int Max = 8;
 
-    /// <summary>Less is what rates differ by anyway.</summary>
-    private const double Gain = 1.2;
+    /// <summary>Rates vary by less than this factor anyway.</summary>
+    private const double MinGain = 1.2;
+
+    /// <summary>Rebalancing intervals that new streams get to reach their rate, and that the rate is then measured for.</summary>
+    private const int WarmUpIntervals = 3;
+    private const int SampleIntervals = 7;
+
+    /// <summary>Intervals until more streams are tried again, and the same while a known holder has no stream.</summary>
+    private const int RetryIntervals = 100;
+    private const int UnusedRetryIntervals = 20;
 
     private double _rate = rate;
+    private bool _isSettled;
+    private TimeSpan _changedAt;
+    private (TimeSpan At, long Bytes)? _sample;
 
-    /// <summary>How many there should be.</summary>
     public int Value { get; private set; } = 2;
 
-    /// <summary>Whether more were tried in vain, or are not allowed.</summary>
-    public bool IsSettled { get; private set; }
-
-    /// <summary>Takes note of what that many gave.</summary>
-    public void See(double rate)
+    /// <summary>Records the progress of all streams. Returns true if a sample has ended, after which the value may differ.</summary>
+    /// <param name="elapsed">The time since the streams began.</param>
+    /// <param name="bytes">The bytes that they have received.</param>
+    /// <param name="isStarting">True while a stream has not finished a chunk, as during its handshake.</param>
+    /// <param name="hasUnusedHolder">True if a known holder has no stream.</param>
+    public bool Measure(TimeSpan elapsed, long bytes, bool isStarting, bool hasUnusedHolder)
     {
-        if (IsSettled)
+        if (_sample is not { } sample)
         {
-            _rate = rate;
+            var warmUp = (WarmUpIntervals * TransferTiming.RebalanceInterval) + (isStarting ? TransferTiming.Heartbeat : default);
+            _sample = elapsed - _changedAt >= warmUp ? (elapsed, bytes) : null;
+            return false;
         }
-        else if (rate < _rate * Gain)
-        {
-            (Value, IsSettled) = (Value / 2, true);
-        }
-        else
-        {
-            (_rate, Value, IsSettled) = (rate, Math.Min(Value * 2, Most), Value == Most);
-        }
-    }
 
-    /// <summary>Tries more once again: others may have the blob by now.</summary>
-    public void Retry()
-    {
-        if (Value < Most)
+        var intervals = !_isSettled ? SampleIntervals : hasUnusedHolder ? UnusedRetryIntervals : RetryIntervals;
+        if (elapsed - sample.At < intervals * TransferTiming.RebalanceInterval)
         {
-            (Value, IsSettled) = (Value * 2, false);
+            return false;
         }
+
+        var measured = (bytes - sample.Bytes) / (elapsed - sample.At).TotalSeconds;
+        (Value, _isSettled) = !_isSettled && measured < MinGain * _rate ? (Value / 2, true) : (Math.Min(2 * Value, Max), Value == Max);
+        (_rate, _changedAt, _sample) = (measured, elapsed, null);
+        return true;
     }
 }

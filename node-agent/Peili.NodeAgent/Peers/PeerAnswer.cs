@@ -46,6 +46,12 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>The bytes that a peer has of a blob, if it refused the request; 0 if it did not report them.</summary>
     public long Received { get; private init; }
 
+    /// <summary>The time that the peer's zone has lost to other zones.</summary>
+    public TimeSpan ZoneDelay { get; private init; }
+
+    /// <summary>The timestamp at which the request was sent.</summary>
+    public long AskedAt { get; set; }
+
     public static PeerAnswer Of(Peer peer, PeerOutcome outcome, string? reason = null) => new(peer, outcome, reason);
 
     /// <summary>Reads status and headers. Takes the response over, and disposes it unless the outcome is <see cref="PeerOutcome.Found"/>.</summary>
@@ -104,6 +110,7 @@ internal sealed class PeerAnswer : IDisposable
             _response = response,
             TotalLength = totalLength,
             Offset = offset,
+            ZoneDelay = RelayHeaders.ReadZoneDelay(response),
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",

@@ -14,11 +14,18 @@ internal static class RelayHeaders
     /// <summary>The bytes that the parent has so far; together with status 503. Agents before 0.3.0 do not send it.</summary>
     private const string Received = "X-Peili-Received";
 
+    /// <summary>The milliseconds that the sender's zone has lost to other zones. Agents before 0.3.0 do not send it.</summary>
+    private const string ZoneDelay = "X-Peili-Zone-Delay";
+
     private const int MostNames = 32;
 
-    public static long ReadReceived(HttpResponseMessage response) =>
-        response.Headers.TryGetValues(Received, out var values)
-        && long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : 0;
+    public static long ReadReceived(HttpResponseMessage response) => ReadNumber(response, Received);
+
+    public static TimeSpan ReadZoneDelay(HttpResponseMessage response) =>
+        TimeSpan.FromMilliseconds(Math.Min(ReadNumber(response, ZoneDelay), int.MaxValue));
+
+    public static void WriteZoneDelay(HttpResponse response, TimeSpan delay) =>
+        response.Headers[ZoneDelay] = delay > TimeSpan.Zero ? delay.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture) : null;
 
     public static void WriteReceived(HttpResponse response, long bytes) =>
         response.Headers[Received] = bytes.ToString(CultureInfo.InvariantCulture);
@@ -29,4 +36,8 @@ internal static class RelayHeaders
 
     /// <summary>Writes node names.</summary>
     public static void WriteNames(HttpResponse response, string header, IEnumerable<string> names) => response.Headers[header] = string.Join(' ', names);
+
+    private static long ReadNumber(HttpResponseMessage response, string header) =>
+        response.Headers.TryGetValues(header, out var values)
+        && long.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

@@ -10,6 +10,9 @@ namespace Peili.NodeAgent.Pulls;
 /// <remarks><c>isRelay</c> is true for a source that may still be downloading the blob itself.</remarks>
 internal sealed class FetchPolicy(RelayOptions options)
 {
+    /// <summary>The share of a pull's budget after which a slow source is replaced.</summary>
+    public const double SwitchShare = 0.35;
+
     /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
     private const double DefaultUpstreamRate = 8e6;
 
@@ -36,9 +39,9 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="depth">The number of nodes that the bytes come through.</param>
     public static TimeSpan OriginSampleTime(int depth) => TransferTiming.OutageTimeout * (depth > 1 ? 3 : 1);
 
-    /// <summary>Returns the time that upstream would have taken for one of the pull's concurrent requests.</summary>
+    /// <summary>Returns the time that upstream would have taken for one of this node's concurrent requests.</summary>
     public static TimeSpan EstimateRequestTime(in PullState pull) =>
-        Max(pull.UpstreamLatency, TransferTiming.MinUpstreamLatency) / Math.Max(1, pull.Requests);
+        Max(pull.UpstreamLatency, TransferTiming.MinUpstreamLatency) / Math.Max(1, pull.Requests) / pull.Pulls;
 
     /// <summary>Returns the time that upstream would have taken for some bytes. Nodes that fetch a blob together would share it.</summary>
     public TimeSpan EstimateUpstreamTime(in PullState pull, long bytes, bool isRelay)
@@ -65,14 +68,7 @@ internal sealed class FetchPolicy(RelayOptions options)
         : TransferTiming.OutageTimeout;
 
     /// <summary>Returns true if a slow source should be replaced by another node.</summary>
-    public bool ShouldSwitch(in PullState pull, bool isRelay) => Remaining(pull, 0.35, isRelay) < TimeSpan.Zero;
-
-    /// <summary>
-    /// Returns true if further blobs should come from this zone or from upstream. One node of the zone then downloads each, while there
-    /// is still time to agree on which.
-    /// </summary>
-    public bool ShouldStayInZone(in PullState pull) =>
-        pull.Upstream == UpstreamCondition.Up && (pull.AreOtherZonesSlow || ShouldSwitch(pull, isRelay: false));
+    public bool ShouldSwitch(in PullState pull, bool isRelay) => Remaining(pull, SwitchShare, isRelay) < TimeSpan.Zero;
 
     /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
     public bool ShouldLeave(in PullState pull, bool isRelay) =>

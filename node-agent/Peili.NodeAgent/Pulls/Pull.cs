@@ -41,8 +41,10 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>The bytes that come from upstream, to this node or through others.</summary>
     public long ColdBytes => _bytes[TransferSource.None] + _bytes[TransferSource.Relay];
 
+    public bool HasRequests => Volatile.Read(ref _requests) > 0;
+
     /// <summary>The time since its last request or download ended.</summary>
-    public TimeSpan Idle => Volatile.Read(ref _requests) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _activeAt));
+    public TimeSpan Idle => HasRequests ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _activeAt));
 
     public void BeginRequest(bool isDownload)
     {

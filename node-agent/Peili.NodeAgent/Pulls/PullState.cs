@@ -27,8 +27,11 @@ internal readonly record struct PullState(UpstreamCondition Upstream)
     /// <summary>The time that the registry took for a small blob; zero if unknown.</summary>
     public TimeSpan UpstreamLatency { get; init; }
 
-    /// <summary>True if a peer in another zone has just been too slow for any pull of this node.</summary>
-    public bool AreOtherZonesSlow { get; init; }
+    /// <summary>True if blobs should come from this zone or from upstream, because the link to other zones is slower.</summary>
+    public bool StaysInZone { get; init; }
+
+    /// <summary>The pulls of this node that have open requests, at least 1. They would share upstream.</summary>
+    public int Pulls { get; init; } = 1;
 
     /// <summary>The pull's open requests.</summary>
     public int Requests { get; init; }

@@ -17,9 +17,10 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
     private readonly Dictionary<(string?, string), Pull> _latest = [];
     private readonly HashSet<Pull> _running = [];
     private readonly Queue<PullReport> _finished = [];
-    private long _slowZoneAt = long.MinValue;
 
     public UpstreamRates Rates { get; } = new();
+
+    public ZoneLink OtherZones { get; } = new(time);
 
     /// <summary>Begins a pull when a client resolves a name. containerd resolves it at several of the agent's hosts in turn.</summary>
     public void Begin(ContentRequest resolution, bool isRetry)
@@ -61,13 +62,10 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
         {
             UpstreamRate = Rates.Of(registry),
             UpstreamLatency = Rates.LatencyOf(registry),
-            AreOtherZonesSlow = Volatile.Read(ref _slowZoneAt) is not long.MinValue and var at
-                && time.GetElapsedTime(at) < TransferTiming.Attempt,
+            StaysInZone = upstream == UpstreamCondition.Up && OtherZones.IsSlow,
+            Pulls = Math.Max(1, CountBusy()),
         };
     }
-
-    /// <summary>Records that a peer in another zone is slow. All pulls share that link, and from containerd 2.1 on their slots.</summary>
-    public void ReportSlowZone() => Volatile.Write(ref _slowZoneAt, time.GetTimestamp());
 
     /// <summary>Returns the pulls that downloaded something, the newest first.</summary>
     public IReadOnlyList<PullReport> List()
@@ -116,6 +114,14 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
     }
 
     private static (string?, string) KeyOf(ContentRequest content) => (content.Registry, content.Path.Repository);
+
+    private int CountBusy()
+    {
+        lock (_lock)
+        {
+            return _running.Count(pull => pull.HasRequests);
+        }
+    }
 
     private Pull Add(Pull pull, ContentRequest content)
     {

@@ -31,6 +31,7 @@ internal sealed partial class RegistryEndpoint(
     PulledManifests pulled,
     KeptLayers kept,
     BlobSessions sessions,
+    PullTable pulls,
     TransferStatistics statistics,
     RequestCounters requests,
     ProbeLog probes,
@@ -196,6 +197,7 @@ internal sealed partial class RegistryEndpoint(
         {
             kept.Touch(digest);
             sessions.OnPeerRequest(digest);
+            RelayHeaders.WriteZoneDelay(request.Response, pulls.OtherZones.Delay);
             if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
             {
                 return await relayServer.AnswerAsync(request, digest, question);

@@ -10,7 +10,7 @@ public sealed class ManySourcesTests(Nodes nodes)
 {
     private const int BytesPerSecond = 40_000_000;
 
-    private static readonly Lazy<TestBlob> s_blob = new(() => TestBlob.Random((int)Splitter.Least + (32 * 1024 * 1024)));
+    private static readonly Lazy<TestBlob> s_blob = new(() => TestBlob.Random((int)SplitBody.MinLength + (32 * 1024 * 1024)));
 
     private readonly TestBlob _blob = s_blob.Value;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
@@ -44,18 +43,22 @@ public sealed class PullTableTests : IDisposable
     }
 
     [Fact]
-    public void A_slow_zone_keeps_all_pulls_in_their_own_zone_for_a_while_unless_upstream_is_down()
+    public void Only_pulls_with_open_requests_share_upstream()
     {
-        var (policy, pull) = (new FetchPolicy(new RelayOptions()), Begin("other:1"));
-        bool StaysInZone(UpstreamCondition upstream) => policy.ShouldStayInZone(_pulls.StateOf(pull) with { Upstream = upstream });
-        StaysInZone(UpstreamCondition.Up).ShouldBeFalse();
+        var (pull, other) = (Begin("one:1"), Begin("two:1"));
+        _pulls.StateOf(pull).Pulls.ShouldBe(2);
 
-        _pulls.ReportSlowZone();
+        other.EndRequest();
 
-        StaysInZone(UpstreamCondition.Up).ShouldBeTrue();
-        StaysInZone(UpstreamCondition.Down).ShouldBeFalse();
-        _time.Advance(TransferTiming.Attempt);
-        StaysInZone(UpstreamCondition.Up).ShouldBeFalse();
+        _pulls.StateOf(pull).Pulls.ShouldBe(1);
+    }
+
+    [Fact]
+    public void A_slow_link_is_not_left_for_a_registry_that_has_not_responded()
+    {
+        _pulls.OtherZones.Adopt(TransferTiming.MaxDelay);
+
+        _pulls.StateOf(Begin("app:1")).StaysInZone.ShouldBeFalse();
     }
 
     [Fact]

@@ -1,0 +1,59 @@
+using Peili.NodeAgent.Common;
+
+namespace Peili.NodeAgent.Pulls;
+
+/// <summary>
+/// Decides whether the link to other zones is slower than upstream, without I/O. All pulls and all nodes of a zone share that link, and
+/// each blob may cross it to another node. So the time lost there is summed over all pulls, and passed on with the blobs. Thread-safe.
+/// </summary>
+internal sealed class ZoneLink(TimeProvider time)
+{
+    /// <summary>The lost time shrinks by this share of the time that passes, which is what a long pull may lose.</summary>
+    private const double Decay = 0.1;
+
+    private readonly Lock _lock = new();
+    private long _countedUntil;
+    private (TimeSpan Value, long At) _delay;
+
+    /// <summary>The time lost against upstream.</summary>
+    public TimeSpan Delay
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return TimeSpan.FromTicks(Math.Max(0, (_delay.Value - (Decay * time.GetElapsedTime(_delay.At))).Ticks));
+            }
+        }
+    }
+
+    public bool IsSlow => Delay > Threshold;
+
+    private static TimeSpan Threshold => FetchPolicy.SwitchShare * TransferTiming.MaxDelay;
+
+    /// <summary>From here the delay takes the time of one attempt to fall to the threshold.</summary>
+    private static TimeSpan Ceiling => Threshold + (Decay * TransferTiming.Attempt);
+
+    /// <summary>Records a wait for another zone that ends now. Waits that overlap count once.</summary>
+    /// <param name="since">The timestamp at which it began.</param>
+    /// <param name="credit">The time that upstream would have taken for what arrived.</param>
+    public void Add(long since, TimeSpan credit)
+    {
+        lock (_lock)
+        {
+            var (before, from) = (Delay, Math.Max(_countedUntil, since));
+            _countedUntil = time.GetTimestamp();
+            var after = before + time.GetElapsedTime(from, _countedUntil) - credit;
+            _delay = (after > (before > Threshold ? Ceiling : Threshold) ? Ceiling : after, _countedUntil);
+        }
+    }
+
+    /// <summary>Takes over the delay that a node of this zone reports, if it is higher.</summary>
+    public void Adopt(TimeSpan delay)
+    {
+        lock (_lock)
+        {
+            _delay = delay > Delay ? (delay < Ceiling ? delay : Ceiling, time.GetTimestamp()) : _delay;
+        }
+    }
+}
