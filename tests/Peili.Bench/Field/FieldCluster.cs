@@ -92,6 +92,25 @@ internal sealed class FieldCluster(Cluster cluster, WideAreaNetwork links, Certi
         return (with with { Count = with.Count + seeding.Errors.Count, Errors = [.. seeding.Errors, .. with.Errors] }, without);
     }
 
+    /// <summary>Returns a line for each agent with its records of the last row, which explain a missed target.</summary>
+    public async Task<List<string>> DescribePullsAsync(FieldRow row, CancellationToken cancellationToken)
+    {
+        List<string> lines = [];
+        foreach (var node in _withAgents.Where(node => node.Agent.IsRunning))
+        {
+            var pulls = (await node.Agent.ReadAsync("/status", cancellationToken)).GetProperty("pulls").EnumerateArray().Take(row.Images);
+            double Max(string name) => pulls.Select(pull => pull.GetProperty(name).GetDouble()).DefaultIfEmpty().Max();
+            var reasons = pulls.SelectMany(pull => pull.GetProperty("upstreamReasons").EnumerateObject())
+                .GroupBy(reason => reason.Name, reason => reason.Value.GetInt32()).Select(reason => $"{reason.Key}: {reason.Sum()}");
+            lines.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {node.Name}: {Max("seconds"):0.0} s, waited {Max("waitedSeconds"):0.0} s, lost {Max("lostSeconds"):0.0} s; "
+                + $"blobs from upstream: {string.Join(", ", reasons)}"));
+        }
+
+        return lines;
+    }
+
     private async Task<FieldPulls> PullAsync(ClusterNode[] nodes, List<PushedImage> images, CancellationToken cancellationToken)
     {
         await cluster.Upstream.ForgetRequestsAsync(cancellationToken);

@@ -50,6 +50,11 @@ internal static class FieldCommand
                 string[] ours = Describe(with), theirs = Describe(without);
                 screen.Step($"{row.Name}: {string.Join(", ", ours)}; without agents {string.Join(", ", theirs)}");
                 with.Errors.Take(3).ToList().ForEach(screen.Verbatim);
+                if (row.Judge(with, without).Any(figure => figure.Target?.IsMetBy(figure.Value) == false))
+                {
+                    (await field.DescribePullsAsync(row, cancellationToken)).ForEach(screen.Verbatim);
+                }
+
                 table.AddRow(row.Name, ours[0], theirs[0], ours[1], theirs[1], ours[2], theirs[2]);
                 figures.AddRange(row.Judge(with, without));
             }
