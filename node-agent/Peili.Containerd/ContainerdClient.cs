@@ -237,6 +237,20 @@ public sealed class ContainerdClient : IDisposable
         }
     }
 
+    /// <summary>Returns true if containerd has an ingest of this name.</summary>
+    public async Task<bool> HasIngestAsync(string reference, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await _content.StatusAsync(new StatusRequest { Ref = reference }, Options(s_callTimeout, cancellationToken));
+            return true;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return false;
+        }
+    }
+
     /// <summary>
     /// Subscribes to events. When the task completes the subscription stands: what happens from then on is in it. Events are never
     /// repeated, so whoever needs the whole state lists after this.

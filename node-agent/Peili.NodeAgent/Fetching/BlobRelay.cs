@@ -73,7 +73,7 @@ internal sealed partial class BlobRelay(
     private async ValueTask<bool> HasUpstreamJustFailedAsync(FetchContext context) =>
         context is { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
         && (session.IsOrigin || !(state.SinceUpstreamBytes < TransferTiming.Tick))
-        && !await registries.ConfirmUpAsync(registry, context.Content.Path, context.Aborted);
+        && !await registries.ConfirmUpAsync(registry, context.Content.Path, isSuspect: session.IsOrigin, context.Aborted);
 
     /// <summary>Returns the outcome, and the offset at which the response ended if it has a body.</summary>
     private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(FetchContext context)

@@ -27,8 +27,10 @@ internal sealed partial class ContainerdProbe(
 
     private const string CriNamespace = "k8s.io";
 
+    private const string UnknownType = "unknown";
+
     /// <summary>containerd names an ingest after the media type of the response.</summary>
-    private static readonly string[] s_ingestPrefixes = ["manifest", "index", "unknown"];
+    private static readonly string[] s_ingestPrefixes = ["manifest", "index", UnknownType];
 
     private readonly ConcurrentDictionary<string, ProbePull> _pulls = new(StringComparer.Ordinal);
     private readonly Lazy<CriClient> _cri = new(() => new CriClient(options.ContainerdSocket));
@@ -89,7 +91,10 @@ internal sealed partial class ContainerdProbe(
 
         var marker = MarkerPrefix + RandomNumberGenerator.GetHexString(Digest.TextLength - MarkerPrefix.Length, lowercase: true);
         var repository = request.Path is { } path ? request.Host.RepositoryOf(path) : BaseRepository;
-        var pull = _pulls[marker] = new ProbePull(request.Host.AsSecured().UrlOf(request.Path, request.Registry), onSent);
+        var pull = _pulls[marker] = new ProbePull(request.Host.AsSecured().UrlOf(request.Path, request.Registry), onSent)
+        {
+            IsForBlob = request.Path?.Kind == Protocol.ContentKind.Blob,
+        };
         try
         {
             var answer = await PullAsync($"{folder?.Registry ?? request.Registry}/{repository}@{marker}", marker, pull, cancellationToken);
@@ -125,7 +130,7 @@ internal sealed partial class ContainerdProbe(
         try
         {
             var call = _cri.Value.PullImageAsync(reference, ending.Token);
-            await Task.WhenAny(call, pull.Resolved);
+            await Task.WhenAny(call, pull.Resolved, WatchIngestAsync(marker, pull, ending.Token));
             await ending.CancelAsync();
             await call;
         }
@@ -145,6 +150,36 @@ internal sealed partial class ContainerdProbe(
         }
 
         return answer;
+    }
+
+    /// <summary>
+    /// From 2.1 on, containerd comes back only when one of its download slots is free, and their holders may be waiting for this probe.
+    /// The ingest that it opens before shows the same success, with less detail about the media type.
+    /// </summary>
+    private async Task WatchIngestAsync(string marker, ProbePull pull, CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(ProbeTiming.IngestPoll, cancellationToken);
+                foreach (var prefix in pull.WasRedirected ? s_ingestPrefixes : [])
+                {
+                    if (await containerd.HasIngestAsync($"{prefix}-{marker}", cancellationToken))
+                    {
+                        await Task.Delay(pull.IsForBlob ? TimeSpan.Zero : ProbeTiming.Prompt / 2, cancellationToken);
+                        pull.Accept(isManifest: prefix != UnknownType);
+                        return;
+                    }
+                }
+            }
+        }
+        catch (Exception exception) when (exception is RpcException or ObjectDisposedException)
+        {
+            // The pull itself still decides, and reports a containerd that has gone.
+            LogError(pull.Url, exception.Message);
+            await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
+        }
     }
 
     private ProbeFolder? TryCreateFolder(UpstreamHost host)

@@ -23,6 +23,12 @@ internal sealed class ProbePull(string url, Action onSent)
     /// <summary>Completes if the host accepts the HEAD request.</summary>
     public Task<HostAnswer> Resolved => _resolved.Task;
 
+    /// <summary>True if the media type of the host's response does not matter.</summary>
+    public bool IsForBlob { get; init; }
+
+    /// <summary>Records that containerd has accepted the host's response, but has not asked for the content yet.</summary>
+    public void Accept(bool isManifest) => _resolved.TrySetResult(Found(isManifest));
+
     /// <summary>Answers one of containerd's requests.</summary>
     public async Task HandleAsync(HttpContext http)
     {
@@ -55,6 +61,8 @@ internal sealed class ProbePull(string url, Action onSent)
         var isManifest = !Referrals.IsResolution(request) && MediaTypes.IsManifest(type) && type != MediaTypes.DockerManifestV1Signed;
         return RegistryClient.IsHtml(type)
             ? new HostAnswer(HostOutcome.NotARegistry, $"{url}: a web page")
-            : new HostAnswer(HostOutcome.Found, url) { MayBePage = !isManifest };
+            : Found(isManifest);
     }
+
+    private HostAnswer Found(bool isManifest) => new(HostOutcome.Found, url) { MayBePage = !isManifest };
 }

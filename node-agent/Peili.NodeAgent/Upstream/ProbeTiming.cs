@@ -14,6 +14,9 @@ internal static class ProbeTiming
     /// <summary>The time in which a healthy host responds. Later pulls of an outage wait this long.</summary>
     public static readonly TimeSpan Prompt = TimeSpan.FromSeconds(1);
 
+    /// <summary>Interval at which a probe looks for its ingest: about one round trip to a registry.</summary>
+    public static readonly TimeSpan IngestPoll = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Lifetime of a result for the same request. One pull asks several times.</summary>
     public static readonly TimeSpan ResultLifetime = TimeSpan.FromSeconds(1);
 

@@ -97,10 +97,14 @@ internal sealed partial class RegistryHealth(
     }
 
     /// <summary>Returns true if a registry answers now. For a download that is about to begin, so the probe has no interval.</summary>
-    public async Task<bool> ConfirmUpAsync(string registry, RegistryPath path, CancellationToken cancellationToken)
+    /// <param name="registry">The registry.</param>
+    /// <param name="path">The content.</param>
+    /// <param name="isSuspect">True if containerd may just have failed to get it, so that no earlier result counts.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the probe.</param>
+    public async Task<bool> ConfirmUpAsync(string registry, RegistryPath path, bool isSuspect, CancellationToken cancellationToken)
     {
         var state = StateOf(registry);
-        var probe = state.RequestExtra(path, out var isNew);
+        var probe = state.RequestExtra(path, mayReuse: !isSuspect, out var isNew);
         if (isNew)
         {
             _ = Task.Run(() => RunAsync(state, probe, state.Silence), CancellationToken.None);

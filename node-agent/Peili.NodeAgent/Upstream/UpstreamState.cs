@@ -122,14 +122,16 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
 
     /// <summary>Returns a pending probe, or else a new one that does not count against the interval.</summary>
     /// <param name="path">The content.</param>
+    /// <param name="mayReuse">True if such a probe that has just ended will do, as for the many layers of one image.</param>
     /// <param name="isNew">True if the caller must run the probe.</param>
-    public RegistryProbe RequestExtra(RegistryPath path, out bool isNew)
+    public RegistryProbe RequestExtra(RegistryPath path, bool mayReuse, out bool isNew)
     {
         lock (_lock)
         {
             var now = _neededAt = Now;
             _probes.RemoveAll(probe => now - probe.EndedAt > ProbeTiming.ResultLifetime);
-            var pending = _probes.FindLast(probe => probe.EndedAt is null);
+            var pending = _probes.FindLast(probe => mayReuse && probe is { IsExtra: true, EndedAt: not null })
+                ?? _probes.FindLast(probe => probe.EndedAt is null);
             isNew = pending is null;
             if (isNew)
             {

@@ -59,14 +59,27 @@ public sealed class UpstreamStateTests
     }
 
     [Fact]
+    public void Layers_share_the_probe_before_a_download_but_not_that_of_the_resolution()
+    {
+        Ask(Image(1), s_found);
+        var probe = _state.RequestExtra(Image(1), mayReuse: true, out var isNew);
+        _state.Record(probe, s_found);
+
+        isNew.ShouldBeTrue();
+        _state.RequestExtra(Image(2), mayReuse: true, out _).ShouldBeSameAs(probe);
+        _time.Advance(2 * ProbeTiming.ResultLifetime);
+        _state.RequestExtra(Image(2), mayReuse: true, out _).ShouldNotBeSameAs(probe);
+    }
+
+    [Fact]
     public void Probes_before_downloads_do_not_use_up_the_early_probe()
     {
         Ask(Image(1), s_found);
         for (var download = 0; download < 3; download++)
         {
-            var probe = _state.RequestExtra(Image(1), out var isNew);
+            var probe = _state.RequestExtra(Image(1), mayReuse: false, out var isNew);
             isNew.ShouldBeTrue();
-            _state.RequestExtra(Image(2), out _).ShouldBeSameAs(probe);
+            _state.RequestExtra(Image(2), mayReuse: false, out _).ShouldBeSameAs(probe);
             _state.Record(probe, s_found);
             _state.RecordRegistryAnswer(probe);
         }

@@ -43,6 +43,43 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         RequestsOf(node, registry).Length.ShouldBe(requests, OutageCluster.Describe(node, registry));
     });
 
+    /// <summary>From 2.1 on, all pulls share three download slots. Three downloads that hang take them all.</summary>
+    [Fact]
+    public async Task Healthy_registry_counts_as_up_while_all_download_slots_are_taken()
+    {
+        await Nodes.PrepareAsync();
+        var node = Nodes.WithAgent(ContainerdRelease.V2_1);
+        var (hanging, healthy) = (Nodes.Internet.Add(new Behavior()), Nodes.Internet.Add(new Behavior()));
+        var held = await Nodes.PushHeldAsync(healthy, "team/held", node);
+        hanging.Fault = new Fault(Step.Blob, Failure.RequestHangs);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
+        List<Task> pulls = [];
+        try
+        {
+            for (var index = 0; index < 3; index++)
+            {
+                var image = hanging.Push($"team/app{index}", await Nodes.BuildAsync());
+                pulls.Add(node.Containerd.PullAsync(image.ByTag, OutageCluster.Patience, ending.Token));
+            }
+
+            await OutageCluster.EventuallyAsync(
+                () => Task.FromResult(RequestsOf(node, hanging).Count(request => request is { Method: "GET", IsForManifest: false }) >= 3),
+                () => OutageCluster.Describe(node, hanging));
+            pulls.Add(node.Containerd.PullAsync(held.ByTag, OutageCluster.Patience, ending.Token));
+
+            bool[] states = [];
+            await OutageCluster.EventuallyAsync(
+                async () => (states = await ReadStatesAsync(node, healthy)).Length > 0, () => OutageCluster.Describe(node, healthy));
+            states.ShouldBe([true], OutageCluster.Describe(node, healthy));
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await Task.WhenAll(pulls);
+            hanging.Fault = null;
+        }
+    }
+
     [Fact]
     public Task Failed_registry_is_probed_with_backoff_and_decides_again_after_ten_seconds() => OnEachReleaseAsync(node => Task.WhenAll(
         new[] { Failure.RequestReset, Failure.Status503, Failure.RequestHangs, Failure.BlackHole }.Select(async failure =>
@@ -137,6 +174,13 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
             async () => (left = [.. (await ListLeftoversAsync(node)).Except(before).Except(pulled.SelectMany(names => names))]).Length == 0,
             () => $"these are gone: {string.Join(", ", left)}");
     });
+
+    private static async Task<bool[]> ReadStatesAsync(ClusterNode node, FakeRegistry registry) =>
+    [
+        .. (await node.Agent.ReadAsync("/status", Cancelled)).GetProperty("upstreams").EnumerateArray()
+            .Where(upstream => upstream.GetProperty("registry").GetString() == registry.Name)
+            .Select(upstream => upstream.GetProperty("isUp").GetBoolean()),
+    ];
 
     private static SeenRequest[] RequestsOf(ClusterNode node, FakeRegistry registry) =>
         [.. registry.Requests.Where(request => request.Client.Equals(node.Machine.Address))];
