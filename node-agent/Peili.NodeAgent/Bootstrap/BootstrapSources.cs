@@ -31,8 +31,7 @@ internal sealed partial class BootstrapSources(
         {
             using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             bound.CancelAfter(TransferTiming.OutageTimeout);
-            var answer = await peers.SendAsync(
-                HttpMethod.Get, holder, content, range, bound.Token, handshake: TransferTiming.OutageTimeout);
+            var answer = await peers.SendAsync(HttpMethod.Get, holder, content, range, bound.Token);
             if (answer.Outcome == PeerOutcome.Found)
             {
                 bound.CancelAfter(Timeout.InfiniteTimeSpan);

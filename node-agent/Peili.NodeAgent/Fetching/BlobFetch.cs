@@ -148,13 +148,9 @@ internal sealed class BlobFetch : IDisposable
         else if (_parts.Count < MaxParts)
         {
             _parts.Add(new SentPart(body.Peer, Offset, Offset + read));
-            _contributors.Add(body.Peer);
-        }
-        else
-        {
-            _contributors.Add(body.Peer);
         }
 
+        _contributors.Add(body.Peer);
         (Offset, Peer, Source) = (Offset + read, body.Peer.Name, body.IsGrowing ? TransferSource.Relay : TransferSource.Peer);
         _context.Pull.AddBytes(Source, read);
         _services.Pulls.Rates.AddRelayed(_context.Pull.Registry, read);

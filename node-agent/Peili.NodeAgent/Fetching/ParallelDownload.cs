@@ -51,8 +51,6 @@ internal sealed class ParallelDownload : IDisposable
 
     public long Start { get; }
 
-    public bool HasBytes => Interlocked.Read(ref _received) > 0;
-
     public bool KnowsSeveralHolders => _holders.Count > 1;
 
     /// <summary>The holder that should continue alone, because several were no faster; null if that is not why the bytes ended.</summary>
@@ -90,8 +88,8 @@ internal sealed class ParallelDownload : IDisposable
     /// <summary>Waits for the first chunk. Returns false if no byte has arrived: a second connection can fail on a full link.</summary>
     public async ValueTask<bool> HasBegunAsync()
     {
-        await (HasBytes || HasFailed ? Task.CompletedTask : WaitAsync(_queue.Head!, TransferTiming.Heartbeat));
-        return HasBytes;
+        await (Interlocked.Read(ref _received) > 0 || HasFailed ? Task.CompletedTask : WaitAsync(_queue.Head!, TransferTiming.Heartbeat));
+        return Interlocked.Read(ref _received) > 0;
     }
 
     /// <summary>Starts the missing streams, at holders that have none yet if possible.</summary>

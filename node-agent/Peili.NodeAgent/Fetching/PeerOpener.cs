@@ -114,8 +114,7 @@ internal sealed partial class PeerOpener(
         var (digest, start) = (request.Content.Digest ?? default, time.GetTimestamp());
         _streams.Begin(digest, peer);
         var answer = await client.SendAsync(
-            request.Method, peer, request.Content, request.Range, either.Token, request.Relay, TransferTiming.Attempt,
-            request.Architecture);
+            request.Method, peer, request.Content, request.Range, either.Token, request.Relay, request.Architecture);
         answer.AskedAt = start;
         answer.OnEnd(() => _streams.End(digest, peer));
         return (answer, timeout);

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.Containerd.Unpacking;
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
@@ -71,8 +70,7 @@ internal sealed partial class PeerBlobs(
         {
             using var stall = new CancellationTokenSource(s_stall, time);
             using var opening = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
-            using var answer = await client.SendAsync(
-                HttpMethod.Get, peer, request, range: null, opening.Token, handshake: TransferTiming.Attempt);
+            using var answer = await client.SendAsync(HttpMethod.Get, peer, request, range: null, opening.Token);
             stall.CancelAfter(Timeout.InfiniteTimeSpan);
             if (answer.Outcome != PeerOutcome.Found)
             {

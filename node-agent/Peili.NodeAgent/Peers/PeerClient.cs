@@ -12,13 +12,6 @@ namespace Peili.NodeAgent.Peers;
 /// <summary>Requests to peers over HTTP/1.1. Failures are values here: an unreachable peer is everyday business.</summary>
 internal sealed class PeerClient : IDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>For requests that no pull waits for. TCP and TLS take two round trips, which is 600 ms between continents.</summary>
-    private static readonly TimeSpan BulkHandshakeTimeout = TimeSpan.FromSeconds(5);
-
-    private static readonly HttpRequestOptionsKey<TimeSpan> HandshakeTimeout = new(nameof(HandshakeTimeout));
-
     /// <summary>A handshake costs milliseconds of processor on both sides; the listener of the other side waits longer still.</summary>
     private static readonly TimeSpan IdleConnectionTimeout = TimeSpan.FromSeconds(90);
 
@@ -46,16 +39,14 @@ internal sealed class PeerClient : IDisposable
     /// <param name="range">Part of it; null for all.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <param name="relay">What this node says of itself where a content that is still on its way will do; null where it will not.</param>
-    /// <param name="handshake">How long a new connection under TLS may take, which needs both nodes' processors; null for half a second.</param>
     /// <param name="architecture">
     /// This node's architecture, to get a <see cref="TagVersion"/> with the answer for a tag; null for none.
     /// </param>
     public async ValueTask<PeerAnswer> SendAsync(
         HttpMethod method, Peer peer, ContentRequest content, ByteRange? range, CancellationToken cancellationToken,
-        RelayQuestion? relay = null, TimeSpan? handshake = null, string? architecture = null)
+        RelayQuestion? relay = null, string? architecture = null)
     {
         using var request = new HttpRequestMessage(method, UriOf(peer.Address, content.PathAndQuery)) { Version = HttpVersion.Version11 };
-        request.Options.Set(HandshakeTimeout, handshake ?? ConnectTimeout);
         if (range is { } bytes)
         {
             request.Headers.Range = bytes.First is null ? new RangeHeaderValue(null, bytes.Last) : new RangeHeaderValue(bytes.First, bytes.Last);
@@ -89,7 +80,7 @@ internal sealed class PeerClient : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return PeerAnswer.Of(peer, PeerOutcome.Failed, $"no connection within {ConnectTimeout.TotalMilliseconds:0} ms");
+            return PeerAnswer.Of(peer, PeerOutcome.Failed, $"no connection within {TransferTiming.Attempt.TotalSeconds:0} s");
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
@@ -125,7 +116,6 @@ internal sealed class PeerClient : IDisposable
 
     private async Task<byte[]?> ReadAsync(HttpRequestMessage request, int maxReply, CancellationToken cancellationToken)
     {
-        request.Options.Set(HandshakeTimeout, BulkHandshakeTimeout);
         try
         {
             using var response = await Http.SendAsync(request, cancellationToken);
@@ -165,7 +155,8 @@ internal sealed class PeerClient : IDisposable
         var credentials = _tls?.Credentials;
         var handler = new SocketsHttpHandler
         {
-            ConnectTimeout = _tls is null ? ConnectTimeout : Timeout.InfiniteTimeSpan,
+            // Each caller has a deadline of its own, which follows the round trip.
+            ConnectTimeout = TransferTiming.Attempt,
             PooledConnectionIdleTimeout = IdleConnectionTimeout,
             PooledConnectionLifetime = ConnectionLifetime,
             AllowAutoRedirect = false,
@@ -187,25 +178,16 @@ internal sealed class PeerClient : IDisposable
     private async ValueTask<Stream> ShakeHandsAsync(
         SocketsHttpConnectionContext context, MutualTls tls, CancellationToken cancellationToken)
     {
-        var timeout = context.InitialRequestMessage.Options.TryGetValue(HandshakeTimeout, out var own) ? own : ConnectTimeout;
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bound.CancelAfter(timeout);
-        SslStream? stream = null;
+        var stream = new SslStream(await WideReadStream.ConnectAsync(context, _memory, cancellationToken));
         try
         {
-            stream = new SslStream(await WideReadStream.ConnectAsync(context, _memory, bound.Token));
-            await stream.AuthenticateAsClientAsync(tls.ForClient(), bound.Token);
-            var authenticated = stream;
-            stream = null;
-            return authenticated;
+            await stream.AuthenticateAsClientAsync(tls.ForClient(), cancellationToken);
+            return stream;
         }
-        catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
+        catch
         {
-            throw new IOException($"no connection within {timeout.TotalMilliseconds:0} ms", exception);
-        }
-        finally
-        {
-            stream?.Dispose();
+            await stream.DisposeAsync();
+            throw;
         }
     }
 

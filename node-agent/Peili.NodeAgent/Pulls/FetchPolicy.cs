@@ -20,7 +20,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     private const double MaxExpectedRate = 32e6;
 
     /// <summary>The share of its own time that a long pull may lose beyond the fixed delay. The rest of the fifth is a reserve.</summary>
-    private const double DelayShare = 0.1;
+    public const double DelayShare = 0.1;
 
     /// <summary>A connection, its handshake and a request take three round trips. The fourth covers a lost packet.</summary>
     private const int RoundTripsPerRequest = 4;

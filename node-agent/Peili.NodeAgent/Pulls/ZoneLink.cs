@@ -8,21 +8,18 @@ namespace Peili.NodeAgent.Pulls;
 /// </summary>
 internal sealed class ZoneLink(TimeProvider time)
 {
-    /// <summary>The lost time shrinks by this share of the time that passes, which is what a long pull may lose.</summary>
-    private const double Decay = 0.1;
-
     private readonly Lock _lock = new();
     private long _countedUntil;
     private (TimeSpan Value, long At) _delay;
 
-    /// <summary>The time lost against upstream.</summary>
+    /// <summary>The time lost against upstream. It shrinks by the share of time that a long pull may lose.</summary>
     public TimeSpan Delay
     {
         get
         {
             lock (_lock)
             {
-                return TimeSpan.FromTicks(Math.Max(0, (_delay.Value - (Decay * time.GetElapsedTime(_delay.At))).Ticks));
+                return TimeSpan.FromTicks(Math.Max(0, (_delay.Value - (FetchPolicy.DelayShare * time.GetElapsedTime(_delay.At))).Ticks));
             }
         }
     }
@@ -32,7 +29,7 @@ internal sealed class ZoneLink(TimeProvider time)
     private static TimeSpan Threshold => FetchPolicy.SwitchShare * TransferTiming.MaxDelay;
 
     /// <summary>From here the delay takes the time of one attempt to fall to the threshold.</summary>
-    private static TimeSpan Ceiling => Threshold + (Decay * TransferTiming.Attempt);
+    private static TimeSpan Ceiling => Threshold + (FetchPolicy.DelayShare * TransferTiming.Attempt);
 
     /// <summary>Records a wait for another zone that ends now. Waits that overlap count once.</summary>
     /// <param name="since">The timestamp at which it began.</param>

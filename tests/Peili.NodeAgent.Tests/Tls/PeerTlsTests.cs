@@ -59,17 +59,19 @@ public sealed class PeerTlsTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(null, "no connection within 500 ms")]
-    [InlineData(900, "no connection within 900 ms")]
-    public async Task A_peer_that_does_not_shake_hands_has_as_long_as_the_request_says(int? milliseconds, string reason)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_may_take_as_long_as_its_request_allows(bool isSecure)
     {
-        using var client = new PeerClient(_tls);
+        using var full = await FullListener.StartAsync();
+        using var client = new PeerClient(isSecure ? _tls : null);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         RegistryPath.TryParse("/v2/team/app/manifests/v1", out var path, out _).ShouldBeTrue();
 
         using var answer = await client.SendAsync(
-            HttpMethod.Head, new Peer("busy", Address), new ContentRequest(path, null), null, Cancellation, handshake: milliseconds * TimeSpan.FromMilliseconds(1));
+            HttpMethod.Head, new Peer("far", isSecure ? Address : full.Address), new ContentRequest(path, null), null, deadline.Token);
 
-        (answer.Outcome, answer.Reason).ShouldBe((PeerOutcome.Failed, reason));
+        answer.Outcome.ShouldBe(PeerOutcome.Cancelled);
     }
 
     [Theory]
@@ -84,7 +86,7 @@ public sealed class PeerTlsTests : IAsyncDisposable
         using var own = Own(PeerIdentity.Agent);
         RegistryPath.TryParse("/v2/team/app/blobs/sha256:" + new string('a', 64), out var path, out _).ShouldBeTrue();
         var asking = client.SendAsync(
-            HttpMethod.Get, new Peer("peer", Address), new ContentRequest(path, null), null, Cancellation, handshake: s_patience);
+            HttpMethod.Get, new Peer("peer", Address), new ContentRequest(path, null), null, Cancellation);
         await using var server = await AcceptAsync(own);
         await server.ReadExactlyAsync(new byte[4], Cancellation);
         await server.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n"), Cancellation);

@@ -75,7 +75,8 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         finally
         {
             await ending.CancelAsync();
-            await Task.WhenAll(pulls);
+            await Task.WhenAll(pulls)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             hanging.Fault = null;
         }
     }

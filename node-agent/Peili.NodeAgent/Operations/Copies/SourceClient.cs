@@ -72,7 +72,7 @@ internal sealed class SourceClient(PeerClient client, LocalContent local, LocalT
         try
         {
             using var answer = await client.SendAsync(
-                method, new Peer(source.Node, source.Address!), request, range: null, either.Token, handshake: s_timeout,
+                method, new Peer(source.Node, source.Address!), request, range: null, either.Token,
                 architecture: request.Path.Kind == ContentKind.Manifest ? architecture : null);
             cancellationToken.ThrowIfCancellationRequested();
             return answer.Outcome switch
