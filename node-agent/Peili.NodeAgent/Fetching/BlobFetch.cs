@@ -171,6 +171,7 @@ internal sealed class BlobFetch : IDisposable
         if (_context.IsNeeded(Offset) && _finder.ShouldLeaveZoneOf(body.Peer))
         {
             body.Dispose();
+            _context.Reason = UpstreamReason.PeersTooSlow;
             Take(await _finder.FindInZoneAsync(Offset, End), body.Peer);
         }
         else if (isSlow && !body.IsSplit && await _finder.FindFasterAsync(body, Offset, End) is { } faster)

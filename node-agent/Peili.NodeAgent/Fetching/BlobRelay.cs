@@ -165,6 +165,7 @@ internal sealed partial class BlobRelay(
         if (context.Session is { } session && request.Range?.Last is null)
         {
             session.BecomeOrigin(hasStarted);
+            session.StartsAtOnce = !services.Sessions.RequeuesDownloads || services.Sessions.Count == 1;
             retries.AddMiss(request.Content, session.Digest, context.Pull.IsRetry || context.Reason != UpstreamReason.NotInCluster);
         }
 

@@ -74,11 +74,8 @@ internal sealed class SourceFinder(FetchContext context)
     public bool ShouldLeaveZoneOf(Peer source) => _parents is not null && context.IsBehindSlowLink(source);
 
     /// <summary>Returns a source in this zone; null if this node is to continue upstream.</summary>
-    public async ValueTask<BodyStream?> FindInZoneAsync(long offset, long end)
-    {
-        context.Reason = UpstreamReason.PeersTooSlow;
-        return (await SearchAsync(new ByteRange(offset, end - 1), lastResort: null, mayYield: false)).Body;
-    }
+    public async ValueTask<BodyStream?> FindInZoneAsync(long offset, long end) =>
+        (await SearchAsync(new ByteRange(offset, end - 1), lastResort: null, mayYield: false)).Body;
 
     /// <summary>Asks a tracker whether this node may leave a slow origin for upstream.</summary>
     public async ValueTask<bool> MayEscapeAsync(long offset) => _parents is not null && await _parents.MayEscapeAsync(offset);

@@ -44,6 +44,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The timestamp at which it became an origin.</summary>
     public long OriginAt { get; private set; }
 
+    /// <summary>True if it became an origin while no other blob could be ahead of it in containerd's queue.</summary>
+    public bool StartsAtOnce { get; set; }
+
     /// <summary>True if it became an origin in the middle of a response. containerd asks the agent for the rest first.</summary>
     public bool WasClosedShort { get; private set; }
 

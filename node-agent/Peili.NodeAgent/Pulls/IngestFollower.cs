@@ -134,7 +134,7 @@ internal sealed partial class IngestFollower(
         {
             Report(session, LeasePhase.Released);
         }
-        else if (session.IsSmall && session.Pull?.Registry is { } registry && !sessions.HasQueuedDownload)
+        else if (session is { IsSmall: true, StartsAtOnce: true, Pull.Registry: { } registry })
         {
             pulls.Rates.AddLatency(registry, time.GetElapsedTime(session.OriginAt));
         }
