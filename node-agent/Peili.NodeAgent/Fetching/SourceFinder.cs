@@ -178,9 +178,8 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Records the result of a search. A download that other nodes want saves upstream a request, as a source does.</summary>
     private Opening Accept(Opening opening)
     {
-        var state = context.State;
-        var credit = context.IsPiece || (opening.Body is null && !_services.Sessions.IsShared) ? default
-            : FetchPolicy.EstimateRequestTime(state);
+        var (state, savesRequest) = (context.State, !context.IsPiece && (opening.Body is not null || _services.Sessions.IsShared));
+        var credit = savesRequest ? FetchPolicy.EstimateRequestTime(state) : default;
         context.Pull.AddDelay(context.Now, credit * state.Pulls);
         if (opening.Body is not { } body)
         {

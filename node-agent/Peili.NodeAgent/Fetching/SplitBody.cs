@@ -28,9 +28,8 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     private (long At, long Offset) _sample = (context.Now, first.Answer.Offset);
 
     /// <summary>A holder that has just failed is not given more streams at once.</summary>
-    private TimeSpan _trialDelay = context.Services.Health.HasFailed(first.Peer, context.Content.Digest!.Value)
-        ? TransferTiming.Attempt
-        : TransferTiming.Tick;
+    private TimeSpan _trialDelay =
+        context.Services.Health.HasFailed(first.Peer, context.Content.Digest!.Value) ? TransferTiming.Attempt : TransferTiming.Tick;
 
     public override bool IsSplit => _parallel is not null;
 

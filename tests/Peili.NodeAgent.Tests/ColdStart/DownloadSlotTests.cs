@@ -41,6 +41,25 @@ public sealed class DownloadSlotTests
         (session.Yields, session.IsOrigin).ShouldBe((1, false));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_download_that_may_have_queued_does_not_measure_the_registry(bool hasOther)
+    {
+        var blob = TestBlob.Random(1000);
+        await using var containerd = await ContainerdProcess.StartAsync(release: "2.1");
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "first", []);
+        using var other = hasOther ? ImitatedIngest.Open(agent.Store, 2000) : null;
+        using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
+        ingest.Open();
+        await (other is null ? Task.CompletedTask : agent.BeginSessionAsync(other));
+        var session = await agent.BeginSessionAsync(ingest);
+
+        (await RawClient.GetAsync(agent.Registry, blob.Path, Containerd)).Status.ShouldBe(404);
+
+        (session.IsOrigin, session.StartsAtOnce).ShouldBe((true, !hasOther));
+    }
+
     private static bool Knows(TestAgent agent, string name) =>
         agent.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember(name) is not null;
 }
