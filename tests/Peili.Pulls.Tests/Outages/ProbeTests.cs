@@ -49,6 +49,11 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
     {
         await Nodes.PrepareAsync();
         var node = Nodes.WithAgent(ContainerdRelease.V2_1);
+
+        // The status lists only 16 registries, and this agent has seen those of all earlier tests.
+        await node.Agent.StopAsync(Cancelled);
+        await node.Agent.StartAsync(node.Agent.Options, Cancelled);
+        await Nodes.Cluster.WaitJoinedAsync(Cancelled);
         var (hanging, healthy) = (Nodes.Internet.Add(new Behavior()), Nodes.Internet.Add(new Behavior()));
         var held = await Nodes.PushHeldAsync(healthy, "team/held", node);
         hanging.Fault = new Fault(Step.Blob, Failure.RequestHangs);
