@@ -12,7 +12,7 @@ internal sealed class KeptLayers
     private readonly Dictionary<Digest, HashSet<Digest>> _manifests = [];
     private readonly Dictionary<Digest, LinkedListNode<Layer>> _layers = [];
 
-    /// <summary>The layers on disk, the least recently served first.</summary>
+    /// <summary>The layers, the least recently served first. A pull sets its place, long before its size is known.</summary>
     private readonly LinkedList<Layer> _order = new();
     private long _bytes;
 
@@ -60,7 +60,7 @@ internal sealed class KeptLayers
 
             foreach (var layer in after)
             {
-                (_layers[layer] = _layers.GetValueOrDefault(layer) ?? new(new Layer(layer))).Value.Manifests.Add(manifest);
+                (_layers[layer] = _layers.GetValueOrDefault(layer) ?? _order.AddLast(new Layer(layer))).Value.Manifests.Add(manifest);
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class KeptLayers
         {
             foreach (var layer in _manifests.GetValueOrDefault(blob) ?? [blob])
             {
-                if (_layers.TryGetValue(layer, out var node) && node.List is not null)
+                if (_layers.TryGetValue(layer, out var node))
                 {
                     _order.Remove(node);
                     _order.AddLast(node);
@@ -126,7 +126,7 @@ internal sealed class KeptLayers
             var excess = _bytes - allowance;
             var candidates = _order.Where(layer => !preferred.Contains(layer.Digest))
                 .Concat(_order.Where(layer => preferred.Contains(layer.Digest)));
-            foreach (var layer in candidates.TakeWhile(_ => excess > 0))
+            foreach (var layer in candidates.Where(layer => layer.Size > 0).TakeWhile(_ => excess > 0))
             {
                 excess -= layer.Size;
                 foreach (var manifest in layer.Manifests)
@@ -146,6 +146,7 @@ internal sealed class KeptLayers
         if (node.Value.Manifests.Count == 0)
         {
             Resize(node, 0);
+            _order.Remove(node);
             _layers.Remove(layer);
         }
     }
@@ -154,14 +155,6 @@ internal sealed class KeptLayers
     {
         Interlocked.Add(ref _bytes, size - node.Value.Size);
         node.Value.Size = size;
-        if (size > 0 && node.List is null)
-        {
-            _order.AddLast(node);
-        }
-        else if (size == 0 && node.List is not null)
-        {
-            _order.Remove(node);
-        }
     }
 
     private sealed class Layer(Digest digest)

@@ -62,6 +62,17 @@ public sealed class KeptLayersTests
         Released(110).ShouldBe([s_one]);
     }
 
+    [Fact]
+    public void Layers_are_as_recent_as_their_pull_however_late_their_size_is_recorded()
+    {
+        _kept.SetLabels(Of(6), [Of(7), Of(8)]);
+        _kept.Touch(s_first);
+        _kept.Touch(s_second);
+        _kept.SetSize(Of(8), 5);
+
+        Released(115).ShouldBe([Of(8)]);
+    }
+
     [Theory]
     [InlineData(900, 0, 100)]
     [InlineData(350, 0, 50)]
