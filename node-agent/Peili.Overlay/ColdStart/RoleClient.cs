@@ -12,7 +12,9 @@ namespace Peili.Overlay.ColdStart;
 internal sealed class RoleClient
 {
     private const int MostOperations = 1024;
-    private const int TriesPerTracker = 2;
+
+    /// <summary>A full link drops packets, and the next tracker does not know the children that this one has placed.</summary>
+    private const int TriesPerTracker = 3;
 
     private readonly TimerQueue timers;
     private readonly MemberView view;
@@ -98,7 +100,7 @@ internal sealed class RoleClient
         }
 
         var to = operation.Trackers[operation.Place];
-        var step = to == view.Self ? operation.Step : Math.Max(operation.Step, view.TimeoutOf(to, TimeSpan.Zero) << operation.Tries);
+        var step = to == view.Self ? operation.Step : Math.Max(operation.Step, view.TimeoutOf(to, TimeSpan.Zero));
         operation.NextAt = Math.Min(timers.Now + step, operation.Deadline);
         timers.Add(operation.NextAt, TimerKind.Role, number);
         var question = operation.Request;

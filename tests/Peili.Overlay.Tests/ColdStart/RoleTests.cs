@@ -54,7 +54,7 @@ public sealed class RoleTests
         Ask(simulation, origin, key, request: 2).Kind.ShouldBe(GrantKind.Origin, "containerd asks anew after its connection broke, and nobody else is an origin");
     }
 
-    /// <summary>Rule: another tracker grants when the first is silent for two tries. Without it its death stalls every pull.</summary>
+    /// <summary>Rule: another tracker grants when the first is silent for three tries. Without it its death stalls every pull.</summary>
     [Fact]
     public void When_the_granting_tracker_is_dead_the_next_one_knows_the_origin()
     {
@@ -64,7 +64,7 @@ public sealed class RoleTests
         var others = simulation.Nodes.Except(trackers).ToArray();
         Ask(simulation, others[0], key).Kind.ShouldBe(GrantKind.Origin);
         trackers[0].Crash();
-        var grant = Ask(simulation, others[1], key, within: TimeSpan.FromMilliseconds(150));
+        var grant = Ask(simulation, others[1], key, within: TimeSpan.FromMilliseconds(200));
         grant.Kind.ShouldBe(GrantKind.Child);
         grant.Candidates.ShouldHaveSingleItem().Name.ShouldBe(others[0].Name);
     }
@@ -323,7 +323,7 @@ public sealed class RoleTests
             tracker.Crash();
         }
 
-        Ask(simulation, asker, key, within: TimeSpan.FromMilliseconds(320)).Kind.ShouldBe(GrantKind.None);
+        Ask(simulation, asker, key, within: TimeSpan.FromMilliseconds(470)).Kind.ShouldBe(GrantKind.None);
     }
 
     /// <summary>Rule: questions are asked twice before another tracker grants. Without it loss makes second origins.</summary>
@@ -342,6 +342,25 @@ public sealed class RoleTests
         }
 
         origins.ShouldBeLessThanOrEqualTo(22);
+    }
+
+    /// <summary>Rule: a tracker is asked three times. The next one does not know the children, and gives their places again.</summary>
+    [Fact]
+    public void The_loss_on_a_full_link_rarely_gives_two_members_the_same_place()
+    {
+        using var simulation = FactFromSimulation.Settled(30);
+        var repeated = 0;
+        for (var blob = 0; blob < 30; blob++)
+        {
+            simulation.Network.Loss = 0.1;
+            var grants = AskAll(simulation, simulation.NewKey());
+            simulation.RunFor(TimeSpan.FromMilliseconds(200));
+            simulation.Network.Loss = 0;
+            simulation.RunFor(TimeSpan.FromSeconds(2));
+            repeated += grants.Count - grants.Values.DistinctBy(grant => grant.Ordinal).Count();
+        }
+
+        repeated.ShouldBeLessThan(10);
     }
 
     private static GrantRequest Question(DirectoryKey key, ulong request, GrantReason reason = GrantReason.First, long offset = 0, long size = 0, int load = 0, string[]? avoid = null) =>
