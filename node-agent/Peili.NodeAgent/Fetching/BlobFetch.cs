@@ -31,6 +31,9 @@ internal sealed class BlobFetch : IDisposable
     private long _reviewedAt;
     private bool _isInOtherZone;
 
+    /// <summary>True if the source had the next byte when the current read began.</summary>
+    private bool _isAvailable;
+
     /// <summary>The time that the current source has lost against upstream.</summary>
     private TimeSpan _lost;
 
@@ -85,14 +88,13 @@ internal sealed class BlobFetch : IDisposable
         while (_body is { } body)
         {
             var start = _context.Now;
-            var isAvailable = _parent?.Has(Offset) != false;
-            var read = isAvailable
-                ? await body.ReadAsync(buffer, _watch, _silenceTimeout)
-                : await body.ReadAsync(buffer, _watch, TransferTiming.MaxSilence, _keepWaiting);
-            Account(body, read, start, isAvailable);
+            _isAvailable = _parent?.Has(Offset) != false;
+            var read = await body.ReadAsync(buffer, _watch, _isAvailable ? _silenceTimeout : TransferTiming.MaxSilence, _keepWaiting);
+            Account(body, read, start);
             if (read == 0)
             {
-                await ReplaceAsync(body);
+                body.Dispose();
+                Take(_context.Request.IsAbandoned ? null : await _finder.ReplaceAsync(body, Offset, End), body.Peer);
                 continue;
             }
 
@@ -110,16 +112,16 @@ internal sealed class BlobFetch : IDisposable
 
     public void Dispose() => _body?.Dispose();
 
-    /// <summary>Called each heartbeat while the parent has nothing to send.</summary>
+    /// <summary>Called each heartbeat of a silence. This node still expects bytes, so its children should stay.</summary>
     private async ValueTask<bool> KeepWaitingAsync()
     {
         _context.Session?.KeepAlive();
-        return !_context.Request.IsAbandoned && _parent is { } parent && !parent.Has(Offset) && await parent.PollAsync();
+        return _isAvailable || (!_context.Request.IsAbandoned && _parent is { } parent && !parent.Has(Offset) && await parent.PollAsync());
     }
 
-    private void Account(BodyStream body, int read, long start, bool isAvailable)
+    private void Account(BodyStream body, int read, long start)
     {
-        if (isAvailable)
+        if (_isAvailable)
         {
             var credit = _services.Policy.EstimateUpstreamTime(_state, read, body.IsGrowing);
             _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + _context.Since(start) - (credit * _state.Pulls)).Ticks));
@@ -145,21 +147,14 @@ internal sealed class BlobFetch : IDisposable
         {
             _parts[^1] = last with { End = Offset + read };
         }
-        else if (_parts.Count < MaxParts)
+        else if (_contributors.Add(body.Peer) || _parts.Count < MaxParts)
         {
             _parts.Add(new SentPart(body.Peer, Offset, Offset + read));
         }
 
-        _contributors.Add(body.Peer);
         (Offset, Peer, Source) = (Offset + read, body.Peer.Name, body.IsGrowing ? TransferSource.Relay : TransferSource.Peer);
         _context.Pull.AddBytes(Source, read);
         _services.Pulls.Rates.AddRelayed(_context.Pull.Registry, read);
-    }
-
-    private async ValueTask ReplaceAsync(BodyStream ended)
-    {
-        ended.Dispose();
-        Take(_context.Request.IsAbandoned ? null : await _finder.ReplaceAsync(ended, Offset, End), ended.Peer);
     }
 
     /// <summary>Replaces a slow source by another node, or leaves it for upstream.</summary>
@@ -167,7 +162,7 @@ internal sealed class BlobFetch : IDisposable
     {
         _ = _parent?.PollAsync();
         Refresh(body);
-        var isSlow = _lost > TransferTiming.Tick && _services.Policy.ShouldSwitch(_state, body.IsGrowing);
+        var isSlow = _services.Policy.ShouldSwitch(_state, body.IsGrowing, _lost, _isInOtherZone);
         if (_context.IsNeeded(Offset) && _finder.ShouldLeaveZoneOf(body.Peer))
         {
             body.Dispose();

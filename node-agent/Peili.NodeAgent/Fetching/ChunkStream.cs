@@ -85,9 +85,9 @@ internal sealed class ChunkStream(FetchContext context, Peer peer, long totalLen
     {
         var (services, cancelled) = (context.Services, _cancellation.Token);
         var request = context.CreateRequest(new ByteRange(chunk.Offset, chunk.Offset + chunk.Memory.Length - 1));
-        using var body = (await services.Opener.OpenAsync(request, [peer], cancelled)).Body;
+        using var body = (await services.Opener.OpenAsync(request with { Total = totalLength }, [peer], cancelled)).Body;
         var timeout = FetchPolicy.WithRoundTrips(request.Timeout, services.Locator.RoundTripOf(peer).Timeout);
-        while (body?.Answer.TotalLength == totalLength && chunk.Filled < chunk.Memory.Length && !cancelled.IsCancellationRequested)
+        while (body is not null && chunk.Filled < chunk.Memory.Length && !cancelled.IsCancellationRequested)
         {
             var read = await body.ReadAsync(chunk.Memory[chunk.Filled..], watch, timeout);
             if (read == 0 && !cancelled.IsCancellationRequested)

@@ -47,8 +47,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         // Otherwise two gateways that have lost their holder would wait for each other.
         if (session.IsGateway)
         {
-            session.IsGateway = false;
-            overlay.ReportLease(AnnouncedKeys.Of(session.Digest), LeasePhase.Released, 0);
+            Leave();
         }
 
         var start = context.Now;
@@ -69,6 +68,13 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
         (_plannedAt, session.Candidates) = (context.Now, [.. grant.Candidates.Select(candidate => Remember(candidate).Name)]);
         return (session.IsSmall ? await OpenSmallAsync(range) : await PollAsync(session.Candidates, range, wait, isNeeded), false);
+    }
+
+    /// <summary>Gives up this node's place. Its children move up, and it gets a new place behind them when it asks again.</summary>
+    public void Leave()
+    {
+        (session.IsGateway, session.Candidates) = (false, []);
+        overlay.ReportLease(AnnouncedKeys.Of(session.Digest), LeasePhase.Released, 0);
     }
 
     /// <summary>Returns true if a tracker lets this node become one more origin. It lets one node go at a time.</summary>

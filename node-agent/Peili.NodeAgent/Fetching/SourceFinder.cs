@@ -29,7 +29,11 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var start = context.Now;
         var opening = await SearchAsync(range, lastResort: null, mayYield: true);
-        if (_parents is not null && !opening.IsPending)
+        if (opening.IsPending && range is null)
+        {
+            _parents!.Leave();
+        }
+        else if (_parents is not null && !opening.IsPending)
         {
             _services.Counters.RecordWait(context.Since(start), opening.Body is not null);
         }

@@ -58,7 +58,7 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
         }
 
         var length = (int)Math.Min(buffer.Length, _parallel?.Start - _offset ?? long.MaxValue);
-        var read = await single.ReadAsync(buffer[..length], watch, timeout);
+        var read = await single.ReadAsync(buffer[..length], watch, timeout, keepWaiting);
         (_offset, Peer, WasClosed) = (_offset + read, single.Peer, single.WasClosed);
         return read;
     }

@@ -67,8 +67,11 @@ internal sealed class FetchPolicy(RelayOptions options)
         ? Max(Remaining(pull, 0.7, isRelay) / 2, TransferTiming.Tick)
         : TransferTiming.OutageTimeout;
 
-    /// <summary>Returns true if a slow source should be replaced by another node.</summary>
-    public bool ShouldSwitch(in PullState pull, bool isRelay) => Remaining(pull, SwitchShare, isRelay) < TimeSpan.Zero;
+    /// <summary>Returns true if a source that has lost some time against upstream should be replaced by another node.</summary>
+    /// <remarks>In an outage, all holders in other zones may share one full link. Each switch wastes the bytes in flight on it.</remarks>
+    public bool ShouldSwitch(in PullState pull, bool isRelay, TimeSpan lost, bool isInOtherZone) =>
+        lost > (isInOtherZone && pull.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : TransferTiming.Tick)
+        && Remaining(pull, SwitchShare, isRelay) < TimeSpan.Zero;
 
     /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
     public bool ShouldLeave(in PullState pull, bool isRelay) =>

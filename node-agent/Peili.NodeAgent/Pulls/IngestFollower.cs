@@ -52,7 +52,10 @@ internal sealed partial class IngestFollower(
             await await Task.WhenAny(tick, change);
             while (_changes.Reader.TryRead(out var blob))
             {
-                Follow(blob);
+                if (blob is not null)
+                {
+                    Follow(blob);
+                }
             }
 
             change = change.IsCompleted ? _changes.Reader.WaitToReadAsync(cancellationToken).AsTask() : change;
@@ -73,13 +76,8 @@ internal sealed partial class IngestFollower(
         }
     }
 
-    private void Follow(GrowingBlob? blob)
+    private void Follow(GrowingBlob blob)
     {
-        if (blob is null)
-        {
-            return;
-        }
-
         if (sessions.Find(blob.Digest) is { } session)
         {
             Update(session);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Tests.Support;
 
@@ -39,6 +40,40 @@ public sealed class DownloadSlotTests
         (yielded.Status, yielded.Body.Length, yielded.EndedShort).ShouldBe((200, 0, true));
         (await repeated).Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
         (session.Yields, session.IsOrigin).ShouldBe((1, false));
+    }
+
+    [Fact]
+    public async Task A_node_that_freed_its_slot_follows_the_one_that_took_its_place_so_the_blob_enters_their_zone_once()
+    {
+        var blob = TestBlob.Random(2_000_000);
+        await using var one = await ContainerdProcess.StartAsync();
+        await using var two = await ContainerdProcess.StartAsync(release: "2.1");
+        await using var three = await ContainerdProcess.StartAsync();
+        await using var far = await TestAgent.StartInOverlayAsync(one, "far", [], options => options with { Zone = "far" });
+        await using var busy = await TestAgent.StartInOverlayAsync(two, "busy", [far.Peer], Near);
+        await using var idle = await TestAgent.StartInOverlayAsync(three, "idle", [far.Peer], Near);
+        TestAgent[] agents = [far, busy, idle];
+        await Eventually.IsTrueAsync(() => Knows(busy, "idle") && Knows(idle, "busy") && Knows(far, "idle"), "they have met");
+        await Task.WhenAll(agents.Select(agent => agent.WaitForTrackersAsync(blob)));
+        using ImitatedIngest origin = new(far.Store, blob.Bytes), late = new(busy.Store, blob.Bytes), early = new(idle.Store, blob.Bytes);
+        using var queued = ImitatedIngest.Open(busy.Store, 1000);
+        Array.ForEach([origin, late, early], ingest => ingest.Open());
+        (await busy.BeginSessionAsync(queued)).BecomeOrigin(wasClosedShort: false);
+        var (lateSession, earlySession) = (await busy.BeginSessionAsync(late), await idle.BeginSessionAsync(early));
+        (await far.BeginSessionAsync(origin)).BecomeOrigin(wasClosedShort: false);
+        (await RawClient.GetAsync(far.Registry, blob.Path)).Status.ShouldBe(404);
+
+        (await RawClient.GetAsync(busy.Registry, blob.Path, Containerd)).EndedShort.ShouldBeTrue();
+        origin.Write(blob.Length);
+        (await RawClient.GetAsync(idle.Registry, blob.Path, Containerd)).Body.Length.ShouldBe(blob.Length);
+        early.Write(blob.Length);
+        (await RawClient.GetAsync(busy.Registry, blob.Path, Containerd)).Body.Length.ShouldBe(blob.Length);
+
+        earlySession.Path.ShouldBe(["far"]);
+        lateSession.Path.ShouldBe(["far", "idle"]);
+
+        static AgentOptions Near(AgentOptions options) =>
+            options with { Zone = "near", Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } };
     }
 
     [Theory]

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.Time.Testing;
+using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Faults;
@@ -47,6 +50,32 @@ public sealed class StalledBodyTests(Nodes nodes)
 
         await scenario.IsNotFoundAsync(blob.Path);
     });
+
+    [Fact]
+    public async Task While_its_holder_is_silent_a_node_keeps_its_children_waiting()
+    {
+        var (blob, time) = (TestBlob.Random(TestBlob.Large), new FakeTimeProvider());
+        await using var holder = FakePeer.Holding(blob, exchange => SendThenHangAsync(exchange, blob, 1));
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartAsync(containerd, [holder.Address], fetchTime: time);
+        using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
+        ingest.Open();
+        var session = await agent.BeginSessionAsync(ingest);
+        var address = new Uri($"http://{agent.Registry}{blob.Path}");
+        using var response = await agent.Client.GetAsync(
+            address, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+        session.KeepAlive(TimeSpan.Zero);
+
+        await Eventually.IsTrueAsync(
+            () =>
+            {
+                time.Advance(TransferTiming.Tick);
+                return session.IsLive;
+            },
+            "it is live again");
+
+        agent.Health.HasFailed(FixedLocator.PeerAt(holder.Address), blob.Digest).ShouldBeFalse("it has not given up on the holder yet");
+    }
 
     private static async Task SendThenHangAsync(FakeExchange exchange, TestBlob blob, int length)
     {

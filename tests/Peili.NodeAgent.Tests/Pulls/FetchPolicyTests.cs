@@ -145,6 +145,19 @@ public sealed class FetchPolicyTests
         _policy.IsOriginTooSlow(Up with { UpstreamRate = 20e6 }, rate: 0, downloads: 3, pullRate: 10e6, remaining: 50_000_000)
             .ShouldBeFalse();
 
+    [Theory]
+    [InlineData(false, true, 1, true)]
+    [InlineData(true, false, 1, true)]
+    [InlineData(true, true, 9, false)]
+    [InlineData(true, true, 11, true)]
+    public void In_an_outage_a_slow_holder_in_another_zone_is_left_late(bool isDown, bool isInOtherZone, int lost, bool expected)
+    {
+        Pass(TimeSpan.FromSeconds(lost), since => _pull.AddDelay(since));
+        var state = _pull.Measure(isDown ? UpstreamCondition.Down : UpstreamCondition.Up);
+
+        _policy.ShouldSwitch(state, isRelay: false, state.Delay, isInOtherZone).ShouldBe(expected);
+    }
+
     private void Pass(TimeSpan duration, Action<long> account)
     {
         var since = _time.GetTimestamp();

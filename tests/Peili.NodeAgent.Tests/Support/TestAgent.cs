@@ -10,6 +10,7 @@ using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Operations;
@@ -73,10 +74,13 @@ internal sealed class TestAgent : IAsyncDisposable
     public ContentStore Store => _agent.Services.GetRequiredService<ImageStoreWatcher>().ContentStore.ShouldNotBeNull();
 
     public static Task<TestAgent> StartAsync(
-        ContainerdProcess containerd, IEnumerable<IPEndPoint> peers, Func<AgentOptions, AgentOptions>? change = null)
+        ContainerdProcess containerd, IEnumerable<IPEndPoint> peers, Func<AgentOptions, AgentOptions>? change = null,
+        TimeProvider? fetchTime = null)
     {
         var locator = new FixedLocator([.. peers.Select(FixedLocator.PeerAt)]);
-        return StartAsync(containerd, change, services => services.AddSingleton<IPeerLocator>(locator));
+        return StartAsync(containerd, change, services => services.AddSingleton<IPeerLocator>(locator)
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<FetchServices>(
+                provider, fetchTime ?? provider.GetRequiredService<TimeProvider>())));
     }
 
     /// <summary>One that finds its peers by the overlay, as <c>serve</c> does.</summary>
