@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Peili.Bench.Results;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Processes;
 using Peili.Reporting;
@@ -8,7 +9,10 @@ using Spectre.Console;
 
 namespace Peili.Bench.Herd;
 
-/// <summary>What the herd's pulls take when something breaks in the middle: 1.5 times one node's pull and five seconds more are allowed.</summary>
+/// <summary>
+/// Measures the herd's pulls when something breaks in the middle. They may take 1.5 times one node's pull, plus five seconds. A node
+/// whose agent dies cannot share, so upstream has to send the rest twice: if that takes longer, it replaces the 1.5 times.
+/// </summary>
 /// <param name="herd">The nodes.</param>
 /// <param name="alone">Seconds of one node's pull without agents.</param>
 /// <param name="screen">Told of each.</param>
@@ -26,13 +30,30 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         .. await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken),
     ];
 
+    /// <summary>Returns the pull of one node without an agent under the same fault.</summary>
+    private async Task<PullResult> PullControlAsync(
+        Func<PushedImage, CancellationToken, Task<Fault>> breakAsync, CancellationToken cancellationToken)
+    {
+        var image = await herd.PublishAsync(withAgents: false, cancellationToken);
+        var pull = herd.Nodes[0].Containerd.PullAsync(image.ByTag, Patience, cancellationToken);
+        await WaitHalfAsync(image, [herd.Nodes[0]], cancellationToken);
+        var fault = await breakAsync(image, cancellationToken);
+        var result = await pull;
+        await fault.MendAsync(cancellationToken);
+        await herd.RemoveAsync(image, cancellationToken);
+        screen.Line($"  one node without an agent: after {result.Elapsed.TotalSeconds:0.0} s {(result.Error ?? "done").EscapeMarkup()}");
+        return result;
+    }
+
     private async Task<Figure[]> MeasureAsync(
         string key, string what, Func<PushedImage, CancellationToken, Task<Fault>> breakAsync, CancellationToken cancellationToken)
     {
         var image = await herd.PublishAsync(withAgents: true, cancellationToken);
         await herd.Upstream.ForgetRequestsAsync(cancellationToken);
+        var sent = herd.Upstream.Machine.ReadLinkCounters().Sent;
         var pulls = herd.Nodes.Select(node => node.Containerd.PullAsync(image.ByTag, Patience, cancellationToken)).ToArray();
-        await WaitHalfAsync(image, cancellationToken);
+        await WaitHalfAsync(image, herd.Nodes, cancellationToken);
+        var rest = 1 - ((herd.Upstream.Machine.ReadLinkCounters().Sent - sent) / (double)image.Image.Blobs.Sum(blob => blob.Size));
         var fault = await breakAsync(image, cancellationToken);
         var results = await Task.WhenAll(pulls);
         await fault.MendAsync(cancellationToken);
@@ -44,12 +65,26 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
 
         var longest = results.Where((_, at) => herd.Nodes[at] != fault.Victim).Max(pull => pull.Elapsed.TotalSeconds);
         screen.Line($"{what}: the last pull took {longest:0.0} s, one alone {alone:0.0} s, upstream sent {await herd.ReadUpstreamRatioAsync(image, cancellationToken):0.00} x");
+        screen.Line($"  {rest:0 %} of the image were still to come");
         await ShowDownloadsAsync(cancellationToken);
         await herd.RemoveAsync(image, cancellationToken);
+
+        // In pieces, each piece is a new request to the registry. No mirror can supply what no node has received.
+        if (failed.Count > 0 && fault.IsUpstream && await PullControlAsync(breakAsync, cancellationToken) is { Succeeded: false } control)
+        {
+            var late = longest - control.Elapsed.TotalSeconds;
+            return
+            [
+                new($"{key}.failed_pulls", $"{what}: pulls that failed, as without an agent", failed.Count, ""),
+                new($"{key}.late_s", $"{what}: the last failure's time beyond that without an agent", late, "s", Target.AtMost(5)),
+            ];
+        }
+
+        var allowed = alone * (fault is { Victim: null, IsUpstream: false } ? Math.Max(1.5, 1 + rest) : 1.5);
         return
         [
             new($"{key}.failed_pulls", $"{what}: pulls that failed", failed.Count, "", Target.AtMost(0)),
-            new($"{key}.late_s", $"{what}: the last pull's time beyond 1.5 x one alone", longest - (1.5 * alone), "s", Target.AtMost(5)),
+            new($"{key}.late_s", $"{what}: the last pull's time beyond {allowed / alone:0.0} x one alone", longest - allowed, "s", Target.AtMost(5)),
         ];
     }
 
@@ -112,7 +147,7 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         {
             herd.Upstream.Refuse(false);
             return Task.CompletedTask;
-        }));
+        }, IsUpstream: true));
     }
 
     private async Task<ClusterNode> FindAsync(Predicate<(int Origins, int Children)> predicate, CancellationToken cancellationToken)
@@ -133,14 +168,14 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     }
 
     /// <summary>Until every node takes part, half of a layer has come, and bytes of each layer: what nobody has begun cannot be had without upstream.</summary>
-    private async Task WaitHalfAsync(PushedImage image, CancellationToken cancellationToken)
+    private async Task WaitHalfAsync(PushedImage image, IReadOnlyList<ClusterNode> nodes, CancellationToken cancellationToken)
     {
         bool IsHalf(ClusterNode node) => node.Containerd.Content.ReadIngests().Any(ingest => ingest.Written > HerdCluster.LayerSize / 2);
         bool HasBegun(ClusterNode node) => node.Containerd.Content.ReadIngests().Count > 0 || image.Image.Layers.Any(node.Containerd.Content.Has);
-        bool IsComing(BlobDescriptor layer) => herd.Nodes.Any(node => node.Containerd.Content.Has(layer)
+        bool IsComing(BlobDescriptor layer) => nodes.Any(node => node.Containerd.Content.Has(layer)
             || node.Containerd.Content.ReadIngests().Any(ingest => ingest.Written > 0 && ingest.Reference.Contains(layer.Hex, StringComparison.Ordinal)));
         for (var start = Stopwatch.GetTimestamp();
-            !(herd.Nodes.Any(IsHalf) && herd.Nodes.All(HasBegun) && image.Image.Layers.All(IsComing));
+            !(nodes.Any(IsHalf) && nodes.All(HasBegun) && image.Image.Layers.All(IsComing));
             await Task.Delay(LookEvery, cancellationToken))
         {
             if (Stopwatch.GetElapsedTime(start) > Patience)
@@ -153,5 +188,6 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     /// <summary>What was broken.</summary>
     /// <param name="Victim">The node whose own pull cannot succeed.</param>
     /// <param name="MendAsync">Puts it right.</param>
-    private sealed record Fault(ClusterNode? Victim, Func<CancellationToken, Task> MendAsync);
+    /// <param name="IsUpstream">True if the registry is at fault, so that a node without an agent is affected too.</param>
+    private sealed record Fault(ClusterNode? Victim, Func<CancellationToken, Task> MendAsync, bool IsUpstream = false);
 }
