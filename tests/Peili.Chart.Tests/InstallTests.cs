@@ -11,7 +11,7 @@ public sealed class InstallTests(ITestOutputHelper output)
     private const string Mirror = """registryMirrors={"default":{}}""";
 
     /// <summary>Each row starts an API server. Helm 3 runs in the first test, and on real nodes.</summary>
-    public static TheoryData<string> Versions => TestScope.IsAll ? new Helms() : [Helm.Four.Version];
+    public static TheoryData<string> Versions => TestScope.IsAll ? new Helms() : new TheoryData<string>(Helm.Four.Version);
 
     [Theory]
     [ClassData(typeof(Helms))]

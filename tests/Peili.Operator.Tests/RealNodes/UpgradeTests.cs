@@ -14,7 +14,6 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>The test with Helm begins at 0.1.0.</summary>
     public static TheoryData<string> Releases => TestScope.IsAll ? ["0.1.0", "0.2.0"] : ["0.2.0"];
 
     [Theory]
