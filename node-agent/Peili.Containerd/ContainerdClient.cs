@@ -237,18 +237,11 @@ public sealed class ContainerdClient : IDisposable
         }
     }
 
-    /// <summary>Returns true if containerd has an ingest of this name.</summary>
-    public async Task<bool> HasIngestAsync(string reference, CancellationToken cancellationToken = default)
+    /// <summary>Returns the name of the ingest of a digest; null if there is none. The name's prefix depends on the media type.</summary>
+    public async Task<string?> FindIngestAsync(string digest, CancellationToken cancellationToken = default)
     {
-        try
-        {
-            await _content.StatusAsync(new StatusRequest { Ref = reference }, Options(s_callTimeout, cancellationToken));
-            return true;
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            return false;
-        }
+        var request = new ListStatusesRequest { Filters = { $"ref~=\"{digest}$\"" } };
+        return (await _content.ListStatusesAsync(request, Options(s_callTimeout, cancellationToken))).Statuses.FirstOrDefault()?.Ref;
     }
 
     /// <summary>

@@ -126,6 +126,9 @@ public sealed class ContainerdClientTests
         ingest.Expected.ShouldBe(Digest.Of(new byte[32]));
         ingest.UpdatedAt.ShouldBe(DateTimeOffset.UtcNow, TimeSpan.FromMinutes(5));
 
+        (await client.FindIngestAsync($"{ingest.Expected}", Cancellation)).ShouldBe(reference);
+        (await client.FindIngestAsync($"{Digest.Of(Enumerable.Repeat((byte)1, 32).ToArray())}", Cancellation)).ShouldBeNull();
+
         // The writer holds the reference's lock; once it is gone the ingest stays behind, as after a pull that failed.
         writer.Kill();
         await writer.WaitForExitAsync(Cancellation);

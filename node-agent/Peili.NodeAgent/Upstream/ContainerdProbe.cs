@@ -27,11 +27,6 @@ internal sealed partial class ContainerdProbe(
 
     private const string CriNamespace = "k8s.io";
 
-    private const string UnknownType = "unknown";
-
-    /// <summary>containerd names an ingest after the media type of the response.</summary>
-    private static readonly string[] s_ingestPrefixes = ["manifest", "index", UnknownType];
-
     private readonly ConcurrentDictionary<string, ProbePull> _pulls = new(StringComparer.Ordinal);
     private readonly Lazy<CriClient> _cri = new(() => new CriClient(options.ContainerdSocket));
 
@@ -163,14 +158,12 @@ internal sealed partial class ContainerdProbe(
             while (true)
             {
                 await Task.Delay(ProbeTiming.IngestPoll, cancellationToken);
-                foreach (var prefix in pull.WasRedirected ? s_ingestPrefixes : [])
+                if (pull.WasRedirected && await containerd.FindIngestAsync(marker, cancellationToken) is { } ingest)
                 {
-                    if (await containerd.HasIngestAsync($"{prefix}-{marker}", cancellationToken))
-                    {
-                        await Task.Delay(pull.IsForBlob ? TimeSpan.Zero : ProbeTiming.Prompt / 2, cancellationToken);
-                        pull.Accept(isManifest: prefix != UnknownType);
-                        return;
-                    }
+                    // containerd names an ingest after the media type of the response.
+                    await Task.Delay(pull.IsForBlob ? TimeSpan.Zero : ProbeTiming.Prompt / 2, cancellationToken);
+                    pull.Accept(isManifest: ingest.Split('-')[0] is "manifest" or "index");
+                    return;
                 }
             }
         }
@@ -206,12 +199,9 @@ internal sealed partial class ContainerdProbe(
     {
         try
         {
-            foreach (var prefix in s_ingestPrefixes)
+            if (await containerd.FindIngestAsync(marker) is { } ingest)
             {
-                if (await containerd.AbortIngestAsync($"{prefix}-{marker}"))
-                {
-                    return;
-                }
+                await containerd.AbortIngestAsync(ingest);
             }
         }
         catch (Exception exception) when (exception is RpcException or ObjectDisposedException)
