@@ -1,3 +1,4 @@
+using System.Buffers;
 using Peili.Containerd;
 
 namespace Peili.NodeAgent.Common;
@@ -17,11 +18,35 @@ internal sealed class MemoryBudget
     /// <summary>One TLS record. Every transfer may use this much, outside the budget.</summary>
     public const int MinBlock = 16 * 1024;
 
+    /// <summary>containerd fetches three blobs of a pull at once.</summary>
+    private const int BuffersPerSize = 3;
+
     /// <summary>Three at most, and one for an agent with a limit of 128 MiB.</summary>
     private static readonly int s_maxWindows = (int)Math.Min(3, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (5 * WindowSize));
 
     private readonly HashSet<Digest> _windows = [];
+    private readonly WeakReference<ArrayPool<byte>?> _buffers = new(null);
     private long _reserved;
+
+    /// <summary>
+    /// The pool for buffered blobs. The shared pool would keep a buffer of each size for each thread, outside the budget. This one is
+    /// garbage whenever nobody holds it.
+    /// </summary>
+    public ArrayPool<byte> Buffers
+    {
+        get
+        {
+            lock (_buffers)
+            {
+                if (!_buffers.TryGetTarget(out var pool))
+                {
+                    _buffers.SetTarget(pool = ArrayPool<byte>.Create(TransferLimits.MaxBuffered, BuffersPerSize));
+                }
+
+                return pool;
+            }
+        }
+    }
 
     /// <summary>Reserves bytes until <see cref="Release"/>. Returns false if the budget is used up.</summary>
     public bool TryReserve(int bytes)

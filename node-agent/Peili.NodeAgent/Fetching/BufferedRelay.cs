@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.NodeAgent.Common;
@@ -32,14 +31,15 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
             return null;
         }
 
-        var buffer = ArrayPool<byte>.Shared.Rent(size);
+        var pool = services.Memory.Buffers;
+        var buffer = pool.Rent(size);
         try
         {
             return await SendAsync(finder, digest, body, buffer.AsMemory(0, (int)length));
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            pool.Return(buffer);
             services.Memory.Release(size);
         }
     }

@@ -25,6 +25,20 @@ public sealed class MemoryBudgetTests(Nodes nodes)
         memory.TryRentWindow(blobs[^1])!.Length.ShouldBe(MemoryBudget.WindowSize);
     }
 
+    [Fact]
+    public void A_buffer_that_one_thread_returns_serves_the_next_blob_on_another()
+    {
+        var memory = new MemoryBudget();
+        var pool = memory.Buffers;
+        var buffer = pool.Rent(TransferLimits.MaxBuffered);
+        var other = new Thread(() => pool.Return(buffer));
+        other.Start();
+        other.Join();
+
+        memory.Buffers.Rent(TransferLimits.MaxBuffered).ShouldBeSameAs(buffer);
+        GC.KeepAlive(pool);
+    }
+
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 900)]
