@@ -135,7 +135,9 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     [LoggerMessage(EventId = 312, Level = LogLevel.Information, Message = "Peer {Peer} is slow. Preferring other peers for 1 min")]
     private partial void LogSlow(Peer peer);
 
-    [LoggerMessage(EventId = 311, Level = LogLevel.Error, Message = "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. Check the disk of that node")]
+    [LoggerMessage(EventId = 311, Level = LogLevel.Error, Message =
+        "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. " +
+        "Unless it was still downloading, check the disk of that node")]
     private partial void LogWrongBlob(Peer peer, Digest digest);
 
     private sealed record BlobFault(TimeSpan At, int Failures, bool IsCorrupt);

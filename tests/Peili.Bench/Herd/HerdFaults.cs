@@ -84,7 +84,7 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         return
         [
             new($"{key}.failed_pulls", $"{what}: pulls that failed", failed.Count, "", Target.AtMost(0)),
-            new($"{key}.late_s", $"{what}: the last pull's time beyond {allowed / alone:0.0} x one alone", longest - allowed, "s", Target.AtMost(5)),
+            new($"{key}.late_s", $"{what}: time beyond {allowed / alone:0.0} x one pull alone", longest - allowed, "s", Target.AtMost(5)),
         ];
     }
 
