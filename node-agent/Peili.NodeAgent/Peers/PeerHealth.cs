@@ -136,8 +136,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     private partial void LogSlow(Peer peer);
 
     [LoggerMessage(EventId = 311, Level = LogLevel.Error, Message =
-        "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. " +
-        "Unless it was still downloading, check the disk of that node")]
+        "Peer {Peer} sent bytes that are not {Digest}. Not using it for this blob for 10 min. If it had the whole blob, check its disk")]
     private partial void LogWrongBlob(Peer peer, Digest digest);
 
     private sealed record BlobFault(TimeSpan At, int Failures, bool IsCorrupt);
