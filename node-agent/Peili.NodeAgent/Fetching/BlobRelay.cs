@@ -161,7 +161,12 @@ internal sealed partial class BlobRelay(
     private TransferOutcome FallBack(FetchContext context, long offset)
     {
         var (request, hasStarted) = (context.Request, context.Request.Response.HasStarted);
-        context.Pull.AddFallback(context.Reason);
+        if (context.Session?.RecordedIn != context.Pull)
+        {
+            context.Session?.RecordedIn = context.Pull;
+            context.Pull.AddFallback(context.Reason);
+        }
+
         if (context.Session is { } session && request.Range?.Last is null)
         {
             session.BecomeOrigin(hasStarted);

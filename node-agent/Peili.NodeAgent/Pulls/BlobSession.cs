@@ -20,6 +20,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
     public Pull? Pull { get; set; }
 
+    /// <summary>The pull whose record counts it as left to upstream. containerd asks again for each piece and after a break.</summary>
+    public Pull? RecordedIn { get; set; }
+
     /// <summary>Its place among the nodes that asked a tracker; 0 before the tracker's response.</summary>
     public uint Ordinal { get; set; }
 

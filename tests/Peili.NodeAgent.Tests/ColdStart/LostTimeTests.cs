@@ -59,6 +59,19 @@ public sealed class LostTimeTests(Nodes nodes)
         third.Pulls.List().ShouldHaveSingleItem().LostSeconds.ShouldBeLessThan(wait.TotalSeconds / 2);
     }
 
+    [Fact]
+    public Task A_blob_that_containerd_asks_for_again_counts_once_in_the_record() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var blob = TestBlob.Random(TestBlob.Small);
+        await scenario.StartAsync();
+        using var ingest = scenario.Ingest(blob);
+
+        await scenario.IsNotFoundAsync(blob.Path);
+        await scenario.IsNotFoundAsync(blob.Path, "Range: bytes=1000-");
+
+        scenario.Agent.Pulls.List().ShouldHaveSingleItem().DescribeReasons().ShouldBe("NotInCluster: 1");
+    });
+
     /// <summary>Fault injection: the first request for a blob gets no answer, at whichever agent.</summary>
     private sealed class FirstHangs : IStartupFilter
     {
