@@ -143,11 +143,12 @@ internal sealed class BlobFetch : IDisposable
 
     private void Advance(BodyStream body, int read)
     {
+        var isNewSender = _contributors.Add(body.Peer);
         if (_parts is [.., var last] && last.End == Offset && last.Sender == body.Peer)
         {
             _parts[^1] = last with { End = Offset + read };
         }
-        else if (_contributors.Add(body.Peer) || _parts.Count < MaxParts)
+        else if (isNewSender || _parts.Count < MaxParts)
         {
             _parts.Add(new SentPart(body.Peer, Offset, Offset + read));
         }

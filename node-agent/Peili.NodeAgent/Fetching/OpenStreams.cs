@@ -17,12 +17,19 @@ internal sealed class OpenStreams
         }
     }
 
-    /// <summary>Adds 1 when a stream begins, and -1 when it ends.</summary>
-    public void Add(Digest blob, Peer holder, int count)
+    public void Begin(Digest blob, Peer holder)
     {
         lock (_lock)
         {
-            if ((_streams[(blob, holder)] = _streams.GetValueOrDefault((blob, holder)) + count) == 0)
+            _streams[(blob, holder)] = _streams.GetValueOrDefault((blob, holder)) + 1;
+        }
+    }
+
+    public void End(Digest blob, Peer holder)
+    {
+        lock (_lock)
+        {
+            if (--_streams[(blob, holder)] == 0)
             {
                 _streams.Remove((blob, holder));
             }

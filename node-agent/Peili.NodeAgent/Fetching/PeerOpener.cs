@@ -112,11 +112,11 @@ internal sealed partial class PeerOpener(
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var (digest, start) = (request.Content.Digest ?? default, time.GetTimestamp());
-        _streams.Add(digest, peer, 1);
+        _streams.Begin(digest, peer);
         var answer = await client.SendAsync(
             request.Method, peer, request.Content, request.Range, either.Token, request.Relay, request.Architecture);
         answer.AskedAt = start;
-        answer.OnEnd(() => _streams.Add(digest, peer, -1));
+        answer.OnEnd(() => _streams.End(digest, peer));
         return (answer, timeout);
     }
 

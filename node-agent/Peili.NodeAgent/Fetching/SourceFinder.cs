@@ -31,6 +31,7 @@ internal sealed class SourceFinder(FetchContext context)
         var opening = await SearchAsync(range, lastResort: null, mayYield: true);
         if (opening.IsPending && range is null)
         {
+            // Only a request for the whole blob gives up the node's place in the tree. The pieces of a blob share that place.
             _parents!.Leave();
         }
         else if (_parents is not null && !opening.IsPending)
