@@ -24,13 +24,15 @@ internal static class BenchCommand
     private const string Light = "light";
     private const string Miss = "miss";
     private const string Keep = "keep";
+    private const string Burst = "burst";
 
     /// <param name="part">agent or operator, or one of their measurements; null for all.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep))
+        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep or Burst))
         {
-            return Refuse($"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Workloads} and {Operator}", Failure);
+            return Refuse(
+                $"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Burst}, {Workloads} and {Operator}", Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
@@ -70,11 +72,13 @@ internal static class BenchCommand
             Light => await MeasureLightAsync(release, screen, cancellationToken),
             Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
             Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
+            Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             _ =>
             [
                 .. await MeasureAgentAsync(release, screen, cancellationToken),
                 .. await UncachedPullMeasurement.RunAsync(release, cancellationToken),
                 .. await KeptLayersMeasurement.RunAsync(release, cancellationToken),
+                .. await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             ],
         };
         if (part is null or Operator)

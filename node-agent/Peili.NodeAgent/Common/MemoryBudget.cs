@@ -5,7 +5,7 @@ namespace Peili.NodeAgent.Common;
 
 /// <summary>
 /// The memory of all transfers. Nothing waits for it: a transfer that gets none uses small blocks, streams a blob instead of buffering it,
-/// or fetches from one node instead of several.
+/// or fetches from one node instead of several. Buffers are slices of one array, because a pool would keep spare ones of each size.
 /// </summary>
 internal sealed class MemoryBudget
 {
@@ -15,52 +15,46 @@ internal sealed class MemoryBudget
     /// <summary>The budget for buffers and blocks.</summary>
     public const int MaxBytes = 10 * 1024 * 1024;
 
-    /// <summary>One TLS record. Every transfer may use this much, outside the budget.</summary>
+    /// <summary>One TLS record, and the unit of the budget. Every transfer may use this much outside it.</summary>
     public const int MinBlock = 16 * 1024;
-
-    /// <summary>containerd fetches three blobs of a pull at once.</summary>
-    private const int BuffersPerSize = 3;
 
     /// <summary>Three at most, and one for an agent with a limit of 128 MiB.</summary>
     private static readonly int s_maxWindows = (int)Math.Min(3, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (5 * WindowSize));
 
+    private static readonly bool[] s_allFree = new bool[MaxBytes / MinBlock];
+
     private readonly HashSet<Digest> _windows = [];
-    private readonly WeakReference<ArrayPool<byte>?> _buffers = new(null);
-    private long _reserved;
+    private readonly bool[] _isRented = new bool[MaxBytes / MinBlock];
 
-    /// <summary>
-    /// The pool for buffered blobs. The shared pool would keep a buffer of each size for each thread, outside the budget. This one is
-    /// garbage whenever nobody holds it.
-    /// </summary>
-    public ArrayPool<byte> Buffers
+    /// <summary>Only rented slices keep the array alive, so an idle agent gives it back.</summary>
+    private readonly WeakReference<byte[]?> _arena = new(null);
+
+    /// <summary>Returns a buffer of at least <paramref name="length"/> bytes; null if the budget has no room for it.</summary>
+    public IMemoryOwner<byte>? TryRent(int length)
     {
-        get
+        if (length <= MinBlock)
         {
-            lock (_buffers)
+            return MemoryPool<byte>.Shared.Rent(length);
+        }
+
+        var units = (length + MinBlock - 1) / MinBlock;
+        lock (_isRented)
+        {
+            var first = _isRented.AsSpan().IndexOf(s_allFree.AsSpan(0, units));
+            if (first < 0)
             {
-                if (!_buffers.TryGetTarget(out var pool))
-                {
-                    _buffers.SetTarget(pool = ArrayPool<byte>.Create(TransferLimits.MaxBuffered, BuffersPerSize));
-                }
-
-                return pool;
+                return null;
             }
+
+            if (!_arena.TryGetTarget(out var arena))
+            {
+                _arena.SetTarget(arena = GC.AllocateUninitializedArray<byte>(MaxBytes));
+            }
+
+            _isRented.AsSpan(first, units).Fill(true);
+            return new Slice(this, arena, first, units);
         }
     }
-
-    /// <summary>Reserves bytes until <see cref="Release"/>. Returns false if the budget is used up.</summary>
-    public bool TryReserve(int bytes)
-    {
-        if (Interlocked.Add(ref _reserved, bytes) <= MaxBytes || bytes <= MinBlock)
-        {
-            return true;
-        }
-
-        Release(bytes);
-        return false;
-    }
-
-    public void Release(int bytes) => Interlocked.Add(ref _reserved, -bytes);
 
     /// <summary>Returns a reorder buffer; null if none is free, or if another request for the blob has one.</summary>
     public byte[]? TryRentWindow(Digest digest)
@@ -76,6 +70,25 @@ internal sealed class MemoryBudget
         lock (_windows)
         {
             _windows.Remove(digest);
+        }
+    }
+
+    private sealed class Slice(MemoryBudget budget, byte[] arena, int first, int units) : IMemoryOwner<byte>
+    {
+        private byte[]? _arena = arena;
+
+        public Memory<byte> Memory =>
+            (_arena ?? throw new ObjectDisposedException(nameof(Slice))).AsMemory(first * MinBlock, units * MinBlock);
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _arena, null) is not null)
+            {
+                lock (budget._isRented)
+                {
+                    budget._isRented.AsSpan(first, units).Clear();
+                }
+            }
         }
     }
 }

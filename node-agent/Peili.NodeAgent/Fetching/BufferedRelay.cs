@@ -23,25 +23,10 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
             return TransferOutcome.WrongDigest;
         }
 
-        // The pool rounds up to a power of two.
-        var size = (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Math.Clamp(length, 1, TransferLimits.MaxBuffered));
-        var mustStream = length > size || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
-        if (mustStream || !services.Memory.TryReserve(size))
-        {
-            return null;
-        }
-
-        var pool = services.Memory.Buffers;
-        var buffer = pool.Rent(size);
-        try
-        {
-            return await SendAsync(finder, digest, body, buffer.AsMemory(0, (int)length));
-        }
-        finally
-        {
-            pool.Return(buffer);
-            services.Memory.Release(size);
-        }
+        var mustStream = length > TransferLimits.MaxBuffered
+            || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
+        using var buffer = mustStream ? null : services.Memory.TryRent((int)length);
+        return buffer is null ? null : await SendAsync(finder, digest, body, buffer.Memory[..(int)length]);
     }
 
     private async Task<TransferOutcome> SendAsync(SourceFinder finder, Digest digest, BodyStream body, Memory<byte> bytes)
@@ -71,7 +56,7 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
         }
 
         using var transfer = services.Statistics.Begin(request, digest);
-        using var sink = new ClientSink(request, watch, services.Memory);
+        var sink = new ClientSink(request, watch);
         transfer.Add((int)slice.Length, fetch.Source);
         return await sink.SendAsync(bytes[(int)slice.Offset..(int)slice.End]) ? TransferOutcome.Complete : TransferOutcome.ClientGone;
     }

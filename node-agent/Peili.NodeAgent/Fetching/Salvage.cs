@@ -91,7 +91,7 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
     private async Task<TransferOutcome> CopyAsync(FetchContext context, GrowingBlobReader reader, SentPart part)
     {
         using var watch = new StallWatch(time);
-        using var sink = new ClientSink(context.Request, watch, services.Memory);
+        var sink = new ClientSink(context.Request, watch);
         for (var offset = part.Offset; offset < part.End;)
         {
             var read = await reader.ReadAsync(sink.Lease(part.End - offset), offset, context.Aborted);

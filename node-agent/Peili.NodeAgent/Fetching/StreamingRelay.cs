@@ -25,7 +25,7 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
         using var watch = new StallWatch(services.Time);
         using var hash = range is null && context.Session is null ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
         using var fetch = new BlobFetch(finder, body, end, watch, maySplit: range is null);
-        using var sink = new ClientSink(context.Request, watch, services.Memory);
+        var sink = new ClientSink(context.Request, watch);
 
         // The first byte is read before the headers are sent: until then the response can still be 404.
         var first = new byte[1];

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Hosting;
@@ -129,6 +130,7 @@ internal static class AgentHost
         services.AddSingleton<WrongContent>();
         services.AddSingleton<BufferedRelay>();
         services.AddSingleton<MemoryBudget>();
+        services.AddSingleton<IMemoryPoolFactory<byte>, ResponseMemory>();
         services.AddSingleton<StreamingRelay>();
         services.AddSingleton<RefusalCheck>();
         services.AddSingleton<Salvage>();

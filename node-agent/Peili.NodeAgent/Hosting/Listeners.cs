@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
@@ -22,8 +23,8 @@ internal static class Listeners
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How far a transfer may run ahead of its client, in bytes.</summary>
-    private const int MaxResponseBuffer = 512 * 1024;
+    /// <summary>A transfer waits until the socket has taken its block. The kernel's buffer lets it run ahead of its client.</summary>
+    private const int MaxResponseBuffer = MemoryBudget.MinBlock;
 
     /// <summary>
     /// A transfer goes on inside the socket's own completion, not on another thread after it: more throughput, and a third less memory. What it does

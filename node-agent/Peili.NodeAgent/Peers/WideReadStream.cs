@@ -16,10 +16,10 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
     /// <summary>A read of this size gains nothing from the buffer.</summary>
     private const int Wide = 64 * 1024;
 
-    private byte[]? _buffer;
-    private int _start;
-    private int _end;
-    private int _reserved;
+    private readonly Lock _lock = new();
+    private IMemoryOwner<byte>? _buffer;
+    private Memory<byte> _unread;
+    private bool _isDisposed;
 
     /// <summary>Connects as the HTTP client would.</summary>
     public static async ValueTask<Stream> ConnectAsync(
@@ -39,71 +39,71 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
     }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _buffer is not null ? new(Take(buffer.Span))
+        !_unread.IsEmpty ? new(Take(buffer.Span))
         : buffer.Length is 0 or >= Wide ? base.ReadAsync(buffer, cancellationToken)
         : FillAsync(buffer, cancellationToken);
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(Span<byte> buffer) => _buffer is not null ? Take(buffer) : base.Read(buffer);
+    public override int Read(Span<byte> buffer) => !_unread.IsEmpty ? Take(buffer) : base.Read(buffer);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
-        Release();
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _buffer?.Dispose();
+        }
     }
-
-    private void Release() => memory.Release(Interlocked.Exchange(ref _reserved, 0));
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         // A connection that waits holds no memory.
-        var read = await base.ReadAsync(Memory<byte>.Empty, cancellationToken);
-        if (!memory.TryReserve(Width))
+        _ = await base.ReadAsync(Memory<byte>.Empty, cancellationToken);
+        var wide = memory.TryRent(Width);
+        if (wide is null)
         {
             return await base.ReadAsync(buffer, cancellationToken);
         }
 
-        Volatile.Write(ref _reserved, Width);
-        var wide = ArrayPool<byte>.Shared.Rent(Width);
+        // The socket writes into the buffer, so Dispose must not know of it before the read has ended.
         try
         {
-            read = await base.ReadAsync(wide, cancellationToken);
+            var read = await base.ReadAsync(wide.Memory, cancellationToken);
+            lock (_lock)
+            {
+                ObjectDisposedException.ThrowIf(_isDisposed, this);
+                (_buffer, _unread, wide) = (wide, wide.Memory[..read], null);
+            }
         }
         finally
         {
-            if (read == 0)
-            {
-                ArrayPool<byte>.Shared.Return(wide);
-                Release();
-            }
+            wide?.Dispose();
         }
 
-        if (read == 0)
-        {
-            return 0;
-        }
-
-        (_buffer, _start, _end) = (wide, 0, read);
         return Take(buffer.Span);
     }
 
     private int Take(Span<byte> buffer)
     {
-        var count = Math.Min(buffer.Length, _end - _start);
-        _buffer.AsSpan(_start, count).CopyTo(buffer);
-        _start += count;
-        if (_start == _end)
+        lock (_lock)
         {
-            ArrayPool<byte>.Shared.Return(_buffer!);
-            _buffer = null;
-            Release();
-        }
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            var count = Math.Min(buffer.Length, _unread.Length);
+            _unread.Span[..count].CopyTo(buffer);
+            _unread = _unread[count..];
+            if (_unread.IsEmpty)
+            {
+                _buffer!.Dispose();
+                (_buffer, _unread) = (null, default);
+            }
 
-        return count;
+            return count;
+        }
     }
 }

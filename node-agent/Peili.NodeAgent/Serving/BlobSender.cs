@@ -1,5 +1,4 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;
@@ -7,7 +6,7 @@ using Peili.Overlay.ColdStart;
 namespace Peili.NodeAgent.Serving;
 
 /// <summary>Sends a blob from a file of this node into the client's buffers, whether the file is complete or still grows.</summary>
-internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate, MemoryBudget memory, TimeProvider time)
+internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate, TimeProvider time)
 {
     /// <summary>Answers <paramref name="request"/>; the connection closes short when there is no more to read.</summary>
     /// <param name="request">What is asked for.</param>
@@ -26,7 +25,7 @@ internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate,
 
         using var transfer = statistics.Begin(request, digest);
         using var watch = new StallWatch(time);
-        using var sink = new ClientSink(request, watch, memory);
+        var sink = new ClientSink(request, watch);
         transfer.Total = slice.Length;
         transfer.Node = request.Listener == Listener.Peer ? upload?.Child ?? request.Http.Connection.RemoteIpAddress?.ToString() : null;
         for (var offset = slice.Offset; offset < slice.End;)

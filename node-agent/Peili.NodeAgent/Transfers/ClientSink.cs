@@ -6,17 +6,15 @@ using Peili.NodeAgent.Protocol;
 namespace Peili.NodeAgent.Transfers;
 
 /// <summary>The client's end of a transfer. It fills Kestrel's own buffers in place, and notices a client that stops reading.</summary>
-internal sealed class ClientSink(MirrorRequest request, StallWatch watch, MemoryBudget memory) : IDisposable
+internal sealed class ClientSink(MirrorRequest request, StallWatch watch)
 {
     private readonly PipeWriter _writer = request.Response.BodyWriter;
-    private bool _hasBlock;
 
     /// <summary>Returns memory for the next bytes: one block at most, and a small one while the budget is used up.</summary>
     public Memory<byte> Lease(long maxLength)
     {
-        _hasBlock = _hasBlock || (maxLength > MemoryBudget.MinBlock && memory.TryReserve(TransferLimits.Block));
-        var length = (int)Math.Min(maxLength, _hasBlock ? TransferLimits.Block : MemoryBudget.MinBlock);
-        return _writer.GetMemory(length)[..length];
+        var block = _writer.GetMemory((int)Math.Min(maxLength, MemoryBudget.MinBlock));
+        return block[..(int)Math.Min(maxLength, block.Length)];
     }
 
     /// <summary>Sends the first bytes of the last lease. Returns false if the client is gone.</summary>
@@ -56,6 +54,4 @@ internal sealed class ClientSink(MirrorRequest request, StallWatch watch, Memory
 
         return true;
     }
-
-    public void Dispose() => memory.Release(_hasBlock ? TransferLimits.Block : 0);
 }

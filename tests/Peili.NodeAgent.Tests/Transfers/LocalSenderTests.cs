@@ -45,7 +45,7 @@ public sealed class LocalSenderTests : IAsyncDisposable
         {
             RegistryPath.TryParse(http.Request.Path.Value!, out var path, out _).ShouldBeTrue();
             using var content = new LocalBlob(_blob.Digest, "application/octet-stream", new ContentStore(_store.FullName).TryOpenBlob(_blob.Digest)!);
-            var sender = new BlobSender(_statistics, new UploadRate(null, _time), new MemoryBudget(), _time);
+            var sender = new BlobSender(_statistics, new UploadRate(null, _time), _time);
             await new LocalSender(sender, NullLogger<LocalSender>.Instance)
                 .SendAsync(new MirrorRequest(http, Listener.Registry, new ContentRequest(path, null), null, Asked: 0), content);
         });

@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd;
@@ -25,18 +27,42 @@ public sealed class MemoryBudgetTests(Nodes nodes)
         memory.TryRentWindow(blobs[^1])!.Length.ShouldBe(MemoryBudget.WindowSize);
     }
 
-    [Fact]
-    public void A_buffer_that_one_thread_returns_serves_the_next_blob_on_another()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Buffers_of_any_sizes_never_overlap_and_are_all_within_one_array_of_the_budget(int seed)
     {
-        var memory = new MemoryBudget();
-        var pool = memory.Buffers;
-        var buffer = pool.Rent(TransferLimits.MaxBuffered);
-        var other = new Thread(() => pool.Return(buffer));
-        other.Start();
-        other.Join();
+        var (memory, random) = (new MemoryBudget(), new Random(seed));
+        List<(IMemoryOwner<byte> Owner, ArraySegment<byte> Bytes)> rented = [];
+        var refusals = 0;
+        for (var step = 0; step < 2000; step++)
+        {
+            var length = MemoryBudget.MinBlock + 1 + random.Next(TransferLimits.MaxBuffered >> random.Next(8));
+            if (memory.TryRent(length) is { } owner)
+            {
+                MemoryMarshal.TryGetArray<byte>(owner.Memory, out var bytes).ShouldBeTrue();
+                bytes.Count.ShouldBeInRange(length, length + MemoryBudget.MinBlock);
+                bytes.Array!.Length.ShouldBe(MemoryBudget.MaxBytes);
+                rented.TrueForAll(other => other.Bytes.Array == bytes.Array && !other.Bytes.AsSpan().Overlaps(bytes)).ShouldBeTrue();
+                rented.Add((owner, bytes));
+                continue;
+            }
 
-        memory.Buffers.Rent(TransferLimits.MaxBuffered).ShouldBeSameAs(buffer);
-        GC.KeepAlive(pool);
+            // A second Dispose must not free what somebody else has rented since.
+            var index = random.Next(rented.Count);
+            var returned = rented[index].Owner;
+            rented.RemoveAt(index);
+            returned.Dispose();
+            using var successor = memory.TryRent(MemoryBudget.MinBlock + 1).ShouldNotBeNull();
+            returned.Dispose();
+            using var next = memory.TryRent(MemoryBudget.MinBlock + 1);
+            next?.Memory.Span.Overlaps(successor.Memory.Span).ShouldBeFalse();
+            refusals++;
+        }
+
+        refusals.ShouldBeGreaterThan(100);
+        rented.ForEach(buffer => buffer.Owner.Dispose());
+        HasRoom(memory, MemoryBudget.MaxBytes).ShouldBeTrue();
     }
 
     [Theory]
@@ -45,8 +71,7 @@ public sealed class MemoryBudgetTests(Nodes nodes)
     public async Task A_connection_reads_ahead_only_within_the_budget_and_returns_it_when_closed(bool isUsedUp, int leftInSocket)
     {
         var (memory, cancellation) = (new MemoryBudget(), TestContext.Current.CancellationToken);
-        var taken = isUsedUp ? MemoryBudget.MaxBytes : 0;
-        memory.TryReserve(taken).ShouldBeTrue();
+        var taken = memory.TryRent(isUsedUp ? MemoryBudget.MaxBytes : 1).ShouldNotBeNull();
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -60,8 +85,8 @@ public sealed class MemoryBudgetTests(Nodes nodes)
             socket.Available.ShouldBe(leftInSocket);
         }
 
-        memory.Release(taken);
-        memory.TryReserve(MemoryBudget.MaxBytes).ShouldBeTrue();
+        taken.Dispose();
+        HasRoom(memory, MemoryBudget.MaxBytes).ShouldBeTrue();
     }
 
     /// <summary>A buffered blob has no headers before its last byte, and the holder sends its second half only after the headers.</summary>
@@ -79,7 +104,7 @@ public sealed class MemoryBudgetTests(Nodes nodes)
         }));
         await scenario.StartAsync();
         var memory = scenario.Agent.Services.GetRequiredService<MemoryBudget>();
-        memory.TryReserve(MemoryBudget.MaxBytes).ShouldBeTrue();
+        var taken = memory.TryRent(MemoryBudget.MaxBytes).ShouldNotBeNull();
 
         using var client = await RawClient.ConnectAsync(scenario.Agent.Registry);
         await client.SendAsync("GET", blob.Path, "Connection: close");
@@ -89,7 +114,34 @@ public sealed class MemoryBudgetTests(Nodes nodes)
 
         answer.Status.ShouldBe(200);
         answer.Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
-        memory.Release(MemoryBudget.MaxBytes);
-        await Eventually.IsTrueAsync(() => memory.TryReserve(MemoryBudget.MaxBytes), "the transfer has returned its memory");
+        taken.Dispose();
+        await Eventually.IsTrueAsync(() => HasRoom(memory, MemoryBudget.MaxBytes), "the transfer has returned its memory");
     });
+
+    [Fact]
+    public Task A_client_that_stops_reading_holds_one_block_until_it_leaves() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var blob = TestBlob.Random(4 * TestBlob.Large);
+        scenario.Add(FakePeer.Holding(blob));
+        await scenario.StartAsync();
+        var memory = scenario.Agent.Services.GetRequiredService<MemoryBudget>();
+        using (var client = await RawClient.ConnectAsync(scenario.Agent.Registry, receiveBuffer: 4096))
+        {
+            await client.SendAsync("GET", blob.Path);
+            await client.ReadHeadAsync();
+
+            await Eventually.IsTrueAsync(
+                () => !HasRoom(memory, MemoryBudget.MaxBytes) && HasRoom(memory, MemoryBudget.MaxBytes - TransferLimits.Block),
+                "the response holds one block");
+            client.Reset();
+        }
+
+        await Eventually.IsTrueAsync(() => HasRoom(memory, MemoryBudget.MaxBytes), "the response has returned its block");
+    });
+
+    private static bool HasRoom(MemoryBudget memory, int length)
+    {
+        using var buffer = memory.TryRent(length);
+        return buffer is not null;
+    }
 }
