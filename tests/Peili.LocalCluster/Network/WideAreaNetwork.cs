@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net;
+using System.Runtime.InteropServices;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Network;
 
@@ -12,6 +14,7 @@ public sealed class WideAreaNetwork : IAsyncDisposable
     private const string Device = "wan0";
     private const int MaxPacket = 1500;
     private const int DestinationOffset = 16;
+    private const int HighestPriority = -20;
 
     private readonly IReadOnlyList<Machine> _machines;
     private readonly FileStream[] _tunnels;
@@ -76,6 +79,12 @@ public sealed class WideAreaNetwork : IAsyncDisposable
     private Task StartThread(Action forward) => Task.Factory.StartNew(
         () =>
         {
+            // A real network does not slow down with its nodes. At normal priority, packets were up to 130 ms late on a busy machine.
+            if (NativeMethods.SetPriority(NativeMethods.PriorityOfThread, 0, HighestPriority) != 0)
+            {
+                Console.Error.WriteLine($"Links can be slower than configured: setpriority: {Marshal.GetLastPInvokeErrorMessage()}");
+            }
+
             try
             {
                 forward();

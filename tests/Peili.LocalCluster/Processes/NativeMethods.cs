@@ -6,6 +6,9 @@ namespace Peili.LocalCluster.Processes;
 /// <summary>The few Linux calls that .NET does not offer.</summary>
 internal static partial class NativeMethods
 {
+    /// <summary>PRIO_PROCESS of setpriority(2). On Linux it applies to one thread.</summary>
+    internal const int PriorityOfThread = 0;
+
     /// <summary>CLONE_NEWNET of sched.h: <see cref="SetNamespace"/> of a network namespace.</summary>
     internal const int CloneNewNetwork = 0x40000000;
 
@@ -18,6 +21,10 @@ internal static partial class NativeMethods
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     internal static partial int SetNamespace(SafeFileHandle descriptor, int kind);
+
+    [LibraryImport("libc", EntryPoint = "setpriority", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    internal static partial int SetPriority(int which, int who, int niceness);
 
     [LibraryImport("libc", EntryPoint = "socket", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
