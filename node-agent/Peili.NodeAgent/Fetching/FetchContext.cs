@@ -44,6 +44,10 @@ internal sealed class FetchContext(FetchServices services, MirrorRequest request
     /// <summary>Returns true for a peer in another zone, while the link there is slower than upstream.</summary>
     public bool IsBehindSlowLink(Peer peer) => services.Pulls.OtherZones.IsSlow && State.StaysInZone && IsInOtherZone(peer);
 
+    /// <summary>Returns false for a peer behind a slow link, unless there is no upstream and the source is behind it too.</summary>
+    public bool MayReplace(Peer source, Peer peer) =>
+        !services.Pulls.OtherZones.IsSlow || !IsInOtherZone(peer) || (!State.StaysInZone && IsInOtherZone(source));
+
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public bool IsNeeded(long offset) =>
         !IsPiece || session!.Ingest.Length + TransferLimits.IngestStep >= offset || !session.Ingest.IsActive;

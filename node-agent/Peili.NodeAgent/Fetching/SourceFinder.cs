@@ -69,7 +69,7 @@ internal sealed class SourceFinder(FetchContext context)
         var start = context.Now;
         _services.Health.ReportSlow(slow.Peer);
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
-        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && !context.IsBehindSlowLink(peer))];
+        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && context.MayReplace(slow.Peer, peer))];
         var opening = await OpenAsync(others, new ByteRange(offset, end - 1));
         context.Pull.AddDelay(start);
         return Accept(opening).Body;
@@ -193,6 +193,7 @@ internal sealed class SourceFinder(FetchContext context)
 
         context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
         context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
+        context.Session?.IsGateway = !body.IsGrowing && context.IsInOtherZone(body.Peer);
         if (context.IsInOtherZone(body.Peer))
         {
             _services.Pulls.OtherZones.Add(body.IsGrowing ? context.Now : body.Answer.AskedAt, credit);

@@ -13,9 +13,6 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
 {
     private const int Width = 256 * 1024;
 
-    /// <summary>A read of this size gains nothing from the buffer.</summary>
-    private const int Wide = 64 * 1024;
-
     private readonly Lock _lock = new();
     private IMemoryOwner<byte>? _buffer;
     private Memory<byte> _unread;
@@ -40,7 +37,7 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         !_unread.IsEmpty ? new(Take(buffer.Span))
-        : buffer.Length is 0 or >= Wide ? base.ReadAsync(buffer, cancellationToken)
+        : buffer.IsEmpty ? base.ReadAsync(buffer, cancellationToken)
         : FillAsync(buffer, cancellationToken);
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

@@ -35,7 +35,7 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The parents that a tracker named last, best first.</summary>
     public IReadOnlyList<string> Candidates { get; set; } = [];
 
-    /// <summary>True while it fetches a small blob from another zone. It holds a lease then, so that its own zone waits for it.</summary>
+    /// <summary>True while it fetches from a holder in another zone. It holds a lease then, so that every tracker names it.</summary>
     public bool IsGateway { get; set; }
 
     /// <summary>True if containerd downloads it from upstream in pieces, each of which queues for a download slot.</summary>

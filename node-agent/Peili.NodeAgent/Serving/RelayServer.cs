@@ -68,7 +68,8 @@ internal sealed class RelayServer(
         try
         {
             return sessions.Find(blob.Digest) is { IsLive: true } session
-                && (session.IsOrigin || (session.Ordinal < question.Ordinal && !session.Path.Contains(question.Child)))
+                && (session.IsOrigin || session.IsGateway
+                    || (session.Ordinal < question.Ordinal && !session.Path.Contains(question.Child)))
                 && await blob.WaitPastAsync(offset, waiting);
         }
         catch (OperationCanceledException)

@@ -1,11 +1,21 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
+using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
 public sealed class SlowZoneTests(Nodes nodes)
 {
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
     [Theory]
     [InlineData("near", true)]
     [InlineData("far", false)]
@@ -27,5 +37,82 @@ public sealed class SlowZoneTests(Nodes nodes)
             "the blob arrives");
 
         puller.Statistics.PeerBytes.ShouldBeGreaterThan(0);
+    }
+
+    /// <summary>A full link drops the tracker's replies. The next tracker must then know where the blob enters the zone.</summary>
+    [Fact]
+    public async Task A_node_that_fetches_a_large_blob_from_another_zone_holds_a_lease_for_its_own_zone()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var holder = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(), "holder", [], options => options with { Zone = "far" });
+        await using var gateway = await TestAgent.StartInOverlayAsync(
+            containerd, "gateway", [holder.Peer], options => options with { Zone = "near" });
+        await using var next = await TestAgent.StartInOverlayAsync(
+            await nodes.EmptyAsync(), "next", [holder.Peer, gateway.Peer], options => options with { Zone = "near" });
+        var path = $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test";
+        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the holder is found");
+        using var ingest = new ImitatedIngest(gateway.Store, nodes.Image.Blobs[nodes.Layer]);
+        ingest.Open();
+        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the blob crosses");
+        var session = gateway.Services.GetRequiredService<BlobSessions>().Find(nodes.Layer).ShouldNotBeNull();
+        var overlay = next.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
+        var number = 0UL;
+
+        // With InZoneOnly, a tracker names a parent only if a node of the zone holds the blob or a lease.
+        await Eventually.IsTrueAsync(
+            async () =>
+            {
+                session.KeepAlive();
+                var request = new GrantRequest(AnnouncedKeys.Of(nodes.Layer), ++number, 0, TestBlob.Large, GrantReason.First, 0, []);
+                var grant = await overlay.AskRoleAsync(request with { InZoneOnly = true }, TransferTiming.Attempt, CancellationToken.None);
+                return grant is { Kind: GrantKind.Child, Candidates: [{ Name: "gateway" }, ..] };
+            },
+            "the next node follows the gateway");
+    }
+
+    /// <summary>Two trackers number the nodes differently. The order prevents cycles, and a gateway is in none.</summary>
+    [Theory]
+    [InlineData(true, 200)]
+    [InlineData(false, 503)]
+    public async Task Only_a_gateway_lets_a_child_with_an_earlier_place_wait_for_its_first_byte(bool isGateway, int status)
+    {
+        var blob = TestBlob.Random(TestBlob.Small);
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "parent", []);
+        using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
+        ingest.Open();
+        var session = await agent.BeginSessionAsync(ingest);
+        (session.Ordinal, session.IsGateway) = (2, isGateway);
+        session.KeepAlive(TransferTiming.MaxSilence);
+
+        var response = RawClient.GetAsync(agent.Peer, blob.Path, "X-Peili-Relay: child 1 20000");
+
+        // A refusal comes at once. The pause only gives it the chance to come before the bytes.
+        await Task.WhenAny(response, Task.Delay(isGateway ? TransferTiming.Heartbeat : FaultScenario.Bounded, Cancellation));
+        ingest.Write(blob.Length);
+
+        (await response).Status.ShouldBe(status);
+    }
+
+    [Theory]
+    [InlineData(false, "near", "far", true)]
+    [InlineData(true, "near", "far", false)]
+    [InlineData(true, "far", "far", true)]
+    [InlineData(true, "far", "near", true)]
+    public async Task Without_upstream_a_slow_link_replaces_no_source_in_the_zone(bool isSlow, string source, string peer, bool replaces)
+    {
+        await using var far = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(), "far", [], options => options with { Zone = "far" });
+        await using var near = await TestAgent.StartInOverlayAsync(
+            await nodes.EmptyAsync(), "near", [far.Peer], options => options with { Zone = "near" });
+        RegistryPath.TryParse($"/v2/team/app/blobs/{nodes.Layer}", out var path, out _).ShouldBeTrue();
+        var request = new MirrorRequest(new DefaultHttpContext(), Listener.Registry, new ContentRequest(path, "registry.test"), null, 0);
+        var context = new FetchContext(near.Services.GetRequiredService<FetchServices>(), request, near.Pulls.Of(request.Content), null);
+        await Eventually.IsTrueAsync(() => context.IsInOtherZone(new Peer("far", far.Peer)), "they have met");
+
+        near.Pulls.OtherZones.Adopt(isSlow ? TransferTiming.MaxDelay : TimeSpan.Zero);
+
+        context.MayReplace(new Peer(source, far.Peer), new Peer(peer, far.Peer)).ShouldBe(replaces);
     }
 }
