@@ -93,6 +93,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
             InZoneOnly = context.State.StaysInZone,
+            IsPatient = context.State.Upstream == UpstreamCondition.Down,
         };
         var grant = await overlay.AskRoleAsync(request, TransferTiming.OutageTimeout, CancellationToken.None);
         if (!grant.IsPending)

@@ -24,5 +24,11 @@ public readonly record struct GrantRequest(DirectoryKey Key, ulong Request, long
     /// <summary>True if this node prefers upstream to holders and origins in other zones. Trackers before 0.3.0 ignore it.</summary>
     public bool InZoneOnly { get; init; }
 
+    /// <summary>
+    /// True if a silent tracker in another zone gets half of the time before the next one is asked. A full link drops its replies, and the
+    /// next tracker would choose a second gateway.
+    /// </summary>
+    public bool IsPatient { get; init; }
+
     internal bool IsSmall => Size is > 0 and <= SmallBlob;
 }

@@ -135,7 +135,7 @@ internal sealed class RoleClient
             return;
         }
 
-        if (operation.Trackers[operation.Place] != view.Self && ++operation.Tries >= TriesPerTracker)
+        if (operation.Trackers[operation.Place] != view.Self && ++operation.Tries >= TriesPerTracker && !IsAwaited(operation))
         {
             operation.Place++;
             operation.Tries = 0;
@@ -144,6 +144,10 @@ internal sealed class RoleClient
 
         Ask(number, operation);
     }
+
+    private bool IsAwaited(RoleOperation operation) =>
+        operation.Request.IsPatient && timers.Now - operation.Start < operation.Deadline - timers.Now
+        && view[operation.Trackers[operation.Place]] is { IsLive: true } asked && asked.Record.ZoneHash != view[view.Self].Record.ZoneHash;
 
     public bool HandleReply(int sender, RoleReply reply)
     {

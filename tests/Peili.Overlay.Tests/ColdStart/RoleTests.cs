@@ -363,6 +363,32 @@ public sealed class RoleTests
         repeated.ShouldBeLessThan(10);
     }
 
+    /// <summary>Rule: a patient member stays with a silent tracker in another zone. The next one would repeat the places.</summary>
+    [Theory]
+    [InlineData(true, 700, 2)]
+    [InlineData(true, 1900, 1)]
+    [InlineData(false, 700, 1)]
+    public void A_patient_member_waits_half_of_its_time_for_a_tracker_behind_a_full_link(bool isPatient, int silenceMs, uint ordinal)
+    {
+        using var simulation = FactFromSimulation.Settled(30);
+        var key = simulation.NewKey();
+        var trackers = simulation.TrackersOf(key);
+        var askers = simulation.Nodes.Except(trackers).Where(node => node.Zone != trackers[0].Zone).ToArray();
+        simulation.Nodes.Except(trackers).Except(askers).First().Node!.Announce(key);
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+        Ask(simulation, askers[0], key).Ordinal.ShouldBe(1u);
+        Grant? grant = null;
+
+        simulation.Network.IsUdpCut = (from, to) => from == trackers[0].Index && to == askers[1].Index;
+        askers[1].Node!.AskRole(Question(key, 1) with { IsPatient = isPatient }, s_patience, result => grant = result);
+        simulation.RunFor(TimeSpan.FromMilliseconds(silenceMs));
+        simulation.Network.IsUdpCut = null;
+        simulation.RunFor(s_patience);
+
+        grant.ShouldNotBeNull().Kind.ShouldBe(GrantKind.Child);
+        grant.Ordinal.ShouldBe(ordinal);
+    }
+
     private static GrantRequest Question(DirectoryKey key, ulong request, GrantReason reason = GrantReason.First, long offset = 0, long size = 0, int load = 0, string[]? avoid = null) =>
         new(key, request, offset, size, reason, load, avoid ?? []);
 
