@@ -105,6 +105,9 @@ public sealed class GrowingBlob
         }
     }
 
+    /// <summary>Returns true if containerd has verified this ingest and moved it to a file of the content store.</summary>
+    public bool WasMovedTo(BlobFile file) => FileStatus.Read(file.Handle).Identity == Identity;
+
     internal FileStatus ReadStatus() => FileStatus.Read(_data);
 
     /// <summary>Takes note of what was seen; true when that is another state than before.</summary>

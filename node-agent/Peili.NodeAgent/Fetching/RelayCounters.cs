@@ -5,13 +5,11 @@ using Peili.Overlay.ColdStart;
 namespace Peili.NodeAgent.Fetching;
 
 /// <summary>What this node's requests for blobs on their way came to, since start. Safe for use by many threads.</summary>
-internal sealed class RelayCounters
+internal sealed class RelayCounters(AgentMeters meters)
 {
     private readonly long[] _grants = new long[Enum.GetValues<GrantKind>().Length];
     private readonly long[] _stalls = new long[Enum.GetValues<RelayStall>().Length];
-    private readonly Histogram<double> _wait;
-
-    public RelayCounters(AgentMeters meters) => _wait = meters.Agent.CreateHistogram(
+    private readonly Histogram<double> _wait = meters.Agent.CreateHistogram(
         "peili.agent.relay.wait",
         "s",
         "How long a request for a blob on its way waited for a source, by what it got.",

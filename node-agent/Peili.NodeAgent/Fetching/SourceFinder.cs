@@ -98,7 +98,7 @@ internal sealed class SourceFinder(FetchContext context)
                 return GiveUp(reason);
             }
 
-            context.Session?.KeepAlive();
+            context.Session?.KeepAlive(context.State.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : null);
             var mustYield = mayYield && MustYield();
             var wait = mustYield ? TimeSpan.Zero : isNeeded ? _services.Policy.NextWait(context.State) : TransferTiming.Heartbeat;
             var (relayed, isOrigin) = _parents is null ? (default, true) : await _parents.AskAsync(range, wait, isNeeded);
@@ -192,9 +192,9 @@ internal sealed class SourceFinder(FetchContext context)
         }
 
         context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
-        context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name]);
-        context.Session?.IsGateway = !body.IsGrowing && context.IsInOtherZone(body.Peer);
-        if (context.IsInOtherZone(body.Peer))
+        var isInOtherZone = context.IsInOtherZone(body.Peer);
+        context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name], isGateway: isInOtherZone && !body.IsGrowing);
+        if (isInOtherZone)
         {
             _services.Pulls.OtherZones.Add(body.IsGrowing ? context.Now : body.Answer.AskedAt, credit);
         }

@@ -56,7 +56,7 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The progress of an origin's download.</summary>
     public DownloadProgress Progress { get; private set; } = new(0, 0);
 
-    /// <summary>True while more bytes are to be expected, so that other nodes may wait for them here.</summary>
+    /// <summary>True while other nodes may wait here for more bytes. In an outage that includes its wait for a silent holder.</summary>
     public bool IsLive => time.GetTimestamp() < Volatile.Read(ref _liveUntil);
 
     public EarlyWriteback Writeback { get; } = new();
@@ -65,8 +65,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public void KeepAlive(TimeSpan? duration = null) => Volatile.Write(
         ref _liveUntil, time.GetTimestamp() + (long)((duration ?? TransferTiming.RelayStall).TotalSeconds * time.TimestampFrequency));
 
-    /// <summary>Records the nodes that the bytes now come through.</summary>
-    public void Follow(IReadOnlyList<string> path) => (IsOrigin, Path) = (false, path);
+    /// <summary>Records the nodes that the bytes now come through. A gateway forgets other parents: they may come to wait for it.</summary>
+    public void Follow(IReadOnlyList<string> path, bool isGateway = false) =>
+        (IsOrigin, Path, IsGateway, Candidates) = (false, path, isGateway, isGateway ? [] : Candidates);
 
     /// <summary>Records that containerd continues upstream. Other nodes may stream from this one.</summary>
     public void BecomeOrigin(bool wasClosedShort)

@@ -49,7 +49,7 @@ internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider ti
     /// <summary>Records a peer's request for a blob.</summary>
     public void OnPeerRequest(Digest digest)
     {
-        if (_active.ContainsKey(digest) || _committed.ContainsKey(digest))
+        if (FindRecent(digest) is not null)
         {
             MarkShared();
         }
@@ -57,11 +57,12 @@ internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider ti
 
     public BlobSession? Find(Digest digest) => _active.GetValueOrDefault(digest);
 
+    /// <summary>Also finds a session whose blob was committed in the last seconds.</summary>
+    public BlobSession? FindRecent(Digest digest) => Find(digest) ?? _committed.GetValueOrDefault(digest).Session;
+
     /// <summary>Returns the name under which containerd asked for a blob that is not in its lists yet.</summary>
     public IReadOnlyCollection<string> NamesOf(Digest digest) =>
-        (Find(digest) ?? _committed.GetValueOrDefault(digest).Session)?.Pull is { Registry: { } registry } pull
-            ? [$"{registry}/{pull.Repository}@{digest}"]
-            : [];
+        FindRecent(digest)?.Pull is { Registry: { } registry } pull ? [$"{registry}/{pull.Repository}@{digest}"] : [];
 
     /// <summary>Returns the session of an ingest, and begins one if there is none.</summary>
     public BlobSession Begin(GrowingBlob ingest)

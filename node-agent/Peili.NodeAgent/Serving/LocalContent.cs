@@ -14,16 +14,17 @@ internal sealed partial class LocalContent(
     public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken)
     {
         var snapshot = watcher.Current;
-        if (watcher.ContentStore is not { } store || Resolve(request, snapshot) is not { } digest || Open(store, digest) is not { } file)
+        if (watcher.ContentStore is not { } store || Resolve(request, snapshot) is not { } digest
+            || TryRead(digest, () => store.TryOpenBlob(digest)) is not { } file)
         {
             return null;
         }
 
         // The store is shared by containerd's namespaces: a file there need not be ours.
-        var contentType = await watcher.ContainsAsync(digest, cancellationToken)
-            && !copies.IsDamaged(digest, file)
-            && policy.Check(request, digest, NamesOf(digest, snapshot)) is null
-            ? ContentTypeOf(request, file, digest)
+        // containerd moves a committed ingest there before its database has the blob.
+        var isOurs = await watcher.ContainsAsync(digest, cancellationToken) || sessions.FindRecent(digest)?.Ingest.WasMovedTo(file) == true;
+        var contentType = isOurs && !copies.IsDamaged(digest, file) && policy.Check(request, digest, NamesOf(digest, snapshot)) is null
+            ? TryRead(digest, () => ContentTypeOf(request, file))
             : null;
         if (contentType is null)
         {
@@ -41,11 +42,11 @@ internal sealed partial class LocalContent(
     private static Digest? Resolve(ContentRequest request, ImageStoreSnapshot? snapshot) =>
         request.Digest ?? (snapshot is not null && snapshot.TryResolve(request.QualifiedName, out var digest) ? digest : null);
 
-    private BlobFile? Open(ContentStore store, Digest digest)
+    private T? TryRead<T>(Digest digest, Func<T?> read) where T : class
     {
         try
         {
-            return store.TryOpenBlob(digest);
+            return read();
         }
         catch (IOException exception)
         {
@@ -54,7 +55,7 @@ internal sealed partial class LocalContent(
         }
     }
 
-    private string? ContentTypeOf(ContentRequest request, BlobFile file, Digest digest)
+    private static string? ContentTypeOf(ContentRequest request, BlobFile file)
     {
         if (request.Path.Kind == ContentKind.Blob)
         {
@@ -67,16 +68,8 @@ internal sealed partial class LocalContent(
         }
 
         var bytes = new byte[file.Length];
-        try
-        {
-            var read = RandomAccess.Read(file.Handle, bytes, 0);
-            return ContentTypes.Of(request.Path.Kind, bytes.AsSpan(0, read));
-        }
-        catch (IOException exception)
-        {
-            LogUnreadable(digest, exception.Message);
-            return null;
-        }
+        var read = RandomAccess.Read(file.Handle, bytes, 0);
+        return ContentTypes.Of(request.Path.Kind, bytes.AsSpan(0, read));
     }
 
     [LoggerMessage(EventId = 401, Level = LogLevel.Error, Message = "Cannot read {Digest}: {Reason}. Check this node's disk and the agent's mounts")]

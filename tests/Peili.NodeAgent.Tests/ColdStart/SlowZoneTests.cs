@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd.Ingests;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Fetching;
@@ -56,6 +57,9 @@ public sealed class SlowZoneTests(Nodes nodes)
         ingest.Open();
         await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the blob crosses");
         var session = gateway.Services.GetRequiredService<BlobSessions>().Find(nodes.Layer).ShouldNotBeNull();
+        session.Candidates = ["next"];
+        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "it crosses again");
+        session.Candidates.ShouldBeEmpty("a gateway that loses its holder must not wait for a node that waits for it");
         var overlay = next.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
         var number = 0UL;
 
@@ -69,6 +73,64 @@ public sealed class SlowZoneTests(Nodes nodes)
                 return grant is { Kind: GrantKind.Child, Candidates: [{ Name: "gateway" }, ..] };
             },
             "the next node follows the gateway");
+    }
+
+    /// <summary>A full link drops packets, so a holder's headers can take seconds. A child that left would fetch a second copy.</summary>
+    [Fact]
+    public Task In_an_outage_a_node_stays_live_while_its_holder_is_silent() => FaultScenario.RunAsync(nodes, async scenario =>
+    {
+        var blob = TestBlob.Random(TestBlob.Large);
+        var holder = scenario.Add(FakePeer.Silent());
+        await scenario.StartAsync();
+        var session = await scenario.Agent.BeginSessionAsync(scenario.Ingest(blob));
+        RegistryPath.TryParse($"/v2/team/app/blobs/{blob.Digest}", out var path, out _).ShouldBeTrue();
+        scenario.Agent.Pulls.Begin(new ContentRequest(path, "registry.test"), isRetry: true);
+        using var client = await RawClient.ConnectAsync(scenario.Agent.Registry);
+        await client.SendAsync("GET", $"/v2/team/app/blobs/{blob.Digest}?ns=registry.test");
+        await Eventually.IsTrueAsync(() => holder.Gets.Count > 0, "the holder is asked");
+
+        await Task.Delay(TransferTiming.RelayStall + TransferTiming.Tick, Cancellation);
+
+        session.IsLive.ShouldBeTrue();
+    });
+
+    /// <summary>containerd moves the file before it writes its database. After a 404, the child would fetch from another zone.</summary>
+    [Fact]
+    public async Task A_parent_serves_a_blob_that_containerd_has_committed_and_not_yet_listed()
+    {
+        var blob = TestBlob.Random(TestBlob.Small);
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "parent", []);
+        using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
+        ingest.Open();
+        var session = await agent.BeginSessionAsync(ingest);
+        ingest.Write(blob.Length);
+        ingest.Commit();
+        await Eventually.IsTrueAsync(() => session.Ingest.State == GrowingBlobState.Committed, "the commit is seen");
+
+        var response = await RawClient.GetAsync(agent.Peer, blob.Path, "X-Peili-Relay: child 2 0");
+
+        response.Status.ShouldBe(200);
+        response.Body.ToArray().ShouldBe(blob.Bytes);
+    }
+
+    /// <summary>containerd removes an ingest with wrong bytes too. The file in the store is then another namespace's.</summary>
+    [Fact]
+    public async Task A_refused_ingest_gives_no_access_to_the_blob_of_another_namespace()
+    {
+        var blob = TestBlob.Random(TestBlob.Small);
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "parent", []);
+        using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
+        ingest.Open();
+        var session = await agent.BeginSessionAsync(ingest);
+        Directory.CreateDirectory(agent.Store.BlobDirectory);
+        await File.WriteAllBytesAsync(Path.Combine(agent.Store.BlobDirectory, blob.Digest.Hex), blob.Bytes, Cancellation);
+        ingest.Write(blob.Length);
+        ingest.Abort();
+        await Eventually.IsTrueAsync(() => session.Ingest.State is GrowingBlobState.Committed or GrowingBlobState.Aborted, "it has ended");
+
+        (await RawClient.GetAsync(agent.Peer, blob.Path)).Status.ShouldBe(404);
     }
 
     /// <summary>Two trackers number the nodes differently. The order prevents cycles, and a gateway is in none.</summary>
