@@ -39,6 +39,7 @@ internal static class BenchCommand
         var releases = Enum.GetValues<ContainerdRelease>();
         var release = Array.Find(releases, release => Cluster.WhyNot(release) is null);
         var whyNot = part is Operator or Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
+        whyNot ??= part is Burst && release == ContainerdRelease.V2_1 ? $"{Burst} needs a containerd before 2.1 (make setup)" : null;
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
