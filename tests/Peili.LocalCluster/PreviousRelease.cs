@@ -7,7 +7,7 @@ namespace Peili.LocalCluster;
 public sealed record PreviousRelease(string Version)
 {
     /// <summary>The path of its agent.</summary>
-    public string Agent => At("peili-agent");
+    public string Agent => Fetched.At(["releases", Version, "managed-agent", "peili-agent"]);
 
     /// <summary>The name of its agent's image.</summary>
     public string AgentImage => $"peili.dev/peili-agent:{Version}";
@@ -21,10 +21,11 @@ public sealed record PreviousRelease(string Version)
     /// <summary>Its Helm chart.</summary>
     public string Chart => Path.Combine(Manifests, "chart");
 
-    /// <summary>The reason why it cannot be used, or null.</summary>
-    public string? WhyNot => Archives.Append(Agent).All(File.Exists)
-        ? null
-        : $"{Version} is not built (scripts/build-previous {Version} images)";
+    /// <summary>The reason why its agent cannot be started, or null.</summary>
+    public string? WhyNoAgent => File.Exists(Agent) ? null : $"{Version} is not built (scripts/build-previous {Version} managed)";
+
+    /// <summary>The reason why it cannot be installed, or null.</summary>
+    public string? WhyNoImages => Archives.All(File.Exists) ? null : $"{Version} is not built (scripts/build-previous {Version} images)";
 
     private string At(params string[] parts) => Fetched.At(["releases", Version, "managed", .. parts]);
 }

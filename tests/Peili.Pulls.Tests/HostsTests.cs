@@ -13,10 +13,10 @@ public abstract class HostsTests(RecordedCluster nodes)
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
+    public static TheoryData<int> Counts => TestScope.IsAll ? [1, 3, 200] : [1, 20];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    [InlineData(200)]
+    [MemberData(nameof(Counts))]
     public async Task Every_registry_that_was_given_is_asked_of_the_agent_with_the_secret(int count)
     {
         await PrepareAsync();

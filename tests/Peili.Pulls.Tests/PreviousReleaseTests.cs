@@ -10,32 +10,36 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
     private const int Rounds = 3;
 
     [Theory]
-    [InlineData("0.1.0", 0, 1)]
-    [InlineData("0.1.0", 1, 0)]
-    [InlineData("0.2.0", 0, 1)]
-    [InlineData("0.2.0", 1, 0)]
-    public async Task Either_has_from_the_other_what_upstream_does_not_give(string version, int holder, int puller)
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task An_image_leaves_upstream_once_and_either_release_serves_the_other_in_an_outage(string version)
     {
         await MixAsync(new PreviousRelease(version));
-        var image = await OneLayerAsync(LayerSize);
-        await PullAndAnnounceAsync(Nodes.Cluster.Nodes[holder], image);
-        foreach (var node in Nodes.Cluster.Nodes.Where((_, number) => number > 1))
+
+        await ShouldDownloadOnceAsync(version);
+        await ShouldServeEachOtherAsync(previous: Nodes.Cluster.Nodes[0], current: Nodes.Cluster.Nodes[1]);
+    }
+
+    private async Task ShouldServeEachOtherAsync(ClusterNode previous, ClusterNode current)
+    {
+        var (onPrevious, onCurrent) = (await OneLayerAsync(LayerSize), await OneLayerAsync(LayerSize));
+        await PullAndAnnounceAsync(previous, onPrevious);
+        await PullAndAnnounceAsync(current, onCurrent);
+        foreach (var node in Nodes.Cluster.Nodes.Except([previous, current]))
         {
             await node.Agent.StopAsync(Cancelled);
         }
 
         await Nodes.Cluster.Upstream.StopAsync();
-        await PullAsync(Nodes.Cluster.Nodes[puller], image.ByDigest);
+        await PullAsync(current, onPrevious.ByDigest);
+        await PullAsync(previous, onCurrent.ByDigest);
 
-        await ShouldHoldAsync(Nodes.Cluster.Nodes[puller], image.Image);
+        await ShouldHoldAsync(current, onPrevious.Image);
+        await ShouldHoldAsync(previous, onCurrent.Image);
     }
 
-    [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
-    public async Task An_image_that_all_pull_at_once_leaves_upstream_once(string version)
+    private async Task ShouldDownloadOnceAsync(string version)
     {
-        await MixAsync(new PreviousRelease(version));
         await Nodes.Cluster.Upstream.Machine.LimitSendingAsync(64_000_000, Cancelled);
         var best = double.MaxValue;
         for (var round = 0; round < Rounds && best > 1.05; round++)
@@ -57,7 +61,7 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
     /// <summary>Every other agent, the first among them, is of the earlier release.</summary>
     private async Task MixAsync(PreviousRelease previous)
     {
-        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
+        Assert.SkipWhen(previous.WhyNoAgent is not null, previous.WhyNoAgent ?? "");
         await PrepareAsync();
         foreach (var node in Nodes.Cluster.Nodes.Where((_, number) => number % 2 == 0))
         {

@@ -51,7 +51,7 @@ public sealed class TwoVersionsTests(Nodes nodes)
         string version, TestAgent seed, ContainerdProcess containerd, System.Net.IPEndPoint? registry = null)
     {
         var previous = new PreviousRelease(version);
-        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
+        Assert.SkipWhen(previous.WhyNoAgent is not null, previous.WhyNoAgent ?? "");
         var peer = FreePort.Find();
         var agent = AgentExecutable.Start(
             [

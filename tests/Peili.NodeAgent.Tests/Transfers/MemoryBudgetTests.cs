@@ -119,7 +119,7 @@ public sealed class MemoryBudgetTests(Nodes nodes)
     });
 
     [Fact]
-    public Task A_client_that_stops_reading_holds_one_block_until_it_leaves() => FaultScenario.RunAsync(nodes, async scenario =>
+    public Task A_response_returns_its_block_to_the_budget_when_the_client_leaves() => FaultScenario.RunAsync(nodes, async scenario =>
     {
         var blob = TestBlob.Random(4 * TestBlob.Large);
         scenario.Add(FakePeer.Holding(blob));

@@ -180,7 +180,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
     }
 
     [Fact]
-    public async Task The_API_server_is_away_for_two_minutes_during_a_rollout_and_pulls_go_on()
+    public async Task The_API_server_is_away_during_a_rollout_and_pulls_go_on()
     {
         var cluster = await shared.GetAsync();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -189,7 +189,9 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         await cluster.ApplyMirrorAsync("default", new JsonObject { ["agent"] = new JsonObject { ["logLevel"] = "Error" } });
         await RealCluster.IsTrueAsync(async () => await RevisionAsync(cluster) != revision, "the rollout has begun");
         await cluster.Kubernetes.StopApiServerAsync();
-        await Task.Delay(TimeSpan.FromMinutes(2), Cancellation);
+
+        // Both times outlast the leader's lease.
+        await Task.Delay(TimeSpan.FromSeconds(TestScope.IsAll ? 120 : 30), Cancellation);
         await cluster.Kubernetes.StartApiServerAsync(Cancellation);
         await cluster.KubectlAsync("rollout", "status", "-n", "peili-system", "daemonset/peili-default-unknown", "--timeout=300s");
         await cluster.WaitUntilReadyAsync();

@@ -21,7 +21,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release(string version)
     {
         var previous = new PreviousRelease(version);
-        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
+        Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
         await using var cluster = await RealCluster.StartAsync();
         await ImportAsync(cluster, previous);
         foreach (var node in cluster.Nodes)
@@ -88,7 +88,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
         var previous = new PreviousRelease("0.1.0");
-        Assert.SkipWhen(previous.WhyNot is not null, previous.WhyNot ?? "");
+        Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
         await using var cluster = await RealCluster.StartAsync(nodes: 2);
         await ImportAsync(cluster, previous);
         var before = cluster.ReadHosts();
