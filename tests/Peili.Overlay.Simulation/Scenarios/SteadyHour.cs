@@ -124,7 +124,8 @@ internal sealed class SteadyHour : IDisposable
         FindUntilFound(key, Choose(except: owner, settled: true), announced, owner);
         if (keys.Count < 5_000)
         {
-            keys.Add((key, owner));
+            // A lookup in the instant of the announcement may overtake it. FindUntilFound measures that race.
+            simulation.At(TimeSpan.FromMilliseconds(10), () => keys.Add((key, owner)));
             owner.Held.Add(key);
         }
 
