@@ -152,6 +152,30 @@ public sealed class MembershipTests
         (seen.State, seen.UdpBlocked).ShouldBe((MemberState.Alive, true));
     }
 
+    /// <summary>A member that receives no datagram learns of its suspicion or death from TCP probes, and refutes it.</summary>
+    [Theory]
+    [InlineData(2, 2, false)]
+    [InlineData(3, 2, false)]
+    [InlineData(8, 2, false)]
+    [InlineData(3, 60, true)]
+    [InlineData(8, 60, true)]
+    public void A_member_without_udp_survives_a_pause_of_tcp(int members, int pauseSeconds, bool isDeclaredDead)
+    {
+        using var simulation = FactFromSimulation.Settled(members);
+        var (blocked, others) = (simulation.Nodes[1], simulation.Nodes.Where(node => node.Index != 1).ToList());
+        simulation.Network.IsUdpCut = static (from, to) => from == 1 || to == 1;
+        simulation.RunFor(TimeSpan.FromMinutes(1));
+
+        simulation.Network.IsTcpCut = static (from, to) => from == 1 || to == 1;
+        simulation.RunFor(TimeSpan.FromSeconds(pauseSeconds));
+        simulation.Network.IsTcpCut = null;
+        simulation.RunFor(TimeSpan.FromMinutes(1));
+
+        others.Sum(node => node.Node!.Counters.Suspicions).ShouldBeGreaterThan(0);
+        others.ShouldAllBe(node => node.Sees(blocked)!.State == MemberState.Alive && blocked.Sees(node)!.State == MemberState.Alive);
+        others.Any(node => node.Node!.Counters.Deaths > 0).ShouldBe(isDeclaredDead);
+    }
+
     /// <summary>Rule: a ping names its addressee; "not me" is death at once. Without it an address that was given anew keeps the dead alive.</summary>
     [Fact]
     public void Somebody_else_at_an_address_is_the_death_of_who_was_there()

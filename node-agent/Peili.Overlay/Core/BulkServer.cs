@@ -33,7 +33,7 @@ internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pu
                 reply.SlotCopy = transfer.AnswerCopy(request.SlotCopy);
                 return reply;
             case BulkRequest.BodyOneofCase.Probe:
-                reply.Probe = new ProbeReply { Session = view.SelfRecord.Session };
+                reply.Probe = AnswerProbe(request.Probe);
                 return reply;
             default:
                 return null;
@@ -42,4 +42,15 @@ internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pu
 
     /// <summary>A reply has been sent, or could not be.</summary>
     public void End() => serving--;
+
+    private ProbeReply AnswerProbe(ProbeRequest request)
+    {
+        if (request.Target == view.SelfRecord.Session && request.State is (uint)MemberState.Suspect or (uint)MemberState.Dead)
+        {
+            local.Refute(request.State == (uint)MemberState.Dead ? Claim.Dead : Claim.Suspect, request.Incarnation, -1);
+        }
+
+        var self = view[view.Self];
+        return new ProbeReply { Session = self.Session, Incarnation = self.Incarnation, Status = (uint)self.Status };
+    }
 }

@@ -103,7 +103,9 @@ internal sealed class FailureDetector(
             case ProbeStage.Indirect:
                 probe.Stage = ProbeStage.Tcp;
                 var timeout = StageTimeout(probe.Member, Timing.ProbeTcp, 3);
-                tcp.Reach(probe.Member, TimeSpan.FromTicks(timeout), reached => EndTcpProbe(number, reached));
+
+                // The call outlasts the verdict, so that a slow handshake completes and the next probe finds a connection.
+                tcp.Reach(probe.Member, TimeSpan.FromTicks(timeout) + Timing.TcpCheck, reached => EndTcpProbe(number, reached));
                 timers.Add(timers.Now + timeout, TimerKind.Probe, number);
                 break;
             case ProbeStage.Tcp:
@@ -301,6 +303,10 @@ internal sealed class FailureDetector(
         if (dead >= 0)
         {
             pings.Send(dead);
+            if (view[dead].Flags.HasFlag(MemberFlags.UdpBlocked))
+            {
+                tcp.Reach(dead, Timing.TcpCheck, static _ => { });
+            }
         }
     }
 }

@@ -19,17 +19,21 @@ internal sealed class TcpProbe(MemberView view, MemberTable members, Messenger m
         Reach(member, timeout, ended);
     }
 
-    /// <summary>Asks over TCP who is there; somebody else there means that the member is gone.</summary>
+    /// <summary>Asks over TCP who is there; somebody else there means that the member is gone. A reply can refute a suspicion.</summary>
     public void Reach(int member, TimeSpan timeout, Action<bool> ended)
     {
         var session = view[member].Session;
-        var request = new BulkRequest { Probe = new ProbeRequest { Target = session } };
-        messenger.Call(view[member].Record.Address, request, timeout, reply =>
+        var probe = new ProbeRequest { Target = session, State = (uint)view[member].State, Incarnation = view[member].Incarnation };
+        messenger.Call(view[member].Record.Address, new BulkRequest { Probe = probe }, timeout, reply =>
         {
             var isKnown = view[member].Record is not null && view[member].Session == session;
             if (isKnown && reply?.Probe is { } answer && answer.Session != session && view[member].IsLive)
             {
                 members.MarkDead(member, view[member].Incarnation);
+            }
+            else if (isKnown && reply?.Probe is { Status: <= (uint)MemberStatus.Returning } alive && alive.Session == session)
+            {
+                members.ApplyAlive(member, alive.Incarnation, (MemberStatus)alive.Status, member);
             }
 
             ended(isKnown && reply?.Probe?.Session == session);
