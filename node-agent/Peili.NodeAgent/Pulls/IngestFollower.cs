@@ -168,7 +168,9 @@ internal sealed partial class IngestFollower(
         foreach (var origin in origins)
         {
             var mayBeQueued = sessions.RequeuesDownloads && !origin.Progress.HasGrown;
-            if ((mayBeQueued && areSlotsTaken) || !_stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued || origin.IsInPieces))
+            PullState? pull = origin is { IsInPieces: true, Pull: not null } ? pulls.StateOf(origin.Pull) : null;
+            var isStalled = _stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued || origin.IsInPieces, pull);
+            if (!isStalled || (mayBeQueued && areSlotsTaken))
             {
                 origin.KeepAlive();
                 Report(origin, origin.Ingest.Length > 0 ? LeasePhase.Fetching : LeasePhase.Granted);

@@ -61,8 +61,10 @@ internal sealed class StallDetector(TimeProvider time)
     /// <param name="download">The download.</param>
     /// <param name="downloads">The number of downloads from upstream.</param>
     /// <param name="mayBeQueued">True if containerd may not have started it yet, so that others overtake it.</param>
-    public bool IsStalled(DownloadProgress download, int downloads, bool mayBeQueued) =>
+    /// <param name="pull">Its pull, if it is in pieces. Each piece queues behind those from other nodes, as long as they move.</param>
+    public bool IsStalled(DownloadProgress download, int downloads, bool mayBeQueued, PullState? pull = null) =>
         time.GetElapsedTime(download.GrewAt) > TransferTiming.OriginStall
+        && (pull is null || pull.Value.SinceProgress > TransferTiming.OriginStall)
         && (time.GetElapsedTime(_receivedAt) > TransferTiming.OriginStall
             || (!mayBeQueued && download.OvertakenBy > 4L * downloads * TransferLimits.IngestStep));
 }

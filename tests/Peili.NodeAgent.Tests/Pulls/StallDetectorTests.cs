@@ -35,10 +35,21 @@ public sealed class StallDetectorTests
             .ShouldBe(stalledAfter);
     }
 
-    private int SecondsUntilStall(bool mayBeQueued, Action<int> eachSecond)
+    [Theory]
+    [InlineData(0, 8)]
+    [InlineData(20, 28)]
+    public void A_download_in_pieces_stalls_only_after_the_pieces_from_other_nodes_have_stopped(int relayedSeconds, int stalledAfter)
+    {
+        PullState PullAt(int second) =>
+            new(UpstreamCondition.Up) { SinceProgress = TimeSpan.FromSeconds(Math.Max(0, second - relayedSeconds)) };
+
+        SecondsUntilStall(mayBeQueued: true, _ => { }, PullAt).ShouldBe(stalledAfter);
+    }
+
+    private int SecondsUntilStall(bool mayBeQueued, Action<int> eachSecond, Func<int, PullState>? pullAt = null)
     {
         var second = 0;
-        while (second < MaxSeconds && !_stalls.IsStalled(_download, Downloads, mayBeQueued))
+        while (second < MaxSeconds && !_stalls.IsStalled(_download, Downloads, mayBeQueued, pullAt?.Invoke(second)))
         {
             _time.Advance(TimeSpan.FromSeconds(1));
             eachSecond(++second);
