@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Peili.Containerd.Tests.Support;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Upstream;
 
@@ -19,6 +20,7 @@ internal sealed class FaultScenario : IAsyncDisposable
 
     private readonly ContainerdProcess _containerd;
     private readonly List<FakePeer> _peers = [];
+    private readonly PauseMeter _pauses = new();
     private TestAgent? _agent;
 
     private FaultScenario(ContainerdProcess containerd) => _containerd = containerd;
@@ -30,7 +32,7 @@ internal sealed class FaultScenario : IAsyncDisposable
 
     /// <summary>
     /// Runs a scenario. The agent gives its peers fractions of a second; where this machine itself stood still for longer, the scenario ends
-    /// another way, which the log tells, and is run again.
+    /// another way, which its pauses or the log tell, and is run again.
     /// </summary>
     public static async Task RunAsync(Nodes nodes, Func<FaultScenario, Task> run) => await RunAsync(await nodes.EmptyAsync(), run);
 
@@ -100,6 +102,7 @@ internal sealed class FaultScenario : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _pauses.Dispose();
         if (_agent is not null)
         {
             await _agent.DisposeAsync();
@@ -114,6 +117,9 @@ internal sealed class FaultScenario : IAsyncDisposable
     /// <summary>A peer that is late by 30 ms is hedged, and the second choice may then respond first.</summary>
     private bool WasOrderLost => _agent?.Statistics.Hedges > 0 && _peers.Exists(peer => peer.IsSecondChoice);
 
-    private bool MachineStalled => WasOrderLost || _agent?.Log.AtLeast(LogLevel.Warning).Any(line =>
+    /// <summary>A pause of half the agent's shortest timeout can make an honest peer look slow.</summary>
+    private bool WasPaused => _pauses.Measure() > TransferTiming.Tick / 2;
+
+    private bool MachineStalled => WasOrderLost || WasPaused || _agent?.Log.AtLeast(LogLevel.Warning).Any(line =>
         line.Contains("no answer within", StringComparison.Ordinal) || line.Contains("no connection within", StringComparison.Ordinal)) == true;
 }
