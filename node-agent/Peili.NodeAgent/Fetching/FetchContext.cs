@@ -39,7 +39,7 @@ internal sealed class FetchContext(FetchServices services, MirrorRequest request
 
     public TimeSpan Since(long timestamp) => services.Time.GetElapsedTime(timestamp);
 
-    public bool IsInOtherZone(Peer peer) => services.Overlay.Node?.IsInOtherZone(peer.Name) == true;
+    public bool IsInOtherZone(Peer peer) => services.Locator.IsInOtherZone(peer);
 
     /// <summary>Returns true for a peer in another zone, while the link there is slower than upstream.</summary>
     public bool IsBehindSlowLink(Peer peer) => services.Pulls.OtherZones.IsSlow && State.StaysInZone && IsInOtherZone(peer);

@@ -17,19 +17,11 @@ internal sealed class OpenStreams
         }
     }
 
-    public void Begin(Digest blob, Peer holder)
+    public void Add(Digest blob, Peer holder, int count)
     {
         lock (_lock)
         {
-            _streams[(blob, holder)] = _streams.GetValueOrDefault((blob, holder)) + 1;
-        }
-    }
-
-    public void End(Digest blob, Peer holder)
-    {
-        lock (_lock)
-        {
-            if (--_streams[(blob, holder)] == 0)
+            if ((_streams[(blob, holder)] = _streams.GetValueOrDefault((blob, holder)) + count) == 0)
             {
                 _streams.Remove((blob, holder));
             }

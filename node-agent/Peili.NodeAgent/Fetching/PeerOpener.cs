@@ -1,4 +1,3 @@
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
@@ -51,8 +50,9 @@ internal sealed partial class PeerOpener(
                     }
 
                     attempts.Add(AskAsync(request, holders[next], waiting.Token));
-                    var overdue = FetchPolicy.WithRoundTrips(TransferTiming.HedgeDelay, locator.RoundTripOf(holders[next]).Smoothed);
-                    hedgeDelay = ++next < holders.Count ? overdue : hedgeDelay;
+                    var roundTrip = locator.RoundTripOf(holders[next]).Smoothed;
+                    hedgeDelay = ++next < holders.Count ? FetchPolicy.HedgeDelay(roundTrip, locator.IsInOtherZone(holders[next]))
+                        : hedgeDelay;
                 }
 
                 if (await FirstAsync(attempts, hedgeDelay) is not { } answer)
@@ -112,11 +112,11 @@ internal sealed partial class PeerOpener(
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var (digest, start) = (request.Content.Digest ?? default, time.GetTimestamp());
-        _streams.Begin(digest, peer);
+        _streams.Add(digest, peer, 1);
         var answer = await client.SendAsync(
             request.Method, peer, request.Content, request.Range, either.Token, request.Relay, request.Architecture);
         answer.AskedAt = start;
-        answer.OnEnd(() => _streams.End(digest, peer));
+        answer.OnEnd(() => _streams.Add(digest, peer, -1));
         return (answer, timeout);
     }
 

@@ -48,4 +48,6 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
     public bool Avoid(Peer peer) => overlay.Node?.ReportFailure(peer.Name) == true;
 
     public RoundTripTime RoundTripOf(Peer peer) => overlay.Node?.GetRoundTrip(peer.Name) ?? default;
+
+    public bool IsInOtherZone(Peer peer) => overlay.Node?.IsInOtherZone(peer.Name) == true;
 }

@@ -17,4 +17,7 @@ internal interface IPeerLocator
 
     /// <summary>Returns the measured round trip to a peer.</summary>
     RoundTripTime RoundTripOf(Peer peer);
+
+    /// <summary>Returns true if a peer and this node are in different zones.</summary>
+    bool IsInOtherZone(Peer peer);
 }

@@ -32,6 +32,10 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="roundTrip">The timeout of one round trip to it.</param>
     public static TimeSpan WithRoundTrips(TimeSpan timeout, TimeSpan roundTrip) => timeout + (RoundTripsPerRequest * roundTrip);
 
+    /// <summary>Returns the silence after which the next holder is asked too. Both may send, and bytes between zones are dear.</summary>
+    public static TimeSpan HedgeDelay(TimeSpan roundTrip, bool isNextInOtherZone) =>
+        WithRoundTrips(isNextInOtherZone ? TransferTiming.Heartbeat : TransferTiming.HedgeDelay, roundTrip);
+
     /// <summary>
     /// Returns the time over which a relay's rate is measured. The origin's own child decides first: if it goes upstream, all nodes
     /// below it gain without downloads of their own.

@@ -17,6 +17,9 @@ internal sealed class FixedLocator(params IEnumerable<Peer> peers) : IPeerLocato
     /// <summary>A peer that is no longer offered, as by a tracker with outdated records.</summary>
     public Peer? Forgotten { get; set; }
 
+    /// <summary>The peers in other zones.</summary>
+    public HashSet<Peer> Remote { get; } = [];
+
     public bool IsAvoided(Peer peer) => _avoided.ContainsKey(peer);
 
     public ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
@@ -25,4 +28,6 @@ internal sealed class FixedLocator(params IEnumerable<Peer> peers) : IPeerLocato
     public bool Avoid(Peer peer) => _avoided.TryAdd(peer, true);
 
     public RoundTripTime RoundTripOf(Peer peer) => default;
+
+    public bool IsInOtherZone(Peer peer) => Remote.Contains(peer);
 }

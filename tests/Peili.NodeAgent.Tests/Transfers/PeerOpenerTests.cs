@@ -59,6 +59,27 @@ public sealed class PeerOpenerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_holder_in_another_zone_is_not_asked_while_a_near_one_is_only_a_little_late()
+    {
+        var answer = new TaskCompletionSource();
+        await using var near = FakePeer.Holding(_blob, async exchange =>
+        {
+            await answer.Task;
+            await exchange.SendBlobAsync(_blob);
+        });
+        await using var far = FakePeer.Holding(_blob);
+        _locator.Remote.Add(far.Peer);
+
+        var opening = OpenAsync(near.Peer, far.Peer);
+        await Eventually.IsTrueAsync(() => near.Requests.Count == 1, "the near one is asked");
+        _time.Advance(TransferTiming.Tick);
+        answer.SetResult();
+
+        (await opening).ShouldBe(near.Peer);
+        _statistics.Hedges.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task A_holder_that_is_only_slower_than_the_hedge_is_not_avoided()
     {
         var answer = new TaskCompletionSource();
