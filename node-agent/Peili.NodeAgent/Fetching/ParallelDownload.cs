@@ -43,7 +43,7 @@ internal sealed class ParallelDownload : IDisposable
         (_count, _holders) = (new StreamCount(rate), [first.Peer]);
 
         // The round trip between two chunks should be a small part of a chunk's time.
-        var duration = (TransferTiming.RebalanceInterval / 2) + (4 * context.Services.Locator.RoundTripOf(first.Peer).Smoothed);
+        var duration = TransferTiming.RebalanceInterval + (4 * context.Services.Locator.RoundTripOf(first.Peer).Smoothed);
         var size = (int)Math.Clamp(rate * duration.TotalSeconds, MinChunkSize, window.Length / StreamCount.Max);
         var slots = Enumerable.Range(0, Math.Min(MaxChunks, window.Length / size));
         _queue = new ChunkQueue(start, first.Answer.TotalLength, slots.Select(slot => window.AsMemory(slot * size, size)));
