@@ -15,7 +15,7 @@ internal static class StatusJson
 
     /// <summary>Applies the status of an object, and nothing else of it: what its record would write by default is others'.</summary>
     /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
-    public static Task ApplyStatusAsync<T, TStatus>(
+    public static Task<ApiObject> ApplyStatusAsync<T, TStatus>(
         this ClusterWriter writer, ResourceKind<T> kind, string name, TStatus status, JsonTypeInfo<TStatus> type, CancellationToken cancellationToken, string? mirror = null)
         where T : ApiObject
     {

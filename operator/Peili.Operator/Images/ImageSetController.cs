@@ -204,7 +204,8 @@ internal sealed class ImageSetController(
             return;
         }
 
-        await writer.ApplyStatusAsync(CrdKinds.ImageSet, set.Key.Name, status, CrdJson.Default.ImageSetStatus, cancellationToken, NoMirror);
-        _written.Add(set, status);
+        var stored = await writer.ApplyStatusAsync(
+            CrdKinds.ImageSet, set.Key.Name, status, CrdJson.Default.ImageSetStatus, cancellationToken, NoMirror);
+        _written.Add(set, status, stored.Metadata.ResourceVersion);
     }
 }

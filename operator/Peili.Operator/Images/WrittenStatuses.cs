@@ -1,3 +1,4 @@
+using System.Globalization;
 using Peili.Crds;
 using Peili.Operator.Cluster;
 
@@ -9,9 +10,10 @@ namespace Peili.Operator.Images;
 /// </summary>
 internal sealed class WrittenStatuses
 {
-    private readonly Dictionary<string, (string? Uid, ImageSetStatus Status)> _pending = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string? Uid, string? Version, ImageSetStatus Status)> _pending = new(StringComparer.Ordinal);
 
-    public void Add(ImageSet set, ImageSetStatus status) => _pending[set.Key.Name] = (set.Metadata.Uid, status);
+    /// <summary>Records a status, with the resource version that the write returned.</summary>
+    public void Add(ImageSet set, ImageSetStatus status, string? version) => _pending[set.Key.Name] = (set.Metadata.Uid, version, status);
 
     public void Remove(string name) => _pending.Remove(name);
 
@@ -19,6 +21,7 @@ internal sealed class WrittenStatuses
     public ImageSet Complete(ImageSet cached)
     {
         if (_pending.TryGetValue(cached.Key.Name, out var written) && written.Uid == cached.Metadata.Uid
+            && !IsNewer(cached.Metadata.ResourceVersion, written.Version)
             && (cached.Status is not { } status || !StatusJson.Same(status, written.Status, CrdJson.Default.ImageSetStatus)))
         {
             return cached with { Status = written.Status };
@@ -27,4 +30,9 @@ internal sealed class WrittenStatuses
         Remove(cached.Key.Name);
         return cached;
     }
+
+    /// <summary>The resource versions of one kind are increasing numbers. If they are not, only an equal status ends the wait.</summary>
+    private static bool IsNewer(string? version, string? other) =>
+        ulong.TryParse(version, CultureInfo.InvariantCulture, out var number)
+        && ulong.TryParse(other, CultureInfo.InvariantCulture, out var otherNumber) && number > otherNumber;
 }

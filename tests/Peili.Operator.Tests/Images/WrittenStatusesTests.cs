@@ -11,16 +11,24 @@ public sealed class WrittenStatusesTests
     [Fact]
     public void The_last_write_counts_until_the_informer_delivers_it()
     {
-        _written.Add(Cached(0), StatusOf(1));
-        _written.Add(Cached(0), StatusOf(2));
+        _written.Add(Cached(0), StatusOf(1), "1");
+        _written.Add(Cached(0), StatusOf(2), "2");
 
         Deliver(0, 1, 2, 3).ShouldBe([2, 2, 2, 3]);
     }
 
     [Fact]
+    public void A_later_change_by_somebody_else_counts_even_if_the_write_was_never_seen()
+    {
+        _written.Add(Cached(0), StatusOf(9), "9");
+
+        Deliver(8, 10).ShouldBe([9, 10]);
+    }
+
+    [Fact]
     public void A_new_set_of_the_same_name_does_not_inherit_a_status()
     {
-        _written.Add(Cached(0, uid: "deleted"), StatusOf(1));
+        _written.Add(Cached(0, uid: "deleted"), StatusOf(1), "1");
 
         Deliver(0).ShouldBe([0]);
     }

@@ -153,12 +153,20 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         var foreign = ImageRecipe.OneLayer(seed: 38, 100_000) with { Platforms = ["linux/s390x", "linux/ppc64le"] };
         await cluster.Machines.PublishAsync(foreign, "team/moving", "v1", Cancellation);
 
-        // A tag without the time of its last check is checked at once.
-        const string Forget = """[{"op": "remove", "path": "/status/images/0/checkedAt"}]""";
-        await cluster.KubectlAsync("patch", "imageset", "moving", "--subresource=status", "--type=json", "-p", Forget);
+        // An old time of the last check makes the next one due. A pull that finishes late overwrites it.
+        const string Backdate = """[{"op": "add", "path": "/status/images/0/checkedAt", "value": "2000-01-01T00:00:00Z"}]""";
         ImageSetStatus status = new();
         await RealCluster.IsTrueAsync(
-            async () => (status = await StatusAsync(cluster, "moving")) is { Images: [{ Reason.Length: > 0 }], Nodes.Pulling: 0 },
+            async () =>
+            {
+                status = await StatusAsync(cluster, "moving");
+                if (status is { Images: [{ Reason.Length: 0, CheckedAt.Year: > 2000 }], Nodes.Pulling: 0 })
+                {
+                    await cluster.KubectlAsync("patch", "imageset", "moving", "--subresource=status", "--type=json", "-p", Backdate);
+                }
+
+                return status is { Images: [{ Reason.Length: > 0 }], Nodes.Pulling: 0 };
+            },
             "the check fails");
 
         var holders = (await HoldersAsync(cluster, working)).Length;
