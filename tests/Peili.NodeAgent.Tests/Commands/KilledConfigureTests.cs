@@ -70,9 +70,10 @@ public sealed class KilledConfigureTests : IDisposable
 
     private static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"registry{number}.test");
 
+    /// <summary>The host is a folder of its own. Otherwise the text would depend on the containerds that other tests run.</summary>
     private string[] Arguments(string command) =>
     [
-        command, "--hosts-dir", _directory.PathOf("certs.d"), "--state-path", _directory.PathOf("state"),
+        command, "--host-root", _directory.Path, "--hosts-dir", "/certs.d", "--state-path", "/state",
         .. command == "configure" ? Enumerable.Range(0, Folders).SelectMany(number => (IEnumerable<string>)["--registry", Name(number)]).Append("--registry-auth=none") : [],
     ];
 
