@@ -32,6 +32,10 @@ internal sealed record HostProcess(string Folder, int Id, CommandLine Command)
     /// <summary>A daemon's is the root unless the kernel shows another one.</summary>
     private string WorkingDirectory => ReadOrNull(() => new FileInfo(Path.Combine(Folder, "cwd")).LinkTarget) is ['/', ..] folder ? folder : "/";
 
+    /// <summary>True in a nested PID namespace: the kernel lists one process ID for each level. Its paths are not the host's.</summary>
+    private bool IsInContainer => ReadOrNull(() => File.ReadAllLines(Path.Combine(Folder, "status")))?
+        .Any(line => line.Split('\t') is ["NSpid:", _, _, ..]) == true;
+
     /// <summary>Finds the one that listens on a socket.</summary>
     /// <returns>Null when none does, or it cannot be seen from here: a container without the host's processes.</returns>
     public static HostProcess? Find(HostRoot host, string socketPath) =>
@@ -72,7 +76,8 @@ internal sealed record HostProcess(string Folder, int Id, CommandLine Command)
         return !Directory.Exists(processes) ? null : Directory.EnumerateDirectories(processes)
             .Select(folder => int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? Read(processes, id) : null)
             .OfType<HostProcess>()
-            .FirstOrDefault(process => process.Command.IsContainerd && host.At(process.AddressIn(host)) == host.At(socketPath));
+            .FirstOrDefault(process => process is { Command.IsContainerd: true, IsInContainer: false }
+                && host.At(process.AddressIn(host)) == host.At(socketPath));
     }
 
     private string AddressIn(HostRoot host) =>

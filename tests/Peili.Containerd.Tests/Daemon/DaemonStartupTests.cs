@@ -56,6 +56,21 @@ public sealed class DaemonStartupTests : IDisposable
         process.ConfigFile.ShouldBe(Path.Combine(Path.GetDirectoryName(containerd.Socket)!, "config.toml"));
     }
 
+    /// <summary>The host lacks the configuration of Docker's containerd in a pod, which thus seems to use the default socket.</summary>
+    [Theory]
+    [InlineData(700, 900)]
+    [InlineData(900, 700)]
+    public void A_containerd_in_a_container_is_not_taken_for_that_of_the_host(int nested, int own)
+    {
+        Write($"/proc/{nested}/cmdline", "containerd\0--config\0/var/run/docker/containerd/containerd.toml\0");
+        Write($"/proc/{nested}/status", $"Name:\tcontainerd\nNSpid:\t{nested}\t31\n");
+        DaemonStartup.Find(new HostRoot(_host.FullName), Socket).ShouldBeNull();
+
+        Write($"/proc/{own}/cmdline", "/usr/bin/containerd\0");
+        Write($"/proc/{own}/status", $"Name:\tcontainerd\nNSpid:\t{own}\n");
+        DaemonStartup.Find(new HostRoot(_host.FullName), Socket).ShouldNotBeNull().ConfigFile.ShouldBe("/etc/containerd/config.toml");
+    }
+
     [Theory]
     [InlineData("/usr/bin/containerd", "/etc/containerd/config.toml")]
     [InlineData("/usr/bin/containerd --config /etc/c.toml", "/etc/c.toml")]
