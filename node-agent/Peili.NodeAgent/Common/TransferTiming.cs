@@ -21,7 +21,10 @@ internal static class TransferTiming
     /// <summary>Interval at which a transfer checks its source, and the shortest timeout. TCP retransmits after 200 ms.</summary>
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Interval between signs of life: polls of a parent, and reports to the trackers, whose lease lasts 2 s.</summary>
+    /// <summary>
+    /// Interval between signs of life: polls of a parent, and reports to the trackers, whose lease lasts 2 s. A holder may be silent this
+    /// long before one in another zone is asked too.
+    /// </summary>
     public static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The longest that a request waits for the check of a refused ingest: enough to hash a gigabyte.</summary>
