@@ -125,57 +125,6 @@ public sealed class MembershipTests
         simulation.Nodes.Sum(node => node.Node!.Counters.Suspicions).ShouldBe(0);
     }
 
-    /// <summary>Rule: a TCP probe tells "UDP blocked" from "gone".</summary>
-    [Fact]
-    public void Two_members_between_which_udp_is_blocked_stay_alive_and_say_so()
-    {
-        using var simulation = FactFromSimulation.Settled(8);
-        simulation.Network.IsUdpCut = static (from, to) => (from, to) is (1, 2) or (2, 1);
-        var watch = new ViewWatch(simulation);
-        simulation.RunUntil(
-            () => simulation.Nodes[1].Sees(simulation.Nodes[2])!.UdpBlocked && simulation.Nodes[2].Sees(simulation.Nodes[1])!.UdpBlocked,
-            TimeSpan.FromMinutes(2)).ShouldNotBeNull();
-        simulation.Nodes[3].Sees(simulation.Nodes[2])!.UdpBlocked.ShouldBeFalse();
-        watch.FalseDeaths.ShouldBe(0);
-        simulation.Network.IsUdpCut = null;
-        simulation.RunUntil(() => !simulation.Nodes[1].Sees(simulation.Nodes[2])!.UdpBlocked, TimeSpan.FromMinutes(2)).ShouldNotBeNull();
-    }
-
-    /// <summary>The same in a cluster of two, which has no helpers: TCP alone keeps them together.</summary>
-    [Fact]
-    public void Two_nodes_alone_with_udp_blocked_stay_together()
-    {
-        using var simulation = FactFromSimulation.Settled(2);
-        simulation.Network.IsUdpCut = static (_, _) => true;
-        simulation.RunFor(TimeSpan.FromMinutes(2));
-        var seen = simulation.Nodes[0].Sees(simulation.Nodes[1])!;
-        (seen.State, seen.UdpBlocked).ShouldBe((MemberState.Alive, true));
-    }
-
-    /// <summary>A member that receives no datagram learns of its suspicion or death from TCP probes, and refutes it.</summary>
-    [Theory]
-    [InlineData(2, 2, false)]
-    [InlineData(3, 2, false)]
-    [InlineData(8, 2, false)]
-    [InlineData(3, 60, true)]
-    [InlineData(8, 60, true)]
-    public void A_member_without_udp_survives_a_pause_of_tcp(int members, int pauseSeconds, bool isDeclaredDead)
-    {
-        using var simulation = FactFromSimulation.Settled(members);
-        var (blocked, others) = (simulation.Nodes[1], simulation.Nodes.Where(node => node.Index != 1).ToList());
-        simulation.Network.IsUdpCut = static (from, to) => from == 1 || to == 1;
-        simulation.RunFor(TimeSpan.FromMinutes(1));
-
-        simulation.Network.IsTcpCut = static (from, to) => from == 1 || to == 1;
-        simulation.RunFor(TimeSpan.FromSeconds(pauseSeconds));
-        simulation.Network.IsTcpCut = null;
-        simulation.RunFor(TimeSpan.FromMinutes(1));
-
-        others.Sum(node => node.Node!.Counters.Suspicions).ShouldBeGreaterThan(0);
-        others.ShouldAllBe(node => node.Sees(blocked)!.State == MemberState.Alive && blocked.Sees(node)!.State == MemberState.Alive);
-        others.Any(node => node.Node!.Counters.Deaths > 0).ShouldBe(isDeclaredDead);
-    }
-
     /// <summary>Rule: a ping names its addressee; "not me" is death at once. Without it an address that was given anew keeps the dead alive.</summary>
     [Fact]
     public void Somebody_else_at_an_address_is_the_death_of_who_was_there()

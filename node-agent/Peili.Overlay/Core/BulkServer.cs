@@ -51,6 +51,6 @@ internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pu
         }
 
         var self = view[view.Self];
-        return new ProbeReply { Session = self.Session, Incarnation = self.Incarnation, Status = (uint)self.Status };
+        return new ProbeReply { Session = self.Session, Incarnation = self.Incarnation, Status = (uint)self.Status, ViewHash = view.Hash };
     }
 }

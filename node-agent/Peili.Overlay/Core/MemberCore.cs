@@ -59,7 +59,8 @@ internal sealed class MemberCore
         handshake = new Handshake(cookies, seal, timers, View, Members, detector, dissemination, Messenger, memory);
         packets = new PacketIntake(seal, View, handshake, memory);
         var news = new NewsIntake(timers, View, Members, detector, Local, dissemination, Messenger, memory);
-        var pushPull = new PushPull(timers, choice, View, Members, detector, Local, news, dissemination, Messenger, memory, Counters);
+        var pushPull = new PushPull(timers, choice, View, Members, detector, Tcp, Local, news, dissemination, Messenger, memory, Counters);
+        Tcp.ViewReported = pushPull.CompareViews;
 
         // Who has what.
         var order = new TrackerOrder(View);

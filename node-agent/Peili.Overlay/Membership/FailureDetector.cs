@@ -26,6 +26,9 @@ internal sealed class FailureDetector(
     /// <summary>So many members probe a suspect at once: soon there are confirmations, or a refutation.</summary>
     private const int SecondOpinions = 8;
 
+    /// <summary>The members that try a dead one over TCP in each round, on average. A new node may have got its address.</summary>
+    private const int TcpRetries = 2;
+
     private readonly Dictionary<uint, Probe> probes = [];
     private readonly Dictionary<uint, (int Requester, ulong Session, uint Number)> helped = [];
     private uint probeTurn;
@@ -296,14 +299,14 @@ internal sealed class FailureDetector(
         members.MarkDead(member, view[member].Incarnation);
     }
 
-    /// <summary>A partition heals because somebody tries the other side.</summary>
+    /// <summary>A partition heals because somebody tries the other side. A firewall may have opened only TCP.</summary>
     public void TryDead()
     {
         var dead = view.Choose(choice, view.Self, default(DeadMembers));
         if (dead >= 0)
         {
             pings.Send(dead);
-            if (view[dead].Flags.HasFlag(MemberFlags.UdpBlocked))
+            if (choice.Below(view.LiveCount) < TcpRetries * (view.Count - view.LiveCount))
             {
                 tcp.Reach(dead, Timing.TcpCheck, static _ => { });
             }

@@ -14,6 +14,7 @@ internal sealed class PushPull(
     MemberView view,
     MemberTable members,
     FailureDetector detector,
+    TcpProbe tcp,
     LocalMember local,
     NewsIntake intake,
     Dissemination dissemination,
@@ -225,18 +226,22 @@ internal sealed class PushPull(
         }
         else if (lives != entry.IsLive && entry.State != MemberState.Left && merge.Doubts++ < MostDoubts)
         {
-            Doubt(member, incarnation);
+            Doubt(member, incarnation, overTcp: peer >= 0 && view[peer].Flags.HasFlag(MemberFlags.UdpBlocked));
         }
     }
 
     /// <summary>One of two views has it dead. Neither is believed: it is told, and if it lives it refutes.</summary>
-    private void Doubt(int member, uint incarnation)
+    private void Doubt(int member, uint incarnation, bool overTcp)
     {
         memory.News.Add(view[member].Session, incarnation, Claim.Dead, view[member].Status);
         messenger.Send(member, new Datagram { News = memory.News.Finish() });
         if (view[member].IsLive)
         {
             detector.StartProbe(member);
+        }
+        else if (overTcp)
+        {
+            tcp.Reach(member, Timing.TcpCheck, static _ => { });
         }
     }
 

@@ -6,6 +6,9 @@ namespace Peili.Overlay.Membership;
 /// <summary>Asks members over TCP whether they are there.</summary>
 internal sealed class TcpProbe(MemberView view, MemberTable members, Messenger messenger)
 {
+    /// <summary>Called with a member and the hash of its view. Without UDP, this is how missed updates are noticed.</summary>
+    public Action<int, uint>? ViewReported { get; set; }
+
     /// <summary>Asks a live member by its name; whoever is none is not reached.</summary>
     public void Reach(string name, TimeSpan timeout, Action<bool> ended)
     {
@@ -34,6 +37,10 @@ internal sealed class TcpProbe(MemberView view, MemberTable members, Messenger m
             else if (isKnown && reply?.Probe is { Status: <= (uint)MemberStatus.Returning } alive && alive.Session == session)
             {
                 members.ApplyAlive(member, alive.Incarnation, (MemberStatus)alive.Status, member);
+                if (alive.ViewHash != 0)
+                {
+                    ViewReported?.Invoke(member, alive.ViewHash);
+                }
             }
 
             ended(isKnown && reply?.Probe?.Session == session);
