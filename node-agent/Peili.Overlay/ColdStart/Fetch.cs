@@ -42,6 +42,10 @@ internal sealed class Fetch
         if (participants.Remove(member, out var participant))
         {
             (participant.IsOrigin ? origins : children).Remove(participant);
+            if (participant.IsOrigin && !origins.Exists(origin => origin.Zone == participant.Zone))
+            {
+                children.ForEach(static child => child.HasLostOrigin = true);
+            }
         }
     }
 
@@ -262,7 +266,9 @@ internal sealed class Fetch
 
     private FetchRole Escape(Participant me, long now)
     {
-        if (now - escapedAt < ColdStartLimits.EscapeEvery.Ticks || HasEscapedInVain())
+        var isAfterTakeover = me.HasLostOrigin && origins.Count > 0;
+        me.HasLostOrigin = false;
+        if (isAfterTakeover || now - escapedAt < ColdStartLimits.EscapeEvery.Ticks || HasEscapedInVain())
         {
             return FetchRole.Denied;
         }

@@ -17,6 +17,9 @@ internal sealed class Participant(ulong member, uint ordinal)
 
     public bool IsOrigin { get; set; }
 
+    /// <summary>True if a zone's last origin has left since it asked to escape. Its measured rate may include a stall.</summary>
+    public bool HasLostOrigin { get; set; }
+
     /// <summary>The request it was answered last.</summary>
     public ulong Request { get; set; }
 

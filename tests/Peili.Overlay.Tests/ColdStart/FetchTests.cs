@@ -318,6 +318,20 @@ public sealed class FetchTests
         _fetch.Origins.Count.ShouldBe(origins);
     }
 
+    /// <summary>A node further down keeps its stream during a takeover, so the rate that it measures includes the stall.</summary>
+    [Fact]
+    public void A_new_origin_is_not_left_for_the_stall_of_the_previous_one()
+    {
+        LoseOrigin(1);
+        _fetch.Report(2, 2000, _now);
+
+        Ask(3, GrantReason.Escape, offset: 2001).ShouldBe(FetchRole.Denied);
+
+        Pass(ColdStartLimits.EscapeEvery);
+        _fetch.Report(2, 2100, _now);
+        Ask(3, GrantReason.Escape, offset: 2100).ShouldBe(FetchRole.Origin, "its next sample is of the new origin");
+    }
+
     private void LoseOrigin(ulong origin)
     {
         Ask(origin);
