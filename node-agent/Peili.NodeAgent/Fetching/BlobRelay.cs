@@ -28,6 +28,7 @@ internal sealed partial class BlobRelay(
         var pull = services.Pulls.Of(request.Content);
         var context = new FetchContext(services, request, pull, BeginSession(request));
         var isLeft = IsLeftToUpstream(context);
+        pull.Manifest = request.Content is { Path.Kind: ContentKind.Manifest, Digest: { } manifest } ? manifest : pull.Manifest;
         context.Session?.Pull = pull;
         context.Session?.IsInPieces |= offersPieces;
         if (isLeft && !await HasUpstreamJustFailedAsync(context))
@@ -169,7 +170,7 @@ internal sealed partial class BlobRelay(
 
         if (context.Session is { } session && request.Range?.Last is null)
         {
-            session.BecomeOrigin(hasStarted);
+            session.BecomeOrigin(hasStarted, context.IsPiece ? null : offset);
             session.StartsAtOnce = !services.Sessions.RequeuesDownloads || services.Sessions.Count == 1;
             retries.AddMiss(request.Content, session.Digest, context.Pull.IsRetry || context.Reason != UpstreamReason.NotInCluster);
         }

@@ -121,7 +121,6 @@ internal static class AgentHost
         services.AddSingleton<OwnCopies>();
         services.AddSingleton<LocalContent>();
         services.AddSingleton<BlobSender>();
-        services.AddSingleton<LocalSender>();
         services.AddSingleton<PeerOpener>();
         services.AddSingleton(new FetchPolicy(options.Relay));
         services.AddSingleton<PullTable>();

@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
@@ -9,10 +10,14 @@ namespace Peili.NodeAgent.Pulls;
 internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
 {
     private long _liveUntil;
+    private long _countedUntil;
 
     public GrowingBlob Ingest => ingest;
 
     public Digest Digest => ingest.Digest;
+
+    /// <summary>The bytes that containerd has written.</summary>
+    public long Received => ingest.State == GrowingBlobState.Committed ? ingest.Total : ingest.Length;
 
     /// <summary>True if containerd writes it in one step. A tracker names its sources only when a node has all of it.</summary>
     public bool IsSmall => ingest.Total <= GrantRequest.SmallBlob;
@@ -65,13 +70,28 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public void KeepAlive(TimeSpan? duration = null) => Volatile.Write(
         ref _liveUntil, time.GetTimestamp() + (long)((duration ?? TransferTiming.RelayStall).TotalSeconds * time.TimestampFrequency));
 
+    /// <summary>Adds what an origin has received since the last call to the record of its pull.</summary>
+    public void CountUpstreamBytes()
+    {
+        if (IsOrigin && Received is var length && length > _countedUntil)
+        {
+            Pull?.AddBytes(TransferSource.None, length - Interlocked.Exchange(ref _countedUntil, length));
+        }
+    }
+
     /// <summary>Records the nodes that the bytes now come through. A gateway forgets other parents: they may come to wait for it.</summary>
-    public void Follow(IReadOnlyList<string> path, bool isGateway = false) =>
+    public void Follow(IReadOnlyList<string> path, bool isGateway = false)
+    {
+        CountUpstreamBytes();
         (IsOrigin, Path, IsGateway, Candidates) = (false, path, isGateway, isGateway ? [] : Candidates);
+    }
 
     /// <summary>Records that containerd continues upstream. Other nodes may stream from this one.</summary>
-    public void BecomeOrigin(bool wasClosedShort)
+    /// <param name="wasClosedShort">True if a response had begun.</param>
+    /// <param name="offset">The first byte from upstream, if it is known. containerd may not have written all bytes before it.</param>
+    public void BecomeOrigin(bool wasClosedShort, long? offset = null)
     {
+        _countedUntil = Math.Min(IsOrigin ? _countedUntil : long.MaxValue, offset ?? ingest.Length);
         OriginAt = time.GetTimestamp();
         Progress = new DownloadProgress(ingest.Length, OriginAt);
         (Path, WasClosedShort, IsOrigin) = ([], wasClosedShort, true);

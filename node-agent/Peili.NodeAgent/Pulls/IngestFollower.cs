@@ -5,7 +5,6 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
 
@@ -19,6 +18,7 @@ internal sealed partial class IngestFollower(
     AgentOptions options,
     BlobSessions sessions,
     GrowingBlobs blobs,
+    ImageStoreWatcher images,
     PullTable pulls,
     RegistryPolicy policy,
     ClusterOverlay overlay,
@@ -104,6 +104,7 @@ internal sealed partial class IngestFollower(
             Report(gateway, LeasePhase.Granted);
         }
 
+        pulls.FindIdle().FindAll(pull => pull.Manifest is { } manifest && HasActiveLayer(manifest)).ForEach(pull => pull.KeepAlive());
         sessions.ForgetCommitted();
         pulls.FinishIdle();
     }
@@ -116,7 +117,9 @@ internal sealed partial class IngestFollower(
         session.Pull?.KeepAlive();
         if (session.IsOrigin)
         {
-            Count(session, state == GrowingBlobState.Committed ? ingest.Total : ingest.Length);
+            var growth = _stalls.AddLength(session.Progress, session.Received, Origins.Select(other => other.Progress));
+            pulls.Rates.AddDirect(session.Pull?.Registry, growth);
+            session.CountUpstreamBytes();
         }
         else if (options.Relay.IsOn)
         {
@@ -138,13 +141,18 @@ internal sealed partial class IngestFollower(
         }
     }
 
-    private void Count(BlobSession origin, long length)
+    /// <summary>Returns true if a layer of a manifest is being received. containerd fetches it once, for all pulls.</summary>
+    private bool HasActiveLayer(Digest manifest)
     {
-        var growth = _stalls.AddLength(origin.Progress, length, Origins.Select(other => other.Progress));
-        if (growth > 0 && origin.Pull is { Registry: { } registry } pull)
+        try
         {
-            pull.AddBytes(TransferSource.None, growth);
-            pulls.Rates.AddDirect(registry, growth);
+            return sessions.Count > 0 && images.ContentStore?.TryReadChildren(manifest) is { } layers
+                && layers.Any(layer => sessions.Find(layer.Digest) is not null);
+        }
+        catch (IOException exception)
+        {
+            LogUnreadable(manifest, exception.Message);
+            return false;
         }
     }
 
@@ -195,4 +203,7 @@ internal sealed partial class IngestFollower(
     [LoggerMessage(EventId = 431, Level = LogLevel.Information, Message =
         "The download of {Digest} from upstream has stalled at byte {Offset}. Other nodes no longer wait for it")]
     private partial void LogStalled(Digest digest, long offset);
+
+    [LoggerMessage(EventId = 435, Level = LogLevel.Debug, Message = "Cannot read manifest {Digest}: {Reason}")]
+    private partial void LogUnreadable(Digest digest, string reason);
 }

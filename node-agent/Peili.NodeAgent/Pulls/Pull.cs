@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
@@ -34,6 +35,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
+
+    /// <summary>The manifest that it requested last, which lists its layers.</summary>
+    public Digest? Manifest { get; set; }
 
     /// <summary>False while only its name was resolved, as for every pod whose image is present.</summary>
     public bool HasDownloads { get; private set; }

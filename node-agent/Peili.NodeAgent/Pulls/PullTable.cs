@@ -77,6 +77,15 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
         }
     }
 
+    /// <summary>Returns the newest pull of each repository, if it has been idle for a moment. It may be waiting in containerd.</summary>
+    public List<Pull> FindIdle()
+    {
+        lock (_lock)
+        {
+            return [.. _latest.Values.Where(pull => pull.Idle > TransferTiming.Tick)];
+        }
+    }
+
     /// <summary>Ends and logs the pulls that have been idle for the time of one attempt.</summary>
     public void FinishIdle()
     {

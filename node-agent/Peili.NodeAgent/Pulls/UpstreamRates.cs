@@ -16,39 +16,22 @@ internal sealed class UpstreamRates
     private const double AverageSeconds = 30;
 
     private readonly ConcurrentDictionary<string, Rate> _registries = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Rate _untracked = new();
 
     /// <summary>Bytes a second; 0 while nothing is known.</summary>
     public double Of(string registry) => _registries.TryGetValue(registry, out var rate) ? Volatile.Read(ref rate.Average) : 0;
 
-    /// <summary>So many bytes came from upstream.</summary>
-    public void AddDirect(string registry, long bytes)
-    {
-        if (Find(registry) is { } rate)
-        {
-            Interlocked.Add(ref rate.Direct, bytes);
-        }
-    }
+    /// <summary>Records bytes from upstream.</summary>
+    public void AddDirect(string? registry, long bytes) => Interlocked.Add(ref Find(registry).Direct, bytes);
 
-    /// <summary>So many bytes came from another node: what upstream gives beside them is not all that it can.</summary>
-    public void AddRelayed(string? registry, long bytes)
-    {
-        if (registry is not null && Find(registry) is { } rate)
-        {
-            Interlocked.Add(ref rate.Relayed, bytes);
-        }
-    }
+    /// <summary>Records bytes from another node. What upstream gives beside them is not all that it can.</summary>
+    public void AddRelayed(string? registry, long bytes) => Interlocked.Add(ref Find(registry).Relayed, bytes);
 
     /// <summary>Returns the time that a small blob took, as an average; zero if unknown.</summary>
     public TimeSpan LatencyOf(string registry) => _registries.TryGetValue(registry, out var rate) ? rate.Latency.Smoothed : default;
 
     /// <summary>Records the time that a small blob took.</summary>
-    public void AddLatency(string registry, TimeSpan sample)
-    {
-        if (Find(registry) is { } rate)
-        {
-            rate.Latency = rate.Latency.Add(sample);
-        }
-    }
+    public void AddLatency(string registry, TimeSpan sample) => Find(registry).Latency = Find(registry).Latency.Add(sample);
 
     /// <summary>Takes what has come into the averages. Called at short intervals while containerd fetches.</summary>
     /// <param name="elapsed">Since it was last called.</param>
@@ -61,8 +44,9 @@ internal sealed class UpstreamRates
         }
     }
 
-    private Rate? Find(string registry) =>
-        _registries.TryGetValue(registry, out var rate) ? rate : _registries.Count < MostRegistries ? _registries.GetOrAdd(registry, static _ => new Rate()) : null;
+    private Rate Find(string? registry) => registry is null ? _untracked
+        : _registries.GetValueOrDefault(registry)
+            ?? (_registries.Count < MostRegistries ? _registries.GetOrAdd(registry, new Rate()) : _untracked);
 
     private sealed class Rate
     {

@@ -23,7 +23,7 @@ internal sealed partial class RegistryEndpoint(
     LocalTags localTags,
     ListEndpoint lists,
     LocalContent local,
-    LocalSender sender,
+    BlobSender sender,
     BlobRelay relay,
     RelayServer relayServer,
     RefusalCheck refusals,

@@ -6,8 +6,13 @@ using Peili.Overlay.ColdStart;
 namespace Peili.NodeAgent.Serving;
 
 /// <summary>Sends a blob from a file of this node into the client's buffers, whether the file is complete or still grows.</summary>
-internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate, TimeProvider time)
+internal sealed partial class BlobSender(TransferStatistics statistics, UploadRate rate, TimeProvider time, ILogger<BlobSender> logger)
 {
+    /// <summary>Answers <paramref name="request"/> with a complete blob of the content store.</summary>
+    public Task<TransferOutcome> SendAsync(MirrorRequest request, LocalBlob blob, Upload? upload = null) => SendAsync(
+        request, blob.Digest, blob.ContentType, blob.File.Length,
+        (buffer, offset) => new(RandomAccess.Read(blob.File.Handle, buffer.Span, offset)), upload);
+
     /// <summary>Answers <paramref name="request"/>; the connection closes short when there is no more to read.</summary>
     /// <param name="request">What is asked for.</param>
     /// <param name="digest">The blob.</param>
@@ -30,7 +35,16 @@ internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate,
         transfer.Node = request.Listener == Listener.Peer ? upload?.Child ?? request.Http.Connection.RemoteIpAddress?.ToString() : null;
         for (var offset = slice.Offset; offset < slice.End;)
         {
-            var count = await read(sink.Lease(slice.End - offset), offset);
+            var count = 0;
+            try
+            {
+                count = await read(sink.Lease(slice.End - offset), offset);
+            }
+            catch (IOException exception)
+            {
+                LogUnreadable(digest, offset, exception.Message);
+            }
+
             offset += count;
             transfer.Add(count, TransferSource.Local);
             if (request.Listener == Listener.Peer)
@@ -53,4 +67,8 @@ internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate,
 
         return TransferOutcome.Complete;
     }
+
+    [LoggerMessage(EventId = 400, Level = LogLevel.Error, Message =
+        "Cannot read {Digest} at byte {Offset}: {Reason}. Check this node's disk")]
+    private partial void LogUnreadable(Digest digest, long offset, string reason);
 }

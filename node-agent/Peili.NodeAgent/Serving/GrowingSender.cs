@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
@@ -10,7 +9,7 @@ using Peili.Overlay.ColdStart;
 namespace Peili.NodeAgent.Serving;
 
 /// <summary>Sends a blob that this node's containerd is receiving, from the file that it grows in.</summary>
-internal sealed partial class GrowingSender(BlobSender sender, BlobSessions sessions, TimeProvider time, ILogger<GrowingSender> logger)
+internal sealed class GrowingSender(BlobSender sender, BlobSessions sessions, TimeProvider time)
 {
     /// <summary>Sends what is there and what arrives. If the download ends or stalls, the response closes short.</summary>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request, GrowingBlobReader reader, Upload upload)
@@ -25,7 +24,7 @@ internal sealed partial class GrowingSender(BlobSender sender, BlobSessions sess
 
     /// <summary>Returns zero if no more is to be expected.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<int> ReadAsync(
+    private static async ValueTask<int> ReadAsync(
         GrowingBlobReader reader, Memory<byte> buffer, long offset, StallWatch watch, Func<ValueTask<bool>> isLive)
     {
         try
@@ -36,18 +35,9 @@ internal sealed partial class GrowingSender(BlobSender sender, BlobSessions sess
         {
             return 0;
         }
-        catch (IOException exception)
-        {
-            LogUnreadable(reader.Blob.Digest, offset, exception.Message);
-            return 0;
-        }
         finally
         {
             watch.End();
         }
     }
-
-    [LoggerMessage(EventId = 432, Level = LogLevel.Error, Message =
-        "Cannot read the ingest of {Digest} at byte {Offset}: {Reason}. Check this node's disk")]
-    private partial void LogUnreadable(Digest digest, long offset, string reason);
 }

@@ -15,7 +15,7 @@ internal sealed class RelayServer(
     GrowingBlobs blobs,
     BlobSessions sessions,
     LocalContent local,
-    LocalSender sender,
+    BlobSender sender,
     GrowingSender growing,
     RegistryPolicy policy,
     Admission admission,

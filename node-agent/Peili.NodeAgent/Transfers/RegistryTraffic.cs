@@ -19,7 +19,6 @@ internal sealed class RegistryTraffic
 
     private readonly ConcurrentDictionary<string, SourceBytes> _registries = new(StringComparer.OrdinalIgnoreCase) { [Others] = new SourceBytes() };
     private readonly Lock _adding = new();
-    private volatile bool _isFull;
 
     /// <summary>Every registry told apart, and <see cref="Others"/>.</summary>
     public IEnumerable<KeyValuePair<string, SourceBytes>> All => _registries;
@@ -34,15 +33,10 @@ internal sealed class RegistryTraffic
             return bytes;
         }
 
-        if (_isFull)
-        {
-            return _registries[Others];
-        }
-
         lock (_adding)
         {
-            _isFull = _registries.Count > MostRegistries;
-            return _isFull ? _registries[Others] : _registries.GetOrAdd(registry.ToLowerInvariant(), static _ => new SourceBytes());
+            return _registries.Count > MostRegistries ? _registries[Others]
+                : _registries.GetOrAdd(registry.ToLowerInvariant(), new SourceBytes());
         }
     }
 

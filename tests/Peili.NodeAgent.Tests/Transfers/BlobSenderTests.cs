@@ -14,7 +14,7 @@ using Peili.NodeAgent.Transfers;
 namespace Peili.NodeAgent.Tests.Transfers;
 
 /// <summary>On the real server, with a clock that stands still.</summary>
-public sealed class LocalSenderTests : IAsyncDisposable
+public sealed class BlobSenderTests : IAsyncDisposable
 {
     private readonly DirectoryInfo _store = Directory.CreateTempSubdirectory("peili-store-");
     private readonly FakeTimeProvider _time = new();
@@ -24,7 +24,7 @@ public sealed class LocalSenderTests : IAsyncDisposable
     private readonly WebApplication _server;
     private int _connections;
 
-    public LocalSenderTests()
+    public BlobSenderTests()
     {
         _statistics = new TransferStatistics(_time, _meters);
         var blobs = _store.CreateSubdirectory("blobs").CreateSubdirectory("sha256");
@@ -45,8 +45,7 @@ public sealed class LocalSenderTests : IAsyncDisposable
         {
             RegistryPath.TryParse(http.Request.Path.Value!, out var path, out _).ShouldBeTrue();
             using var content = new LocalBlob(_blob.Digest, "application/octet-stream", new ContentStore(_store.FullName).TryOpenBlob(_blob.Digest)!);
-            var sender = new BlobSender(_statistics, new UploadRate(null, _time), _time);
-            await new LocalSender(sender, NullLogger<LocalSender>.Instance)
+            await new BlobSender(_statistics, new UploadRate(null, _time), _time, NullLogger<BlobSender>.Instance)
                 .SendAsync(new MirrorRequest(http, Listener.Registry, new ContentRequest(path, null), null, Asked: 0), content);
         });
     }
