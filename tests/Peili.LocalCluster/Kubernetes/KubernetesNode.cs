@@ -121,9 +121,9 @@ public sealed class KubernetesNode : IAsyncDisposable
             {
                 return await isSo(bound.Token);
             }
-            catch (HttpRequestException)
+            catch (Exception exception) when (exception is HttpRequestException or { InnerException: TimeoutException })
             {
-                return false; // whoever is asked is still starting
+                return false; // the server is still starting, or too busy for this request
             }
         }
     }
