@@ -13,8 +13,10 @@ public sealed class InstallTests(ITestOutputHelper output)
     /// <summary>Each row starts an API server. Helm 3 runs in the first test, and on real nodes.</summary>
     public static TheoryData<string> Versions => TestScope.IsAll ? new Helms() : new TheoryData<string>(Helm.Four.Version);
 
+    public static TheoryData<string> OlderVersions => TestScope.IsAll ? new Helms() : new TheoryData<string>(Helm.Three.Version);
+
     [Theory]
-    [ClassData(typeof(Helms))]
+    [MemberData(nameof(OlderVersions))]
     public async Task From_install_to_uninstall(string helm)
     {
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);

@@ -18,7 +18,9 @@ public sealed class PackedImageTests : ClusterTest
     {
         await using var cluster = await StartAsync();
         var archive = await PackAsync(Path.Combine(cluster.Directory, "first"));
-        var again = await PackAsync(Path.Combine(cluster.Directory, "again"), layerCache: cluster.Directory);
+
+        // The cache holds only the compressor's output, under the digest of its input. Compressing again takes most of a minute.
+        var again = await PackAsync(Path.Combine(cluster.Directory, "again"), layerCache: TestScope.IsAll ? cluster.Directory : "");
         var containerd = cluster.Nodes[0].Containerd;
 
         new FileInfo(archive).Length.ShouldBeLessThan(MostBytes);

@@ -250,17 +250,19 @@ public sealed class MembershipTests
 
     /// <summary>Rule: joiners choose at random among seeds and last known peers; a busy one sends them on.</summary>
     [Fact]
-    public void Hundreds_that_join_through_one_seed_all_get_in()
+    public void A_crowd_that_joins_through_one_seed_gets_in()
     {
+        var joiners = TestScope.IsAll ? 200 : 100;
         using var simulation = FactFromSimulation.Settled(12);
-        for (var count = 0; count < 200; count++)
+        for (var count = 0; count < joiners; count++)
         {
             var joiner = simulation.Add();
             joiner.Seeds = [simulation.Nodes[0].Address];
             joiner.Start();
         }
 
-        simulation.RunUntil(() => simulation.Nodes.All(node => node.Node!.Core.View.LiveCount == 212), TimeSpan.FromSeconds(30)).ShouldNotBeNull();
+        simulation.RunUntil(() => simulation.Nodes.All(node => node.Node!.Core.View.LiveCount == 12 + joiners), TimeSpan.FromSeconds(30))
+            .ShouldNotBeNull();
     }
 
     [Fact]

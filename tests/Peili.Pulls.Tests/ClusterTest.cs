@@ -83,11 +83,17 @@ public abstract class ClusterTest(MirroredCluster nodes)
     /// <param name="seen">What is seen instead, where the agents' logs do not say it.</param>
     protected async Task EventuallyAsync(Func<Task<bool>> condition, Func<string?>? seen = null)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var start = Environment.TickCount64;
         while (!await condition())
         {
-            (Environment.TickCount64 < deadline).ShouldBeTrue($"not within {Patience}: {seen?.Invoke()}\n{nodes.ReadAgentLogs()}");
-            await Task.Delay(50, Cancelled);
+            var waited = (int)(Environment.TickCount64 - start);
+            if (waited > Patience.TotalMilliseconds)
+            {
+                Assert.Fail($"not within {Patience}: {seen?.Invoke()}\n{nodes.ReadAgentLogs()}");
+            }
+
+            // Pauses grow with the wait: each look takes the processor from what is waited for.
+            await Task.Delay(Math.Clamp(waited / 10, 50, 500), Cancelled);
         }
     }
 

@@ -9,9 +9,11 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
     private const long LayerSize = 16_000_000;
     private const int Rounds = 3;
 
+    /// <summary>TwoVersionsTests exchanges blobs with every release, in both directions.</summary>
+    public static TheoryData<string> Releases => TestScope.IsAll ? ["0.1.0", "0.2.0"] : ["0.2.0"];
+
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
+    [MemberData(nameof(Releases))]
     public async Task An_image_leaves_upstream_once_and_either_release_serves_the_other_in_an_outage(string version)
     {
         await MixAsync(new PreviousRelease(version));

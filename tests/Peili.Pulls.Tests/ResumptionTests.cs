@@ -14,10 +14,10 @@ public abstract class ResumptionTests(MirroredCluster nodes) : ClusterTest(nodes
 
     private const long SlowBitsPerSecond = 4_000_000;
 
+    public static TheoryData<int> Percents => TestScope.IsAll ? [10, 50, 99] : [50, 99];
+
     [Theory]
-    [InlineData(10)]
-    [InlineData(50)]
-    [InlineData(99)]
+    [MemberData(nameof(Percents))]
     public async Task With_another_holder_the_pull_goes_on_from_that_byte_without_upstream(int percent)
     {
         var image = await PrepareHoldersAsync(2);
@@ -42,9 +42,7 @@ public abstract class ResumptionTests(MirroredCluster nodes) : ClusterTest(nodes
     }
 
     [Theory]
-    [InlineData(10)]
-    [InlineData(50)]
-    [InlineData(99)]
+    [MemberData(nameof(Percents))]
     public async Task Without_another_holder_containerd_resumes_from_upstream(int percent)
     {
         var (image, result) = await PullAndKillOnlyHolderAsync(percent);

@@ -121,7 +121,8 @@ public sealed class HostsPropertyTests
         });
 
     private static void Check<T>(Gen<T> values, Action<T> property) =>
-        FsCheck.Check.One(Config.QuickThrowOnFailure.WithMaxTest(200).WithEndSize(12), Prop.ForAll(values.ToArbitrary(), property));
+        FsCheck.Check.One(
+            Config.QuickThrowOnFailure.WithMaxTest(TestScope.IsAll ? 200 : 60).WithEndSize(12), Prop.ForAll(values.ToArbitrary(), property));
 
     private static CertsDirectory Make((string[] Folders, (string Path, string Content, UnixFileMode Mode)[] Files) tree)
     {
