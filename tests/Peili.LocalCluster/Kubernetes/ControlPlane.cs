@@ -150,7 +150,8 @@ public sealed class ControlPlane : IAsyncDisposable
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
     {
         using var client = _files.CreateClient(Server);
-        await ApiServerReadiness.WaitAsync(client, HasDied, () => $"{LastLines("etcd.log")}\n{LastLines("apiserver.log")}", cancellationToken);
+        await Readiness.WaitForApiServerAsync(
+            client, HasDied, () => $"{LastLines("etcd.log")}\n{LastLines("apiserver.log")}", cancellationToken);
     }
 
     // They log this, and end, when they cannot have a port or are told something they do not know.

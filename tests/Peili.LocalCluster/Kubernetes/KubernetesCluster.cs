@@ -79,7 +79,7 @@ public sealed class KubernetesCluster : IAsyncDisposable
     }
 
     /// <summary>Adds a node, with every image that was imported so far, and waits until it is Ready and services work there.</summary>
-    /// <exception cref="TimeoutException">It did not come to that; the message has what kubelet and kube-proxy wrote.</exception>
+    /// <exception cref="InvalidOperationException">That did not happen. The message has the logs of kubelet and kube-proxy.</exception>
     public async Task<KubernetesNode> AddNodeAsync(KubernetesNodeOptions? options = null, CancellationToken cancellationToken = default)
     {
         options ??= new KubernetesNodeOptions();

@@ -99,7 +99,7 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
             ],
             Environment,
             cancellationToken);
-        await ApiServerReadiness.WaitAsync(Client, () => process.Exited.IsCompleted, () => $"{process.Error}", cancellationToken);
+        await Readiness.WaitForApiServerAsync(Client, () => process.Exited.IsCompleted, () => $"{process.Error}", cancellationToken);
     }
 
     internal async Task StopApiServerAsync()

@@ -12,7 +12,6 @@ namespace Peili.LocalCluster.Kubernetes;
 /// </summary>
 public sealed class KubernetesNode : IAsyncDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
     private MachineProcess? _kubelet;
     private MachineProcess? _proxy;
     private NodeSystemd? _systemd;
@@ -58,7 +57,7 @@ public sealed class KubernetesNode : IAsyncDisposable
     /// <param name="group">The node's cgroup.</param>
     /// <param name="options">How it registers.</param>
     /// <param name="cancellationToken">Gives up starting.</param>
-    /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
+    /// <exception cref="InvalidOperationException">It did not come to that; the message has what they wrote.</exception>
     internal async Task StartAsync(
         KubernetesControlPlane controlPlane, string group, KubernetesNodeOptions options, CancellationToken cancellationToken)
     {
@@ -73,7 +72,8 @@ public sealed class KubernetesNode : IAsyncDisposable
         admitted = controlPlane.Files.Admit($"{Name}-proxy", "CN=system:kube-proxy", controlPlane.Server);
         _proxy = await RunAsync("kube-proxy", NodeConfiguration.ProxyFlags(Machine, admitted), cancellationToken);
         using var client = Machine.CreateHttpClient();
-        await WaitAsync(token => AnswersAsync(client, new Uri("http://127.0.0.1:10256/healthz"), token), "has services", cancellationToken);
+        var health = new Uri("http://127.0.0.1:10256/healthz");
+        await WaitAsync(token => Readiness.RespondsAsync(client, health, token), "has services", cancellationToken);
     }
 
     private Task<MachineProcess> RunAsync(string program, IEnumerable<string> arguments, CancellationToken cancellationToken) =>
@@ -88,43 +88,6 @@ public sealed class KubernetesNode : IAsyncDisposable
                 .Any(condition => (string?)condition?["type"] == "Ready" && (string?)condition?["status"] == "True") == true;
     }
 
-    private static async Task<bool> AnswersAsync(HttpClient client, Uri uri, CancellationToken cancellationToken)
-    {
-        using var answer = await client.GetAsync(uri, cancellationToken);
-        return answer.StatusCode == HttpStatusCode.OK;
-    }
-
-    private async Task WaitAsync(Func<CancellationToken, Task<bool>> isSo, string what, CancellationToken cancellationToken)
-    {
-        using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bound.CancelAfter(s_patience);
-        try
-        {
-            while (!await TryAsync())
-            {
-                if (Kubelet.Exited.IsCompleted)
-                {
-                    throw new InvalidOperationException($"kubelet ended:\n{Log}");
-                }
-
-                await Task.Delay(200, bound.Token);
-            }
-        }
-        catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new TimeoutException($"not within {s_patience}: {Name} {what}\n{Log}", exception);
-        }
-
-        async Task<bool> TryAsync()
-        {
-            try
-            {
-                return await isSo(bound.Token);
-            }
-            catch (Exception exception) when (exception is HttpRequestException or { InnerException: TimeoutException })
-            {
-                return false; // the server is still starting, or too busy for this request
-            }
-        }
-    }
+    private Task WaitAsync(Func<CancellationToken, Task<bool>> isReady, string what, CancellationToken cancellationToken) =>
+        Readiness.WaitAsync(isReady, () => Kubelet.Exited.IsCompleted, () => $"never true: {Name} {what}\n{Log}", cancellationToken);
 }
