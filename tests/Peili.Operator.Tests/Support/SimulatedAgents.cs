@@ -97,12 +97,17 @@ internal sealed class SimulatedAgents : IAsyncDisposable
 
     private async Task FollowSecretAsync(CancellationToken cancellationToken)
     {
+        var name = new NamespacedName(Namespace, AgentSecret.SecretName);
+        string? parsedVersion = null;
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                if (FollowsSecret && await _client.GetAsync(Kinds.Secret, new NamespacedName(Namespace, AgentSecret.SecretName), cancellationToken) is { } secret)
+                // Parsing a certificate costs several times as much as the request.
+                if (FollowsSecret && await _client.GetAsync(Kinds.Secret, name, cancellationToken) is { } secret
+                    && secret.Metadata.ResourceVersion != parsedVersion)
                 {
+                    parsedVersion = secret.Metadata.ResourceVersion;
                     var credentials = PeerCredentials.Parse(secret.Text("ca.crt")!, secret.Text("tls.crt")!, secret.Text("tls.key")!);
                     var loaded = new Loaded { Certificate = credentials.Fingerprint };
                     loaded.Authorities.AddRange(credentials.AuthorityFingerprints);
@@ -125,7 +130,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 // The API server is away for the moment, as a test wants it.
             }
 
-            await Task.Delay(200, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(400, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class SimulatedDaemonSets(ApiClient client)
             }
 
             Interlocked.Increment(ref _rounds);
-            await Task.Delay(200, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(400, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
