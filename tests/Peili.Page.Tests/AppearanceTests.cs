@@ -6,15 +6,17 @@ namespace Peili.Page.Tests;
 /// <summary>How the page looks, in both themes, on a desk and on a telephone; the pictures are for people.</summary>
 public sealed class AppearanceTests(Scenes scenes, Browser browser)
 {
+    /// <summary>Every pair of values occurs in the first four rows.</summary>
+    private static readonly (int Nodes, ColorScheme Theme, int Width)[] s_views =
+    [
+        (3, ColorScheme.Light, 1280), (3, ColorScheme.Dark, 390), (500, ColorScheme.Dark, 1280), (500, ColorScheme.Light, 390),
+        (3, ColorScheme.Dark, 1280), (3, ColorScheme.Light, 390), (500, ColorScheme.Light, 1280), (500, ColorScheme.Dark, 390),
+    ];
+
+    public static TheoryData<int, ColorScheme, int> Views => [.. TestScope.IsAll ? s_views : s_views[..4]];
+
     [Theory]
-    [InlineData(3, ColorScheme.Light, 1280)]
-    [InlineData(3, ColorScheme.Dark, 1280)]
-    [InlineData(3, ColorScheme.Light, 390)]
-    [InlineData(3, ColorScheme.Dark, 390)]
-    [InlineData(500, ColorScheme.Light, 1280)]
-    [InlineData(500, ColorScheme.Dark, 1280)]
-    [InlineData(500, ColorScheme.Light, 390)]
-    [InlineData(500, ColorScheme.Dark, 390)]
+    [MemberData(nameof(Views))]
     public async Task It_fits_the_window_loads_nothing_from_elsewhere_and_can_be_read(int nodes, ColorScheme theme, int width)
     {
         await using var visit = await browser.OpenAsync((await scenes.OfAsync(nodes)).Page, theme, width);

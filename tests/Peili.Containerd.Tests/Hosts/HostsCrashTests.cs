@@ -19,7 +19,8 @@ public sealed class HostsCrashTests
         var rows = new TheoryData<string, string>();
         foreach (var tree in new[] { "no folder", "a bit of everything" })
         {
-            foreach (var settings in s_settings.Keys)
+            // The large tree takes most of the time.
+            foreach (var settings in s_settings.Keys.Where(name => TestScope.IsAll || tree == "no folder" || name == "replaced"))
             {
                 rows.Add(tree, settings);
             }

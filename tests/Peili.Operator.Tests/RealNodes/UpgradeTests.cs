@@ -42,11 +42,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await PinAsync(cluster, previous.AgentImage);
         await AgentsAreAsync(cluster, previous.Version, previous.Version);
 
-        // A new agent under the old operator.
-        await PinAsync(cluster, NewAgentImage);
-        await AgentsAreAsync(cluster, previous.Version, ThisVersion);
-        await PinAsync(cluster, previous.AgentImage);
-        await AgentsAreAsync(cluster, previous.Version, previous.Version);
+        if (TestScope.IsAll)
+        {
+            // A new agent under the old operator.
+            await PinAsync(cluster, NewAgentImage);
+            await AgentsAreAsync(cluster, previous.Version, ThisVersion);
+            await PinAsync(cluster, previous.AgentImage);
+            await AgentsAreAsync(cluster, previous.Version, previous.Version);
+        }
 
         var old = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 11, 2_000_000), "team/old", "v1", Cancellation);
         await cluster.PullAsync(0, old.ByTag);
@@ -64,10 +67,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         (await UidsAsync(cluster)).ShouldBe(statuses, "the rows are the same ones");
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "registrymirror/full", "registrymirror/pinned", "--timeout=300s");
 
-        // Back, and to this one again.
-        await cluster.InstallAsync(previous.Manifests);
-        await AgentsAreAsync(cluster, previous.Version, previous.Version);
-        await cluster.InstallAsync();
+        if (TestScope.IsAll)
+        {
+            // Back, and to this one again.
+            await cluster.InstallAsync(previous.Manifests);
+            await AgentsAreAsync(cluster, previous.Version, previous.Version);
+            await cluster.InstallAsync();
+        }
+
         await PinAsync(cluster, "");
         await AgentsAreAsync(cluster, ThisVersion, ThisVersion);
         await stop.CancelAsync();

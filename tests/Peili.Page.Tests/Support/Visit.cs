@@ -45,9 +45,14 @@ internal sealed class Visit : IAsyncDisposable
     /// <summary>How far the page's content reaches beyond the window, in pixels.</summary>
     public Task<int> OverflowAsync() => Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
 
-    /// <summary>Leaves a picture of the whole page in artifacts/screenshots.</summary>
+    /// <summary>With <c>make test-all</c>, leaves a picture of the whole page in artifacts/screenshots.</summary>
     public async Task PictureAsync(string name)
     {
+        if (!TestScope.IsAll)
+        {
+            return;
+        }
+
         var folder = AppContext.BaseDirectory;
         while (Path.GetFileName(folder.TrimEnd('/')) != "artifacts")
         {
