@@ -133,7 +133,8 @@ public sealed class SetPlannerTests
     [Fact]
     public void After_any_failures_the_status_is_true_and_healthy_nodes_converge()
     {
-        var rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_IMAGESET_ROUNDS") ?? "8", CultureInfo.InvariantCulture);
+        var rounds = int.Parse(
+            Environment.GetEnvironmentVariable("PEILI_IMAGESET_ROUNDS") ?? (TestScope.IsAll ? "8" : "4"), CultureInfo.InvariantCulture);
         var first = int.Parse(Environment.GetEnvironmentVariable("PEILI_FUZZ_SEED") ?? "0", CultureInfo.InvariantCulture);
         foreach (var seed in Enumerable.Range(first, rounds))
         {
