@@ -135,6 +135,8 @@ public sealed class ContainerdIngestTests
 
         var fetch = FetchAsync(containerd, registry);
         await watched.TellsAsync(registry.Layer, "Waiting Fetching Released Waiting");
+        registry.Allow(2 * Part);
+        await watched.TellsAsync(registry.Layer, "Waiting Fetching Released Waiting Fetching");
         registry.Allow(LayerSize);
         await fetch;
 

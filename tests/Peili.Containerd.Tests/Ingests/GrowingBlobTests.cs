@@ -33,10 +33,12 @@ public sealed class GrowingBlobTests : IngestTest
     {
         var watched = Watch();
         var ingest = Open(100_000);
-        ingest.Write(100_000);
         using var reader = watched.Find(ingest.Digest)!.TryOpenReader()!;
+        ingest.Write(100_000);
         ingest.Commit();
-        await watched.TellsAsync(ingest.Digest, "Waiting Fetching Committed");
+
+        // The watcher reports what it finds when it looks, so it may never see this blob as Fetching.
+        await Eventually.IsTrueAsync(() => reader.Blob.State == GrowingBlobState.Committed, "the commit is seen");
         File.Delete(Path.Combine(Store.BlobDirectory, ingest.Digest.Hex));
 
         var buffer = new byte[200_000];
