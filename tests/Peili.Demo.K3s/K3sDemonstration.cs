@@ -53,7 +53,11 @@ internal static class K3sDemonstration
         var image = $"{K3sRegistry.Name}/{await publishing}";
         foreach (var command in cluster.Installation)
         {
-            await screen.FollowAsync($"kubectl {command}", cluster.KubectlAsync(command, cancellationToken));
+            // On a cluster without the imported images, a base would pull from a domain that the project does not own.
+            var shown = command.StartsWith("apply -k", StringComparison.Ordinal)
+                ? "installing Peili from imported images. On your cluster: make deploy REGISTRY=YOUR_REGISTRY"
+                : $"kubectl {command}";
+            await screen.FollowAsync(shown, cluster.KubectlAsync(command, cancellationToken));
         }
 
         screen.Verbatim(await cluster.KubectlAsync("get registrymirror,nodemirrorstatus", cancellationToken));

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Kubernetes;
 using Peili.Reporting;
 
@@ -17,8 +18,11 @@ internal sealed class MirrorRollout(KubernetesCluster cluster, Kubectl kubectl, 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var release = KubernetesCluster.Release;
-        screen.Step(release.TakesRules ? "config/default; before Kubernetes 1.25 it is config/legacy" : $"config/legacy, because this server is {release}; from 1.25 on it is config/default");
-        await kubectl.RunAsync($"apply -k config/{release.Manifests}", cancellationToken);
+        screen.Step("These nodes have imported Peili's images. On your cluster, install with make deploy REGISTRY=YOUR_REGISTRY");
+
+        // Not shown: on a cluster without these images, the command would pull from a domain that the project does not own.
+        (await cluster.KubectlAsync(["apply", "-k", Checkout.PathOf("config", release.Manifests)], cancellationToken))
+            .OutputOrThrow("kubectl apply");
         await kubectl.RunAsync($"rollout status {Namespace} deployment/peili-operator --timeout=300s", cancellationToken);
         await kubectl.RunAsync("apply -f config/samples/registrymirror.yaml", cancellationToken);
         await WaitUntilReadyAsync(cancellationToken);

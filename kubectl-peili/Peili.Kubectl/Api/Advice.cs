@@ -6,6 +6,9 @@ namespace Peili.Kubectl.Api;
 /// <summary>What to do about an API server that refuses or does not answer.</summary>
 internal static class Advice
 {
+    /// <summary>The command that installs Peili. The kustomize bases alone would pull from a domain that the project does not own.</summary>
+    public const string Install = "make deploy REGISTRY=YOUR_REGISTRY; see docs/quick-start.md";
+
     /// <summary>What it said, and what to do next.</summary>
     public static string For(ApiException exception) => exception.StatusCode switch
     {

@@ -81,7 +81,9 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
         catch (ApiException exception) when (exception.IsNotFound)
         {
             throw new IOException(
-                $"{server} has no {kind.Plural}.{kind.Group}: Peili is not installed in this cluster. Install it (kubectl apply -k config/default), or select another cluster with --context", exception);
+                $"{server} has no {kind.Plural}.{kind.Group}: Peili is not installed in this cluster. "
+                + $"Install it ({Advice.Install}), or select another cluster with --context",
+                exception);
         }
     }
 

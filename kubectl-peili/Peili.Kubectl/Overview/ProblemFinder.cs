@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Kubectl.Api;
 using Peili.Kubectl.Nodes;
 using Peili.Kubernetes.Models;
 
@@ -29,7 +30,10 @@ internal static class ProblemFinder
         var logs = $"kubectl -n {inNamespace} logs deployment/peili-operator";
         if (@operator.Replicas is not { } wanted)
         {
-            yield return new(true, $"There is no operator in namespace {inNamespace}, so this status is outdated.", "kubectl apply -k config/default, or set --namespace to the namespace of the installation.");
+            yield return new(
+                true,
+                $"There is no operator in namespace {inNamespace}, so this status is outdated.",
+                $"Set --namespace to the namespace of the installation, or install Peili ({Advice.Install}).");
             yield break;
         }
 
