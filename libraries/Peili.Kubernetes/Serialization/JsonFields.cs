@@ -1,16 +1,25 @@
 using System.Text.Json;
+using Peili.Kubernetes.Models;
 
 namespace Peili.Kubernetes.Serialization;
 
-/// <summary>Reads the envelopes of lists and watch events.</summary>
-internal static class JsonFields
+/// <summary>Reads JSON that has no record: the envelopes of lists and watch events, and objects of any kind.</summary>
+public static class JsonFields
 {
     /// <exception cref="JsonException">It is no JSON.</exception>
-    public static JsonDocument Parse(ReadOnlyMemory<byte> json) => JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 256 });
+    internal static JsonDocument Parse(ReadOnlyMemory<byte> json) => JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = 256 });
 
     /// <summary>A field of an object; undefined if it is missing or the element is no object.</summary>
     public static JsonElement Field(this JsonElement element, string name) =>
         element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var field) ? field : default;
+
+    /// <summary>A field that the object's record does not name; undefined if it is missing.</summary>
+    public static JsonElement Field(this ApiObject item, string name) =>
+        item?.Unknown is { } fields && fields.TryGetValue(name, out var field) ? field : default;
+
+    /// <summary>The items of an array field; none if it is missing or no array.</summary>
+    public static IEnumerable<JsonElement> Items(this JsonElement element, string name) =>
+        element.Field(name) is { ValueKind: JsonValueKind.Array } field ? field.EnumerateArray() : Enumerable.Empty<JsonElement>();
 
     /// <summary>A string field; null if it is missing, empty or no string.</summary>
     public static string? Text(this JsonElement element, string name) =>
