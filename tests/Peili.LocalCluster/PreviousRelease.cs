@@ -6,6 +6,12 @@ namespace Peili.LocalCluster;
 /// <param name="Version">Its version, such as 0.1.0.</param>
 public sealed record PreviousRelease(string Version)
 {
+    /// <summary>The version of the last release.</summary>
+    public const string Last = "0.3.0";
+
+    /// <summary>The versions of all earlier releases. scripts/run-tests builds them.</summary>
+    public static IReadOnlyList<string> Versions { get; } = ["0.1.0", "0.2.0", Last];
+
     /// <summary>The path of its agent.</summary>
     public string Agent => Fetched.At(["releases", Version, "managed-agent", "peili-agent"]);
 

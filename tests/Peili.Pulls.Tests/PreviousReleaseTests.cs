@@ -10,7 +10,7 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
     private const int Rounds = 3;
 
     /// <summary>TwoVersionsTests exchanges blobs with every release, in both directions.</summary>
-    public static TheoryData<string> Releases => TestScope.IsAll ? ["0.1.0", "0.2.0"] : ["0.2.0"];
+    public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : [PreviousRelease.Last];
 
     [Theory]
     [MemberData(nameof(Releases))]

@@ -8,9 +8,10 @@ namespace Peili.NodeAgent.Tests.Membership;
 /// <summary>A rollout takes hours on a large cluster: an agent of an earlier release and one of today are on one overlay.</summary>
 public sealed class TwoVersionsTests(Nodes nodes)
 {
+    public static TheoryData<string> Releases => [.. PreviousRelease.Versions];
+
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
+    [MemberData(nameof(Releases))]
     public async Task The_new_one_gets_what_the_old_one_holds(string version)
     {
         await using var today = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "new", []);
@@ -21,8 +22,7 @@ public sealed class TwoVersionsTests(Nodes nodes)
     }
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
+    [MemberData(nameof(Releases))]
     public async Task The_old_one_gets_what_the_new_one_holds(string version)
     {
         await using var today = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "new", []);
@@ -37,8 +37,7 @@ public sealed class TwoVersionsTests(Nodes nodes)
     }
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
+    [MemberData(nameof(Releases))]
     public async Task The_new_one_counts_the_copy_of_the_old_one(string version)
     {
         await using var today = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "new", []);

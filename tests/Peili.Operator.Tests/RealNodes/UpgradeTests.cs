@@ -14,7 +14,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static TheoryData<string> Releases => TestScope.IsAll ? ["0.1.0", "0.2.0"] : ["0.2.0"];
+    public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : [PreviousRelease.Last];
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -67,13 +67,10 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         (await UidsAsync(cluster)).ShouldBe(statuses, "the rows are the same ones");
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "registrymirror/full", "registrymirror/pinned", "--timeout=300s");
 
-        if (TestScope.IsAll)
-        {
-            // Back, and to this one again.
-            await cluster.InstallAsync(previous.Manifests);
-            await AgentsAreAsync(cluster, previous.Version, previous.Version);
-            await cluster.InstallAsync();
-        }
+        // A rollback, and the upgrade again.
+        await cluster.InstallAsync(previous.Manifests);
+        await AgentsAreAsync(cluster, previous.Version, previous.Version);
+        await cluster.InstallAsync();
 
         await PinAsync(cluster, "");
         await AgentsAreAsync(cluster, ThisVersion, ThisVersion);
@@ -90,11 +87,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         File.ReadAllText(edited).ShouldBe(Mine + "# edited since\n");
     }
 
-    [Fact]
-    public async Task By_helm_upgrade_and_rollback_no_pull_fails_and_uninstall_of_the_old_release_gives_every_node_back()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task By_helm_upgrade_and_rollback_no_pull_fails_and_uninstall_of_the_old_release_gives_every_node_back(string version)
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        var previous = new PreviousRelease("0.1.0");
+        var previous = new PreviousRelease(version);
         Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
         await using var cluster = await RealCluster.StartAsync(nodes: 2);
         await ImportAsync(cluster, previous);
@@ -112,7 +110,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, "peili.dev/mirror-", "peili.dev/flavor-");
         await RealCluster.IsTrueAsync(async () => (await cluster.KubectlAsync("get", "node", cluster.Nodes[0].Name, "--show-labels")).Contains("peili.dev/mirror=default", StringComparison.Ordinal), "it is labelled again");
 
-        // The first revision made its RegistryMirrors by a hook, so they are not among its objects; Helm is told to keep them.
+        // The chart of 0.1.0 makes its RegistryMirrors by a hook, so they are not among its objects; Helm is told to keep them.
         await cluster.HelmAsync(s_helm, ["rollback", "peili", "1", "--wait", "--timeout", "10m"]);
         await VersionsAreAsync(cluster, previous.Version);
         await stop.CancelAsync();
