@@ -8,7 +8,6 @@ namespace Peili.Demo;
 /// <summary>The demonstration on a whole Kubernetes: operator and agents in pods, and pods that need an image when upstream is off.</summary>
 internal sealed class ClusterDemonstration
 {
-    private static readonly string[] s_programs = ["peili-agent", "peili-operator"];
     private static readonly TimeSpan s_pullTimeout = TimeSpan.FromSeconds(60);
 
     private readonly KubernetesCluster _cluster;
@@ -26,17 +25,19 @@ internal sealed class ClusterDemonstration
         _promises = new Promises(screen);
     }
 
-    /// <summary>Says in one line why there can be none here, or null.</summary>
-    public static string? WhyNot() =>
-        KubernetesCluster.WhyNot()
-            ?? (s_programs.Select(ArchiveOf).FirstOrDefault(archive => !File.Exists(archive)) is { } missing ? $"no {missing} (make images)" : null);
-
     /// <summary>Runs it from the start to the end. Returns whether every promise was kept.</summary>
     /// <param name="keep">Whether to leave the cluster running until somebody says that it is enough.</param>
     /// <param name="screen">Where to tell it.</param>
     /// <param name="cancellationToken">Ends it at once; nothing is left behind.</param>
     public static async Task<bool> RunAsync(bool keep, Screen screen, CancellationToken cancellationToken)
     {
+        screen.Step("packing the images of operator and agent");
+        var images = await PackedImages.PackAsync(cancellationToken);
+        if (images.WhyNot is { } reason)
+        {
+            throw new InvalidOperationException(reason);
+        }
+
         screen.Step(
             $"""
              starting a Kubernetes {KubernetesCluster.Release} and an upstream registry, in network namespaces of their own:
@@ -46,9 +47,9 @@ internal sealed class ClusterDemonstration
         var options = new KubernetesClusterOptions { Nodes = 3, Node = new KubernetesNodeOptions { Taints = [$"{MirrorRollout.Taint}=:NoSchedule"] } };
         await using var cluster = await KubernetesCluster.StartAsync(options, cancellationToken);
         screen.Step("the nodes are Ready; they import the images of operator and agent");
-        foreach (var program in s_programs)
+        foreach (var archive in images.Archives)
         {
-            await cluster.ImportAsync(ArchiveOf(program), cancellationToken);
+            await cluster.ImportAsync(archive, cancellationToken);
         }
 
         var kept = await new ClusterDemonstration(cluster, screen).RunAsync(cancellationToken);
@@ -115,6 +116,4 @@ internal sealed class ClusterDemonstration
     private Task PullAsync(ClusterNode node, PushedImage image, CancellationToken cancellationToken) =>
         _ledger.PullAsync(
             node, image, image.ByDigest, () => node.Containerd.PullAsync(image.ByDigest, s_pullTimeout, cancellationToken), cancellationToken);
-
-    private static string ArchiveOf(string program) => Checkout.PathOf("artifacts", "images", $"{program}.tar");
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Kubernetes;
 using Peili.Reporting;
 
 namespace Peili.Demo;
@@ -56,7 +57,7 @@ internal static class DemoCommand
         var keep = parsed.GetValue(Keep);
         if (parsed.CommandResult.Command == Cluster)
         {
-            return ClusterDemonstration.WhyNot() is { } missing
+            return KubernetesCluster.WhyNot() is { } missing
                 ? Refuse(missing, Failure)
                 : await RunAsync(cancellationToken => ClusterDemonstration.RunAsync(keep, new Screen(), cancellationToken));
         }
