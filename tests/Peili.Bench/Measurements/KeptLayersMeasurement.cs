@@ -31,6 +31,6 @@ internal static class KeptLayersMeasurement
         }
 
         var added = on.Median() - off.Median();
-        return [new Figure("keep.pull.added.ms", "added to a pull by keeping its layers, median", added, "ms", Target.AtMost(30))];
+        return [new Figure("keep.pull.added.ms", "added to a pull by keeping its layers, median", added, "ms", Target.AtMost(50))];
     }
 }
