@@ -22,7 +22,9 @@ public sealed record RelaySpec
     public string Wait { get; init => field = value ?? DefaultWait; } = DefaultWait;
 
     /// <summary>
-    /// Minimum rate of a relay in bytes per second, such as <c>1Mi</c>. If a relay is slower, the agent switches to another source. 0 disables the check. Defaults to 256Ki.
+    /// Lowest rate in bytes per second that the agent expects of a source, such as <c>1Mi</c>. The agent also expects a share of the
+    /// registry's rate, so it leaves slow sources even with 0. Any value but the default also applies to a node that is still
+    /// downloading from the registry. Defaults to 256Ki.
     /// </summary>
     [Length(16, Min = 1)]
     [Pattern(Patterns.Rate, Patterns.RateMessage)]

@@ -706,8 +706,9 @@ spec:
                     default: "2s"
                   minRate:
                     description: >-
-                      Minimum rate of a relay in bytes per second, such as 1Mi. If a relay is slower, the agent switches to another source. 0
-                      disables the check. Defaults to 256Ki.
+                      Lowest rate in bytes per second that the agent expects of a source, such as 1Mi. The agent also expects a share of the registry's
+                      rate, so it leaves slow sources even with 0. Any value but the default also applies to a node that is still downloading
+                      from the registry. Defaults to 256Ki.
                     type: string
                     minLength: 1
                     maxLength: 16

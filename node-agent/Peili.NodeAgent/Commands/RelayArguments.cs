@@ -29,7 +29,9 @@ internal static class RelayArguments
 
     private static readonly Option<long?> MinRate = new("--relay-min-rate")
     {
-        Description = $"Minimum rate of a stream from another node in bytes per second, such as 1M. Slower streams are replaced by another source. 0 disables the check (default: {Defaults.MinRate / 1024}Ki).",
+        Description = "Lowest rate in bytes per second that is expected of another node, such as 1M. A share of the registry's rate is "
+            + "expected too, so slow nodes are left even with 0. Any value but the default also applies to a node that is still "
+            + $"downloading from the registry (default: {Defaults.MinRate / 1024}Ki).",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };
