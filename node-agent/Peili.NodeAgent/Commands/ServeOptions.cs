@@ -157,7 +157,7 @@ internal static class ServeOptions
 
     private static readonly Option<bool> Inspect = new("--inspect")
     {
-        Description = "Change nothing of containerd, and report what would be changed. Earlier changes of the agent are reverted.",
+        Description = "Only report the changes that the agent would make to containerd. Earlier changes of the agent are reverted.",
     };
 
     public static void AddTo(Command command)

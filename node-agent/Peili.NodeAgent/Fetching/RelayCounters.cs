@@ -12,7 +12,7 @@ internal sealed class RelayCounters(AgentMeters meters)
     private readonly Histogram<double> _wait = meters.Agent.CreateHistogram(
         "peili.agent.relay.wait",
         "s",
-        "How long a request for a blob on its way waited for a source, by what it got.",
+        "Time that a request waited for a source in a cold start, by result.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 20] });
 
     /// <summary>A tracker gave this node a role.</summary>

@@ -16,7 +16,7 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
     private readonly Histogram<double> _seconds = meters.Overlay.CreateHistogram(
         "peili.overlay.lookup",
         "s",
-        "How long a pull waited for the directory's answer, by what that was.",
+        "Duration of lookups of the nodes that hold a digest, by outcome.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.02, 0.05, 0.1] });
 
     public async ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken)

@@ -12,24 +12,24 @@ internal static class OverlayMetrics
 
     public static void Add(Meter meter, ClusterOverlay overlay)
     {
-        meter.CreateObservableGauge("peili.overlay.members", () => Count(overlay, Members), "{member}", "Members known here by state, this node included.");
-        meter.CreateObservableGauge("peili.overlay.members.trouble", () => Count(overlay, Trouble), "{member}", "Live members that are not reached over UDP, or not asked because a request to them failed.");
-        meter.CreateObservableGauge("peili.overlay.name.taken", () => overlay.Node?.NameTakenBy is null ? 0 : 1, description: "1 while another live agent has this one's node name.");
-        meter.CreateObservableGauge("peili.overlay.records", () => Count(overlay, Records), "{record}", "Directory records: owned, of what this node has; held, of what others have.");
-        meter.CreateObservableCounter("peili.overlay.sent", () => Count(overlay, Sent), "By", "Gossip sent, without IP, UDP, HTTP and TLS.");
+        meter.CreateObservableGauge("peili.overlay.members", () => Count(overlay, Members), "{member}", "Members in the view of this node, including itself, by state.");
+        meter.CreateObservableGauge("peili.overlay.members.trouble", () => Count(overlay, Trouble), "{member}", "Live members that are unreachable over UDP, or avoided after a failed request.");
+        meter.CreateObservableGauge("peili.overlay.name.taken", () => overlay.Node?.NameTakenBy is null ? 0 : 1, description: "1 if another live agent has the same node name.");
+        meter.CreateObservableGauge("peili.overlay.records", () => Count(overlay, Records), "{record}", "Directory records about this node (owned), and stored for other nodes (held).");
+        meter.CreateObservableCounter("peili.overlay.sent", () => Count(overlay, Sent), "By", "Bytes of gossip sent, without the overhead of IP, UDP, HTTP and TLS.");
         Add(meter, overlay, "peili.overlay.datagrams.sent", "{datagram}", "Datagrams sent.", counters => counters.DatagramsSent);
         meter.CreateObservableCounter(
             "peili.overlay.datagrams.failed", () => overlay.SendFailures, "{datagram}", "Datagrams that could not be sent.");
         Add(meter, overlay, "peili.overlay.datagrams.received", "{datagram}", "Datagrams received, dropped ones included.", counters => counters.DatagramsReceived);
         meter.CreateObservableCounter("peili.overlay.datagrams.dropped", () => Count(overlay, Dropped), "{datagram}", "Datagrams dropped, by reason.");
-        Add(meter, overlay, "peili.overlay.lookups", "{lookup}", "Questions who holds a content.", counters => counters.Lookups);
-        Add(meter, overlay, "peili.overlay.lookups.hedged", "{lookup}", "Those whose first tracker was late.", counters => counters.LookupsHedged);
-        Add(meter, overlay, "peili.overlay.lookups.direct", "{lookup}", "Those for which members had to be asked directly.", counters => counters.LookupsAskedDirectly);
+        Add(meter, overlay, "peili.overlay.lookups", "{lookup}", "Lookups of the nodes that hold a digest or a tag.", counters => counters.Lookups);
+        Add(meter, overlay, "peili.overlay.lookups.hedged", "{lookup}", "Lookups sent to a second tracker, because the first was late.", counters => counters.LookupsHedged);
+        Add(meter, overlay, "peili.overlay.lookups.direct", "{lookup}", "Lookups sent directly to members, because no tracker was sure.", counters => counters.LookupsAskedDirectly);
         Add(meter, overlay, "peili.overlay.announcements.lost", "{announcement}", "Announcements that a tracker never acknowledged.", counters => counters.AnnouncementsGivenUp);
-        Add(meter, overlay, "peili.overlay.suspicions", "{suspicion}", "Members suspected here.", counters => counters.Suspicions);
-        Add(meter, overlay, "peili.overlay.deaths", "{death}", "Members taken for dead here.", counters => counters.Deaths);
-        Add(meter, overlay, "peili.overlay.refutations", "{refutation}", "Times this member had to say that it lives.", counters => counters.Refutations);
-        Add(meter, overlay, "peili.overlay.stalls", "{stall}", "Times this process found that it had not run for a while.", counters => counters.Stalls);
+        Add(meter, overlay, "peili.overlay.suspicions", "{suspicion}", "Times that this node suspected a member to be dead.", counters => counters.Suspicions);
+        Add(meter, overlay, "peili.overlay.deaths", "{death}", "Members marked as dead on this node.", counters => counters.Deaths);
+        Add(meter, overlay, "peili.overlay.refutations", "{refutation}", "Times that this node refuted a suspicion that it is dead.", counters => counters.Refutations);
+        Add(meter, overlay, "peili.overlay.stalls", "{stall}", "Pauses of this process, as from a lack of processor time.", counters => counters.Stalls);
     }
 
     private static void Add(Meter meter, ClusterOverlay overlay, string name, string unit, string description, Func<OverlayCounters, long> read) =>

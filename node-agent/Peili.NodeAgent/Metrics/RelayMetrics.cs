@@ -12,12 +12,12 @@ internal static class RelayMetrics
     public static void Add(Meter meter, RelayCounters relay, BlobSessions sessions, Admission admission)
     {
         meter.CreateObservableCounter(
-            "peili.agent.relay.grants", () => Labels.Each<GrantKind>("role", relay.Grants), "{grant}", "Roles that trackers gave this node in the fetch of a blob.");
+            "peili.agent.relay.grants", () => Labels.Each<GrantKind>("role", relay.Grants), "{grant}", "Roles that trackers assigned to this node in cold starts.");
         meter.CreateObservableCounter(
-            "peili.agent.relay.stalls", () => Labels.Each<RelayStall>("reason", relay.Stalls), "{stall}", "Sources of a blob on its way that did not go on.");
+            "peili.agent.relay.stalls", () => Labels.Each<RelayStall>("reason", relay.Stalls), "{stall}", "Sources that were lost or too slow in a cold start, by reason.");
         meter.CreateObservableGauge(
             "peili.agent.relay.origins", () => sessions.Origins, "{blob}",
-            "Blobs that this node fetches from upstream for others to stream.");
-        meter.CreateObservableGauge("peili.agent.relay.children", () => admission.Count, "{node}", "Nodes that stream a blob from this one at this moment.");
+            "Blobs that this node is downloading from upstream as their origin.");
+        meter.CreateObservableGauge("peili.agent.relay.children", () => admission.Count, "{node}", "Nodes that are streaming a blob from this node in a cold start.");
     }
 }

@@ -16,26 +16,26 @@ internal static class TransferMetrics
             () => transfers.Registries.All.SelectMany(registry => Enum.GetValues<TransferSource>().Select(source =>
                 Labels.Measure(registry.Value[source], ("registry", registry.Key), ("source", Labels.Of(source))))),
             "By",
-            "Body bytes that this node's containerd got, by registry and by where they came from; none: not from the mirror.");
-        meter.CreateObservableCounter("peili.agent.uploaded", () => transfers.UploadedBytes, "By", "Body bytes given to other nodes.");
+            "Bytes that containerd pulled, by registry and source. The source none is upstream or another mirror.");
+        meter.CreateObservableCounter("peili.agent.uploaded", () => transfers.UploadedBytes, "By", "Bytes sent to other nodes.");
         meter.CreateObservableCounter(
             "peili.agent.requests",
             () => Count("containerd", Listener.Registry, requests).Concat(Count("peer", Listener.Peer, requests)),
             "{request}",
-            "Pull requests by who asked, for what, and how they ended.");
+            "Requests to the registry API, by client, kind of content and outcome.");
         meter.CreateObservableGauge(
             "peili.agent.transfers.active",
             () => new[] { CountActive("containerd", Listener.Registry, transfers), CountActive("peer", Listener.Peer, transfers) },
             "{transfer}",
-            "Bodies on their way at this moment.");
-        meter.CreateObservableCounter("peili.agent.hedges", () => transfers.Hedges, "{hedge}", "Times that another holder was asked because the one before was silent.");
-        meter.CreateObservableCounter("peili.agent.resumptions", () => transfers.Resumptions, "{resumption}", "Bodies that went on from another node in the middle.");
-        meter.CreateObservableCounter("peili.agent.digest.mismatches", () => transfers.WrongDigests, "{content}", "Contents from peers that had not their digest.");
+            "Responses that are being sent, by receiver.");
+        meter.CreateObservableCounter("peili.agent.hedges", () => transfers.Hedges, "{hedge}", "Requests sent to a further holder, because the previous one was late.");
+        meter.CreateObservableCounter("peili.agent.resumptions", () => transfers.Resumptions, "{resumption}", "Interrupted transfers that were resumed from another node.");
+        meter.CreateObservableCounter("peili.agent.digest.mismatches", () => transfers.WrongDigests, "{content}", "Blobs and manifests from other nodes that did not match their digest.");
         meter.CreateObservableGauge(
             "peili.agent.since.last.mirrored",
             () => transfers.SinceLastMirrored is { } since ? [new Measurement<double>(since.TotalSeconds)] : Array.Empty<Measurement<double>>(),
             "s",
-            "Time since a body between this node and another one ended; absent before the first.");
+            "Time since the last transfer to or from another node. Absent before the first one.");
     }
 
     private static IEnumerable<Measurement<long>> Count(string from, Listener listener, RequestCounters requests) =>

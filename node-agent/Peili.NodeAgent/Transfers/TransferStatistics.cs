@@ -33,12 +33,12 @@ internal sealed class TransferStatistics
         _firstByte = meters.Agent.CreateHistogram(
             "peili.agent.first.byte",
             "s",
-            "From a request of this node's containerd to the first byte for it, by where that came from.",
+            "Time from containerd's request to the first byte of the response, by source.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] });
         _rate = meters.Agent.CreateHistogram(
             "peili.agent.transfer.rate",
             "By/s",
-            "Throughput of bodies of 1 MiB and more to this node's containerd, by where their first byte came from.",
+            "Throughput of responses of 1 MiB or more to containerd, by the source of their first byte.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [1e6, 2.5e6, 5e6, 1e7, 2.5e7, 5e7, 1e8, 2.5e8, 5e8, 1e9, 2.5e9] });
     }
 

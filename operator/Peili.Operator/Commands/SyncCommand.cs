@@ -11,7 +11,7 @@ internal static class SyncCommand
 {
     private static readonly Option<string[]> s_release = new("--helm-release")
     {
-        Description = "Helm release whose RegistryMirrors are meant.",
+        Description = "Helm release that owns the RegistryMirrors.",
         HelpName = "NAMESPACE/NAME",
         Required = true,
         CustomParser = result =>

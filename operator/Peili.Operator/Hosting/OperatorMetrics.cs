@@ -41,18 +41,18 @@ internal sealed class OperatorMetrics : IDisposable
         var version = typeof(OperatorMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
         meter.CreateObservableGauge(
             "peili.operator.build.info", () => new Measurement<long>(1, new KeyValuePair<string, object?>("version", version)), description: "The running version; always 1.");
-        meter.CreateObservableGauge("peili.operator.leader", () => leadership.IsLeading ? 1 : 0, description: "1 for the replica that leads.");
-        meter.CreateObservableGauge("peili.operator.synced", () => cache.HasSynced ? 1 : 0, description: "1 once the cluster's objects are listed.");
+        meter.CreateObservableGauge("peili.operator.leader", () => leadership.IsLeading ? 1 : 0, description: "1 if this replica is the leader.");
+        meter.CreateObservableGauge("peili.operator.synced", () => cache.HasSynced ? 1 : 0, description: "1 if this replica has loaded the cluster's objects.");
         meter.CreateObservableGauge(
             "peili.operator.queue.depth",
             () => controllers.Queues.Select(queue => new Measurement<long>(queue.Queue.Count, new KeyValuePair<string, object?>("controller", queue.Controller))),
             "{item}",
-            "Items that wait for a controller.");
+            "Objects that are queued for a reconcile, by controller.");
         meter.CreateObservableGauge(
             "peili.operator.queue.age",
             () => controllers.Queues.Select(queue => new Measurement<double>(queue.Queue.OldestAge.TotalSeconds, new KeyValuePair<string, object?>("controller", queue.Controller))),
             "s",
-            "How long the first of them has waited.");
+            "Time that the oldest queued object has waited, by controller.");
         meter.CreateObservableGauge("peili.operator.nodes", () => CountNodes(cache), "{node}", "Selected nodes by flavor, by verdict, and by whether they are ready.");
         meter.CreateObservableGauge("peili.operator.mirrors", () => CountMirrors(cache), "{mirror}", "RegistryMirrors by whether they are ready.");
         meter.CreateObservableGauge(

@@ -22,9 +22,9 @@ internal sealed class OperatorMeter : IDisposable
         _reconciles = Meter.CreateHistogram(
             "peili.operator.reconcile",
             "s",
-            "How long a look of a controller at one of its items took, and whether it went well.",
+            "Duration of reconciles, by controller and result.",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 60] });
-        _requests = Meter.CreateCounter<long>("peili.operator.api.requests", "{request}", "Requests to the API server by method and status code; none: no answer.");
+        _requests = Meter.CreateCounter<long>("peili.operator.api.requests", "{request}", "Requests to the API server, by method and status code. The code none means no response.");
         _pulled = Meter.CreateCounter<long>("peili.operator.pulled", "By", "Bytes that containerd got from the agents of all nodes, by source.");
         _uploaded = Meter.CreateCounter<long>("peili.operator.uploaded", "By", "Bytes that the agents of all nodes sent to other nodes.");
     }
