@@ -13,8 +13,8 @@ export UseSharedCompilation := true
 # The compilers collect garbage less often with a young generation of 256 MiB.
 DOTNET_BUILD := DOTNET_GCgen0size=10000000 dotnet build Operator.sln --configuration Release --verbosity quiet --nologo
 
-help: ## Say what each target does
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+help: ## List the targets
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 setup: ## Install what build, tests, demo and benches need (Debian packages, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
 	@scripts/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
@@ -32,14 +32,17 @@ programs: ## Compile the programs natively: artifacts/bin has one file each, whi
 	@$(DOTNET_BUILD:Operator.sln=Programs.slnf)
 	@scripts/build-programs --native $(ARCHITECTURE)
 
-native: build # the same, and everything that runs them
+native: build ## Build everything, and compile the programs natively
 	@scripts/build-programs --native
 
 crds: ## Make crds/manifests and docs/api.md from the records of crds/Peili.Crds
 	@dotnet run --project crds/Peili.Crds.Generator --configuration Release --verbosity quiet -- crds/manifests docs/api.md
 
-docs: ## Make docs/compatibility.md and the tables of docs/flavors from config/flavors
-	@PEILI_UPDATE_DOCS=1 dotnet run --project tests/Peili.Flavors.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -class '*PageTests' >/dev/null
+# The tests that compare these pages with the code also write them.
+docs: export PEILI_UPDATE_DOCS := 1
+docs: ## Generate docs/options.md and docs/reasons.md from the programs, docs/compatibility.md and the tables of docs/flavors from config/flavors
+	@dotnet run --project tests/Peili.Flavors.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*PageTests'
+	@dotnet run --project tests/Peili.Docs.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*.ReferenceTests' -class '*.ReasonTests'
 
 chart: crds ## Make the Helm chart in config/chart, and config/legacy for Kubernetes before 1.25, from the same manifests as kustomize
 	@dotnet run --project config/Peili.Chart.Generator --configuration Release --verbosity quiet -- config
@@ -87,7 +90,7 @@ bench: setup native ## Measure serving against nginx, relaying, misses, memory, 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench herd $(ARGS)
 
-bench-worst: setup native ## Try to prove wrong that no pull is worse for having an agent: one with and one without, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
+bench-worst: setup native ## Measure a pull with and without an agent, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)
 
 bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, and unpacking; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
@@ -121,10 +124,10 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 # White space; the build checks the rest of the style, where a warning is an error.
 FORMAT := dotnet format whitespace . --folder --exclude artifacts
 
-format: ## Put the code into the repository's format
+format: ## Format the code
 	@$(FORMAT)
 
-check-format:
+check-format: ## Fail if `make format` would change a file
 	@$(FORMAT) --verify-no-changes
 
 clean: ## Remove everything that was built

@@ -45,7 +45,7 @@ public sealed partial class WordTests
         File(), file => Path.Exists(Checkout.PathOf(file[0].Value)) || Sources.HaveFile(file[0].Value)).ShouldBeEmpty();
 
     [Fact]
-    public void Every_name_is_one_that_the_code_has() => Faults(Name(), name => Sources.Say(name[0].Value)).ShouldBeEmpty();
+    public void Every_name_is_one_that_the_code_has() => Faults(Name(), name => IsInCode(name[0].Value)).ShouldBeEmpty();
 
     [Fact]
     public void Every_metric_is_among_those_of_the_page_of_metrics()
@@ -66,6 +66,9 @@ public sealed partial class WordTests
         headings.ShouldNotBeEmpty();
         headings.ShouldAllBe(heading => Resources.Headings.Contains(string.Join(' ', heading.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
     }
+
+    /// <summary>The operator makes a reason such as HostsPending from a state that the agent reports.</summary>
+    private static bool IsInCode(string name) => Sources.Say(name) || Sources.Say(name.Replace("Hosts", "HostsStep.", StringComparison.Ordinal));
 
     private static IEnumerable<string> Faults(Regex what, Func<GroupCollection, bool> isRight)
     {

@@ -3,21 +3,24 @@ namespace Peili.NodeAgent.NodeSetup;
 /// <summary>What was done with containerd's hosts.</summary>
 internal enum HostsStep
 {
-    /// <summary>Nothing yet.</summary>
+    /// <summary>The agent has not written the hosts files yet.</summary>
     Pending,
 
-    /// <summary>Ours are in front.</summary>
+    /// <summary>The hosts files name the agent as the first host.</summary>
     Mirrored,
 
-    /// <summary>They are as they were found, for the operator left this node.</summary>
+    /// <summary>The agent has restored the hosts files, because the operator released the node.</summary>
     Released,
 
-    /// <summary>They cannot be written.</summary>
+    /// <summary>The agent cannot write the hosts files.</summary>
+    /// <remarks>The message has the error: usually a full disk, a read-only file system, or SELinux.</remarks>
     Failed,
 
-    /// <summary>They are as they were found, because containerd did not reach the registry with ours.</summary>
+    /// <summary>The agent has restored the hosts files, because containerd did not reach the registry with the new ones.</summary>
+    /// <remarks>Report it with <c>kubectl peili bundle</c>. To retry, delete <c>/var/lib/peili/hosts-reverted</c> on the node.</remarks>
     Reverted,
 
-    /// <summary>They are as they were found, because the agent only inspects the node.</summary>
+    /// <summary>The agent writes no hosts files, because it only inspects the node.</summary>
+    /// <remarks>Set <c>spec.mode: Mirror</c> in the RegistryMirror.</remarks>
     NotWritten,
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
@@ -9,7 +10,7 @@ internal static partial class Programs
 {
     private const int MostMilliseconds = 60_000;
 
-    private static readonly Dictionary<string, string> s_help = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, string> s_help = new(StringComparer.Ordinal);
 
     /// <summary>The targets of the Makefile.</summary>
     public static IReadOnlySet<string> Targets { get; } =
@@ -29,7 +30,8 @@ internal static partial class Programs
     public static async Task<IReadOnlySet<string>> OptionsAsync(params string[] command) =>
         Option().Matches(await HelpAsync(command)).Select(match => match.Value).ToHashSet(StringComparer.Ordinal);
 
-    private static async Task<string> HelpAsync(params string[] command)
+    /// <summary>The help of a program, or of one of its commands.</summary>
+    public static async Task<string> HelpAsync(params string[] command)
     {
         var key = string.Join(' ', command);
         if (!s_help.TryGetValue(key, out var help))

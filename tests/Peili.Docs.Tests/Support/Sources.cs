@@ -5,7 +5,7 @@ namespace Peili.Docs.Tests.Support;
 /// <summary>What the code says, to hold names against.</summary>
 internal static class Sources
 {
-    private static readonly string[] s_folders = ["config", "crds", "operator", "node-agent", "libraries", "tests", "scripts"];
+    private static readonly string[] s_folders = ["config", "crds", "operator", "node-agent", "kubectl-peili", "libraries", "tests", "scripts"];
     private static readonly string[] s_endings = [".cs", ".yaml", ".proto", ".js", ".service"];
 
     private static readonly Lazy<IReadOnlyList<string>> s_files = new(() => [.. s_folders

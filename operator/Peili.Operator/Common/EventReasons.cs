@@ -1,0 +1,54 @@
+namespace Peili.Operator.Common;
+
+/// <summary>The reasons of events that repeat no condition. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+internal static class EventReasons
+{
+    /// <summary>On a RegistryMirror: no node reports an outage of the registry any more.</summary>
+    public const string UpstreamRecovered = nameof(UpstreamRecovered);
+
+    /// <summary>On a RegistryMirror: the API server rejects its status, which is therefore outdated.</summary>
+    /// <remarks>Apply the manifests of this version, or repair the webhook in the message.</remarks>
+    public const string StatusRefused = nameof(StatusRefused);
+
+    /// <summary>On an ImageSet: a tag has a new digest, which the nodes now pull.</summary>
+    public const string TagMoved = nameof(TagMoved);
+
+    /// <summary>On an ImageSet: the registry no longer has an image. The nodes keep it.</summary>
+    /// <remarks>Push the image again, or remove it from the set.</remarks>
+    public const string DeletedAtRegistry = nameof(DeletedAtRegistry);
+
+    /// <summary>
+    /// On an ImageSet: a node could not <see href="images.md#staging">stage</see> an image, so kubelet pulls it directly.
+    /// </summary>
+    /// <remarks>The message has the cause, such as a full disk.</remarks>
+    public const string StagingSkipped = nameof(StagingSkipped);
+
+    /// <summary>On a Node: the startup taint was removed, because the agent is ready.</summary>
+    public const string AgentReady = nameof(AgentReady);
+
+    /// <summary>On a Node: the startup taint was removed, because no RegistryMirror selects the node.</summary>
+    public const string NotSelected = nameof(NotSelected);
+
+    /// <summary>On a Node: the startup taint was removed, because no agent can run there.</summary>
+    public const string Unsupported = nameof(Unsupported);
+
+    /// <summary>On a Node: the startup taint was removed, although the agent is not ready after five minutes.</summary>
+    /// <remarks><c>kubectl describe nodemirrorstatus NODE</c> has the reason.</remarks>
+    public const string WaitedLongEnough = nameof(WaitedLongEnough);
+
+    /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
+    public const string CleanedUp = nameof(CleanedUp);
+
+    /// <summary>On a Node: a hosts file could not be restored when the node was released.</summary>
+    /// <remarks>Remove the agent's hosts from the file that the message names.</remarks>
+    public const string HostsLeft = nameof(HostsLeft);
+
+    /// <summary>On a Node: the hosts files were not restored, usually because the node is down.</summary>
+    /// <remarks>Run <c>peili-agent cleanup</c> there when the node is back.</remarks>
+    public const string NotReleased = nameof(NotReleased);
+
+    /// <summary>
+    /// On the Secret <c>peili-ca</c>: a step of the <see href="operations.md#rotation">rotation</see> of CA and cluster key is complete.
+    /// </summary>
+    public const string Rotation = nameof(Rotation);
+}

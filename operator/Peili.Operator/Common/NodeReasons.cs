@@ -1,0 +1,59 @@
+namespace Peili.Operator.Common;
+
+/// <summary>The reasons of the conditions of a NodeMirrorStatus. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+internal static class NodeReasons
+{
+    /// <summary><c>Ready</c> is true: the node pulls through its agent.</summary>
+    public const string Mirroring = nameof(Mirroring);
+
+    /// <summary><c>Ready</c> is false: the agent responds, but does not serve images.</summary>
+    /// <remarks>The message has the cause. Usually containerd is down, or its images are not listed yet.</remarks>
+    public const string AgentNotReady = nameof(AgentNotReady);
+
+    /// <summary><c>AgentReachable</c> is true: the agent responds, and is ready.</summary>
+    public const string Answers = nameof(Answers);
+
+    /// <summary><c>AgentReachable</c> is true, but the agent is not ready.</summary>
+    /// <remarks>See <c>AgentNotReady</c>.</remarks>
+    public const string NotServing = nameof(NotServing);
+
+    /// <summary><c>AgentReachable</c> is unknown: the operator has not contacted the agent yet.</summary>
+    public const string NotAsked = nameof(NotAsked);
+
+    /// <summary><c>AgentReachable</c> is false: the Node has neither an internal nor an external IP address.</summary>
+    /// <remarks>Set the node's address in kubelet, or check the cloud provider.</remarks>
+    public const string NoAddress = nameof(NoAddress);
+
+    /// <summary><c>AgentReachable</c> is false: the agent has never responded.</summary>
+    /// <remarks>The message has the state of its pod, such as a missing image, a taken port or a full disk.</remarks>
+    public const string NotStarted = nameof(NotStarted);
+
+    /// <summary><c>AgentReachable</c> is false: the agent responded earlier, and does not now.</summary>
+    /// <remarks>Check the node and the agent's pod. If other agents reach it, open TCP 29951 for the operator.</remarks>
+    public const string Unreachable = nameof(Unreachable);
+
+    /// <summary><c>PeersReachable</c> is true: other agents respond to this one.</summary>
+    public const string Connected = nameof(Connected);
+
+    /// <summary><c>PeersReachable</c> is true: the cluster has no other agent.</summary>
+    public const string Alone = nameof(Alone);
+
+    /// <summary><c>PeersReachable</c> is false: the agent reaches no other agent.</summary>
+    /// <remarks>Open TCP and UDP 29951 between all nodes.</remarks>
+    public const string NoPeers = nameof(NoPeers);
+
+    /// <summary><c>PeersReachable</c> is false: UDP packets to some nodes are lost. Pulls work, but lookups are slower.</summary>
+    /// <remarks>Open UDP 29951 between all nodes.</remarks>
+    public const string UdpBlocked = nameof(UdpBlocked);
+
+    /// <summary><c>PeersReachable</c> is unknown, because the agent does not respond.</summary>
+    /// <remarks>See the condition <c>AgentReachable</c>.</remarks>
+    public const string AgentUnreachable = nameof(AgentUnreachable);
+
+    /// <summary><c>ContainerdCompatible</c> is true: containerd's configuration allows mirroring.</summary>
+    public const string Compatible = nameof(Compatible);
+
+    /// <summary><c>ContainerdCompatible</c> is unknown: the agent has not checked containerd yet, or could not.</summary>
+    /// <remarks>If it lasts, run <c>kubectl peili check NODE</c>.</remarks>
+    public const string NotChecked = nameof(NotChecked);
+}
