@@ -8,4 +8,7 @@ public enum PrivateImages
 
     /// <summary>Nodes serve only the images in publicImages.</summary>
     Refuse,
+
+    /// <summary>Nodes serve an image to credentials that its registry has accepted, and a public image to every pod.</summary>
+    Verified,
 }

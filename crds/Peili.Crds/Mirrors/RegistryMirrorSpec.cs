@@ -7,6 +7,7 @@ namespace Peili.Crds;
     "self.upstreamFallback || self.resolveTags != 'Never' || (has(self.additionalMirrors) && self.additionalMirrors.size() > 0)",
     Messages.SomebodyResolves)]
 [Rule("self.privateImages != 'Refuse' || self.resolveTags != 'Always'", Messages.RegistriesAreAsked)]
+[Rule("self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')", Messages.GrantsNeeded)]
 [Rule(
     "!has(self.registries) || self.registries.size() == 0 || !has(self.additionalMirrors) || "
     + "self.additionalMirrors.all(mirror, !has(mirror.registries) || mirror.registries.all(host, host in self.registries))",
@@ -51,18 +52,24 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>
     /// How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that they store to every pod, including private
-    /// images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls of all other images fail. Defaults to Serve.
+    /// images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls of all other images fail.
+    /// Verified lets them serve an image only to credentials that its registry has accepted before, and public images to every pod.
+    /// Defaults to Serve.
     /// </summary>
     public PrivateImages PrivateImages { get; init; }
 
     /// <summary>
     /// Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images are public. If privateImages is Refuse, nodes serve only these while the
-    /// registry does not respond. A repository includes all repositories below it. At most 32, each of at most 260 characters.
+    /// registry does not respond. A repository includes all repositories below it.
+    /// With Verified they need no grant. At most 32, each of at most 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(260, Min = 1)]
     [Pattern(Patterns.Repository, Patterns.RepositoryMessage)]
     public IReadOnlyList<string> PublicImages { get; init => field = value ?? []; } = [];
+
+    /// <summary>How agents ask the upstream registries whether a pod may have an image.</summary>
+    public UpstreamSpec Upstream { get; init => field = value ?? new UpstreamSpec(); } = new();
 
     /// <summary>Additional mirrors, such as pull-through caches. containerd tries them in this order, after the agent and before the upstream registry. At most 16.</summary>
     [Items(16, Keys = ["url"])]

@@ -25,6 +25,11 @@ internal static class Messages
 
     public const string RegistriesAreAsked = "must not have privateImages Refuse together with resolveTags Always: the registry could not check access";
 
+    public const string GrantsNeeded =
+        "must not have privateImages Verified together with resolveTags Always or upstream.pullCredentials Ignore: no pull would get a grant";
+
+    public const string SilenceRange = "must be between 1s and 30s";
+
     public const string RegistriesOfMirrors = "must list under registries every registry that one of additionalMirrors lists, or none at all";
 
     public const string Filter = "must be a regular expression in RE2 syntax, without lookaround and backreferences";

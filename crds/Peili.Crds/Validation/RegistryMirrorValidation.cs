@@ -29,6 +29,9 @@ public static class RegistryMirrorValidation
         check.Holds(
             "spec", spec.UpstreamFallback == true || spec.ResolveTags != ResolveTags.Never || spec.AdditionalMirrors.Count > 0, Messages.SomebodyResolves);
         check.Holds("spec", spec.PrivateImages != PrivateImages.Refuse || spec.ResolveTags != ResolveTags.Always, Messages.RegistriesAreAsked);
+        var makesGrants = spec.ResolveTags != ResolveTags.Always && spec.Upstream.PullCredentials == PullCredentialsMode.Use;
+        check.Holds("spec", spec.PrivateImages != PrivateImages.Verified || makesGrants, Messages.GrantsNeeded);
+        Check(check, spec.Upstream);
         check.AllMatch("spec.publicImages", spec.PublicImages, Patterns.Repository, Patterns.RepositoryMessage);
         check.Holds(
             "spec", spec.Registries.Count == 0 || spec.AdditionalMirrors.All(mirror => mirror.Registries.All(spec.Registries.Contains)), Messages.RegistriesOfMirrors);
@@ -64,6 +67,18 @@ public static class RegistryMirrorValidation
         check.MatchesIfAny("spec.uploads.rate", spec.Uploads.Rate, Patterns.PositiveRate, Patterns.PositiveRateMessage);
         check.Matches("spec.updateStrategy.maxUnavailable", spec.UpdateStrategy.MaxUnavailable, Patterns.IntOrPercent, Patterns.IntOrPercentMessage);
         Check(check, spec.Bootstrap, spec.Ports);
+    }
+
+    private static void Check(FieldCheck check, UpstreamSpec upstream)
+    {
+        if (check.Matches("spec.upstream.silenceTimeout", upstream.SilenceTimeout, Patterns.Duration, Patterns.DurationMessage))
+        {
+            var isInRange = GoDuration.TryParse(upstream.SilenceTimeout, out var timeout) && timeout.TotalSeconds is >= 1 and <= 30;
+            check.Holds("spec.upstream.silenceTimeout", isInRange, Messages.SilenceRange);
+        }
+
+        check.AllMatch("spec.upstream.nodeCredentials", upstream.NodeCredentials, Patterns.Repository, Patterns.RepositoryMessage);
+        check.AllMatch("spec.upstream.reportPulls", upstream.ReportPulls, Patterns.Repository, Patterns.RepositoryMessage);
     }
 
     private static void Check(FieldCheck check, BootstrapSpec bootstrap, PortsSpec ports)

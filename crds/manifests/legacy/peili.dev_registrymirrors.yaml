@@ -130,17 +130,19 @@ spec:
                 description: >-
                   How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that
                   they store to every pod, including private images to pods without the pull secret. Refuse lets them serve only the images in
-                  publicImages, so that new pulls of all other images fail. Defaults to Serve.
+                  publicImages, so that new pulls of all other images fail. Verified lets them serve an image only to credentials that its registry
+                  has accepted before, and public images to every pod. Defaults to Serve.
                 type: string
                 enum:
                 - Serve
                 - Refuse
+                - Verified
                 default: Serve
               publicImages:
                 description: >-
                   Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images are public. If privateImages
-                  is Refuse, nodes serve only these while the registry does not respond. A repository includes all repositories below it. At most
-                  32, each of at most 260 characters.
+                  is Refuse, nodes serve only these while the registry does not respond. A repository includes all repositories below it. With
+                  Verified they need no grant. At most 32, each of at most 260 characters.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -150,6 +152,58 @@ spec:
                   maxLength: 260
                   pattern: >-
                     ^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*$
+              upstream:
+                description: >-
+                  How agents ask the upstream registries whether a pod may have an image.
+                type: object
+                properties:
+                  pullCredentials:
+                    description: >-
+                      Use lets the agent obtain the credentials of a pull from containerd, and probe the registry with them. They stay in the
+                      agent's memory, for that pull. With Ignore the agent never sees them, and probes anonymously. Defaults to Use.
+                    type: string
+                    enum:
+                    - Use
+                    - Ignore
+                    default: Use
+                  silenceTimeout:
+                    description: >-
+                      Time after which a registry that does not respond at all counts as down. A shorter time starts pods sooner in an outage,
+                      and takes a slow registry for a failed one. A duration between 1s and 30s. Defaults to 30s.
+                    type: string
+                    minLength: 1
+                    maxLength: 16
+                    pattern: "^(0|([0-9]+(\\.[0-9]+)?(ms|s|m|h))+)$"
+                    default: "30s"
+                  nodeCredentials:
+                    description: >-
+                      Registries and repositories whose credentials belong to the node, such as ECR, ACR, Artifact Registry, or those in registries.yaml.
+                      Every pod has access to them already, so privateImages Verified asks for no grant. At most 32, each of at most 260 characters.
+                    type: array
+                    maxItems: 32
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                      pattern: >-
+                        ^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*$
+                  reportPulls:
+                    description: >-
+                      Registries and repositories that see a GET of the manifest for each pull that nodes serve, for retention by last pull, audit
+                      logs and download counts. Docker Hub counts these requests against its limit. At most 32, each of at most 260 characters.
+                    type: array
+                    maxItems: 32
+                    x-kubernetes-list-type: set
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                      pattern: >-
+                        ^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*$
+                default:
+                  pullCredentials: Use
+                  silenceTimeout: "30s"
               additionalMirrors:
                 description: >-
                   Additional mirrors, such as pull-through caches. containerd tries them in this order, after the agent and before the upstream
@@ -836,6 +890,9 @@ spec:
               mode: Mirror
               resolveTags: WhenUpstreamDown
               privateImages: Serve
+              upstream:
+                pullCredentials: Use
+                silenceTimeout: "30s"
               upstreamFallback: true
               existingHosts: Keep
               priority: 0

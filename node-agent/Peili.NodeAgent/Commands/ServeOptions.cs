@@ -106,16 +106,15 @@ internal static class ServeOptions
 
     private static readonly Option<Word<PrivateImages>> PrivateImagePolicy = WordOption.Create(
         "--private-images",
-        "How images that need credentials are handled while their registry does not respond: every pod can pull them (Serve), or only images in --public-image are served (Refuse).",
+        "How images that need credentials are handled while their registry does not respond: every pod can pull them (Serve), "
+            + "only credentials that the registry has accepted before (Verified), or only images in --public-image are served (Refuse).",
         PrivateImages.Serve,
-        ("Serve", PrivateImages.Serve), ("Refuse", PrivateImages.Refuse));
+        ("Serve", PrivateImages.Serve), ("Refuse", PrivateImages.Refuse), ("Verified", PrivateImages.Verified));
 
-    private static readonly Option<string[]> PublicImages = new("--public-image")
-    {
-        Description = "Registry or repository whose images are public. Includes all repositories below it. Used with --private-images Refuse (repeatable).",
-        HelpName = "HOST[/PATH]",
-        CustomParser = result => [.. result.Tokens.Select(token => ParseGroup(result, token.Value))],
-    };
+    private static readonly Option<string[]> PublicImages = UpstreamArguments.CreateGroups(
+        "--public-image",
+        "Registry or repository whose images are public. Includes all repositories below it. "
+            + "Used with --private-images Refuse and Verified (repeatable).");
 
     private static readonly Option<Word<LogLevel>> Level = WordOption.Create(
         "--log-level",
@@ -169,7 +168,8 @@ internal static class ServeOptions
             ClusterKeyFile, TlsAuthorities, TlsCertificate, TlsKey, CommonOptions.StatePath,
             CommonOptions.HostsDirectory, HostsOptions.Mirrors, HostsOptions.RegistriesYaml, HostsOptions.ReplaceExisting, HostsOptions.NoUpstream, Level, Insecure,
             Format, Inspect,
-        }.Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All).Concat(BootstrapArguments.All))
+        }.Concat(UpstreamArguments.All).Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All)
+            .Concat(BootstrapArguments.All))
         {
             command.Options.Add(option);
         }
@@ -214,6 +214,7 @@ internal static class ServeOptions
             HostsDirectory = parsed.GetValue(CommonOptions.HostsDirectory),
             Hosts = HostsOptions.Bind(parsed, HostRoot.Own),
             Inspect = parsed.GetValue(Inspect),
+            Upstream = UpstreamArguments.Bind(parsed),
             Layers = LayerArguments.Bind(parsed),
             Relay = RelayArguments.Bind(parsed),
             Bootstrap = BootstrapArguments.Bind(parsed),
@@ -245,21 +246,18 @@ internal static class ServeOptions
             throw new UsageException($"{given.Name} and --insecure cannot be used together");
         }
 
-        if (parsed.GetRequiredValue(PrivateImagePolicy).Value == PrivateImages.Refuse && parsed.GetRequiredValue(ResolveTags).Value == TagResolution.Always)
+        var privateImages = parsed.GetRequiredValue(PrivateImagePolicy).Value;
+        if (privateImages != PrivateImages.Serve && parsed.GetRequiredValue(ResolveTags).Value == TagResolution.Always)
         {
-            throw new UsageException($"{PrivateImagePolicy.Name} Refuse and {ResolveTags.Name} Always cannot be used together: Always does not contact the registry, so access cannot be checked");
-        }
-    }
-
-    private static string ParseGroup(ArgumentResult result, string text)
-    {
-        if (ImageName.ReadGroup(text) is { } group)
-        {
-            return group;
+            throw new UsageException($"{PrivateImagePolicy.Name} {privateImages} and {ResolveTags.Name} Always cannot be used together: "
+                + "Always does not contact the registry, so access cannot be checked");
         }
 
-        result.AddError($"{CommonOptions.NameOf(result)} must be a registry or a repository, such as registry.k8s.io or docker.io/library, without scheme, tag and digest, not \"{text}\"");
-        return text;
+        if (privateImages == PrivateImages.Verified && !UpstreamArguments.Bind(parsed).UsesPullCredentials)
+        {
+            throw new UsageException(
+                $"{PrivateImagePolicy.Name} Verified and --pull-credentials Ignore cannot be used together: no pull would get a grant");
+        }
     }
 
     private static string Require(ParseResult parsed, Option<string?> option) => parsed.GetValue(option)

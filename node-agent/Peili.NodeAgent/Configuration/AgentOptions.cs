@@ -71,6 +71,8 @@ internal sealed record AgentOptions
     /// <summary>Whether the agent leaves containerd unchanged, and only reports what it would change.</summary>
     public bool Inspect { get; init; }
 
+    public UpstreamOptions Upstream { get; init; } = new();
+
     public LayerOptions Layers { get; init; } = new();
 
     /// <summary>Its part in cold starts.</summary>

@@ -100,6 +100,7 @@ internal static class AgentHost
         services.AddSingleton<UpstreamRoutes>();
         services.AddSingleton<KnownRegistries>();
         services.AddSingleton<RegistryHealth>();
+        services.AddSingleton<RegistryOnlyImages>();
         services.AddSingleton<ResolutionPolicy>();
         services.AddSingleton<Referrals>();
         services.AddSingleton<ReferralEndpoint>();

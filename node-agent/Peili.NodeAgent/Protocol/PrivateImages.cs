@@ -8,4 +8,7 @@ internal enum PrivateImages
 
     /// <summary>Nobody gets them, nor any other image that is not said to be public: no node can tell them apart.</summary>
     Refuse,
+
+    /// <summary>Credentials with a grant get them. Public images need no list.</summary>
+    Verified,
 }

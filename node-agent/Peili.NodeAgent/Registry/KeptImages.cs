@@ -1,5 +1,4 @@
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
 
@@ -7,10 +6,13 @@ namespace Peili.NodeAgent.Registry;
 /// Images that an ImageSet keeps although their registry has deleted them; the operator names them. The cluster serves them as in an
 /// outage, as long as the registry answers 404. Every other answer counts.
 /// </summary>
-internal sealed class KeptImages(ResolutionPolicy policy, RegistryHealth health)
+internal sealed class KeptImages
 {
     private volatile HashSet<string> _names = [];
     private volatile HashSet<string> _watched = [];
+
+    /// <summary>Raised with an image of an ImageSet that the registry did not have for a pull.</summary>
+    public event Action<string>? NotFound;
 
     /// <summary>Replaces the images. Names are containerd's.</summary>
     /// <param name="names">The images that are kept.</param>
@@ -21,11 +23,15 @@ internal sealed class KeptImages(ResolutionPolicy policy, RegistryHealth health)
     /// <summary>Returns true if the operator takes "not found" for this image to mean that the registry has deleted it.</summary>
     public bool IsWatched(ContentRequest question) => _watched.Contains(question.QualifiedName);
 
-    /// <summary>Returns true if the cluster serves an image for which the registry answers 404.</summary>
-    public bool MayServe(ContentRequest question) =>
-        _names.Contains(question.QualifiedName) && policy.NodesResolve(RegistryVerdict.DeletedKeptImage, question);
+    /// <summary>Returns true if an image is kept.</summary>
+    public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
 
-    /// <summary>Returns true if the cluster serves an image now.</summary>
-    public async Task<bool> AreServedAsync(ContentRequest question, CancellationToken cancellationToken) =>
-        MayServe(question) && await health.IsMissingAsync(question.Registry!, question.Path, cancellationToken);
+    /// <summary>Records that the registry did not have an image for a pull.</summary>
+    public void ReportNotFound(ContentRequest question)
+    {
+        if (IsWatched(question))
+        {
+            NotFound?.Invoke(question.QualifiedName);
+        }
+    }
 }

@@ -46,7 +46,7 @@ internal sealed class NameResolution(
             }
 
             if (await policy.IsOutageAsync(question, isSuspect, request.Http.RequestAborted)
-                || await kept.AreServedAsync(question, request.Http.RequestAborted))
+                || await IsDeletedAndKeptAsync(question, isSuspect, request.Http.RequestAborted))
             {
                 return null;
             }
@@ -60,6 +60,19 @@ internal sealed class NameResolution(
     public bool IsTagInOutage(MirrorRequest request) =>
         request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } }
             && (policy.IsShared || health.IsDown(registry));
+
+    private async Task<bool> IsDeletedAndKeptAsync(ContentRequest question, bool isSuspect, CancellationToken cancellationToken)
+    {
+        var isKept = kept.Contains(question);
+        if (!(isKept || (isSuspect && kept.IsWatched(question)))
+            || !await health.IsMissingAsync(question.Registry!, question.Path, cancellationToken))
+        {
+            return false;
+        }
+
+        kept.ReportNotFound(question);
+        return isKept;
+    }
 
     private static Answer Left(ContentRequest question, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(question.Path, reason));
 

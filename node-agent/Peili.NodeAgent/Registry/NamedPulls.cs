@@ -55,7 +55,7 @@ internal sealed class NamedPulls(
         }
 
         return answer.Digest is { } digest ? (request with { Content = question.At(digest) with { Registry = null } }, null)
-            : answer.Outcome == HostOutcome.Missing && kept.MayServe(question) ? (request, null)
+            : answer.Outcome == HostOutcome.Missing && kept.Contains(question) && policy.NodesResolve(RegistryVerdict.DeletedKeptImage, question) ? (request, null)
             : (request, Refuse(question, answer));
     }
 

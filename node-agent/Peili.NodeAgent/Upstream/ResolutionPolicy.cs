@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Upstream;
 /// Decides whether the registry or the nodes resolve an image's name, and thereby whether a pull may have the image. A pull begins with
 /// that request, and fetches everything else by digest.
 /// </summary>
-internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries known, RegistryHealth health)
+internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries known, RegistryHealth health, RegistryOnlyImages registryOnly)
 {
     /// <summary>Whether registries have a say; otherwise the cluster answers whatever it holds.</summary>
     public bool IsShared => options.ResolveTags != TagResolution.Always;
@@ -29,7 +29,8 @@ internal sealed class ResolutionPolicy(AgentOptions options, KnownRegistries kno
 
     /// <summary>Returns true if the nodes resolve an image while its registry has this verdict.</summary>
     public bool NodesResolve(RegistryVerdict verdict, ContentRequest question) => NodesResolve(
-        verdict, options.ResolveTags, question.Digest is null, options.PrivateImages == PrivateImages.Refuse && !IsPublic(question));
+        verdict, options.ResolveTags, question.Digest is null,
+        registryOnly.Contains(question) || (options.PrivateImages == PrivateImages.Refuse && !IsPublic(question)));
 
     /// <summary>Returns true if an image's registry has an outage now.</summary>
     /// <param name="question">The request, for something that the cluster holds.</param>

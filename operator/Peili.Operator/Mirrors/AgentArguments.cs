@@ -47,9 +47,9 @@ internal static class AgentArguments
         }
 
         yield return $"--resolve-tags={spec.ResolveTags}";
-        if (spec.PrivateImages == PrivateImages.Refuse)
+        if (spec.PrivateImages != PrivateImages.Serve)
         {
-            yield return "--private-images=Refuse";
+            yield return $"--private-images={spec.PrivateImages}";
             foreach (var image in spec.PublicImages)
             {
                 yield return $"--public-image={image}";
@@ -100,6 +100,26 @@ internal static class AgentArguments
         if (spec.KeepLayers.ReleasePercent != defaults.ReleasePercent)
         {
             yield return string.Create(CultureInfo.InvariantCulture, $"--keep-layers-release-percent={spec.KeepLayers.ReleasePercent}");
+        }
+
+        if (spec.Upstream.PullCredentials != PullCredentialsMode.Use)
+        {
+            yield return $"--pull-credentials={spec.Upstream.PullCredentials}";
+        }
+
+        if (spec.Upstream.SilenceTimeout != new UpstreamSpec().SilenceTimeout)
+        {
+            yield return $"--silence-timeout={spec.Upstream.SilenceTimeout}";
+        }
+
+        foreach (var group in spec.Upstream.NodeCredentials)
+        {
+            yield return $"--node-credentials={group}";
+        }
+
+        foreach (var group in spec.Upstream.ReportPulls)
+        {
+            yield return $"--report-pulls={group}";
         }
 
         if (spec.Mode == MirrorMode.Inspect)

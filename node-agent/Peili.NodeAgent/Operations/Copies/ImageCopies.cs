@@ -19,6 +19,9 @@ internal sealed record ImageCopies(
     int MissingBlobs,
     IReadOnlyList<string> Silent)
 {
+    /// <summary>Who would get the image; null unless <c>--private-images</c> is <c>Verified</c>.</summary>
+    public ImageGrant? Grant { get; init; }
+
     /// <summary>The result for an image whose copies were not counted.</summary>
     public static ImageCopies Of(string image, PullObstacle obstacle) => new(image, obstacle, null, [], false, null, 0, []);
 }

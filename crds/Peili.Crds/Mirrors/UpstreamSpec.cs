@@ -1,0 +1,45 @@
+using Peili.Crds.Schema;
+
+namespace Peili.Crds;
+
+/// <summary>How agents ask the upstream registries whether a pod may have an image.</summary>
+public sealed record UpstreamSpec
+{
+    private const string DefaultSilenceTimeout = "30s";
+
+    /// <summary>
+    /// Use lets the agent obtain the credentials of a pull from containerd, and probe the registry with them. They stay in the agent's
+    /// memory, for that pull. With Ignore the agent never sees them, and probes anonymously. Defaults to Use.
+    /// </summary>
+    public PullCredentialsMode PullCredentials { get; init; }
+
+    /// <summary>
+    /// Time after which a registry that does not respond at all counts as down. A shorter time starts pods sooner in an outage, and
+    /// takes a slow registry for a failed one. A duration between 1s and 30s. Defaults to 30s.
+    /// </summary>
+    [Length(16, Min = 1)]
+    [Pattern(Patterns.Duration, Patterns.DurationMessage)]
+    [Rule(
+        "!self.matches(r'" + Patterns.Duration + "') || (duration(self) >= duration('1s') && duration(self) <= duration('30s'))",
+        Messages.SilenceRange)]
+    public string SilenceTimeout { get; init => field = value ?? DefaultSilenceTimeout; } = DefaultSilenceTimeout;
+
+    /// <summary>
+    /// Registries and repositories whose credentials belong to the node, such as ECR, ACR, Artifact Registry, or those in
+    /// registries.yaml. Every pod has access to them already, so privateImages Verified asks for no grant. At most 32, each of at most
+    /// 260 characters.
+    /// </summary>
+    [Items(32, Unique = true)]
+    [Length(260, Min = 1)]
+    [Pattern(Patterns.Repository, Patterns.RepositoryMessage)]
+    public IReadOnlyList<string> NodeCredentials { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Registries and repositories that see a GET of the manifest for each pull that nodes serve, for retention by last pull, audit logs
+    /// and download counts. Docker Hub counts these requests against its limit. At most 32, each of at most 260 characters.
+    /// </summary>
+    [Items(32, Unique = true)]
+    [Length(260, Min = 1)]
+    [Pattern(Patterns.Repository, Patterns.RepositoryMessage)]
+    public IReadOnlyList<string> ReportPulls { get; init => field = value ?? []; } = [];
+}

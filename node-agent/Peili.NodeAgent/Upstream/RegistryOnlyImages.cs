@@ -1,0 +1,15 @@
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>The images that only their registry may resolve for this node, also in an outage. Thread-safe.</summary>
+internal sealed class RegistryOnlyImages
+{
+    private volatile HashSet<string> _names = [];
+
+    /// <summary>Replaces the images. Names are containerd's.</summary>
+    public void Set(IEnumerable<string> names) => _names = names.ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Returns true if the nodes must not resolve an image.</summary>
+    public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
+}
