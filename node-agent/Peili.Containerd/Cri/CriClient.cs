@@ -36,8 +36,17 @@ public sealed class CriClient : IDisposable
     }
 
     /// <summary>Pulls an image as kubelet does.</summary>
-    public async Task PullImageAsync(string reference, CancellationToken cancellationToken = default) => await new ImageService.ImageServiceClient(_channel.Calls).PullImageAsync(
-        new PullImageRequest { Image = new ImageSpec { Image = reference } }, SocketChannel.Within(s_pullTimeout, cancellationToken));
+    public Task PullImageAsync(string reference, CancellationToken cancellationToken = default) =>
+        PullImageAsync(reference, PullCredentials.None, cancellationToken);
+
+    /// <summary>Pulls an image as kubelet does for a pod with these credentials.</summary>
+    public async Task PullImageAsync(string reference, PullCredentials credentials, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(credentials);
+        var request = new PullImageRequest { Image = new ImageSpec { Image = reference }, Auth = credentials.ToAuthConfig() };
+        await new ImageService.ImageServiceClient(_channel.Calls)
+            .PullImageAsync(request, SocketChannel.Within(s_pullTimeout, cancellationToken));
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();

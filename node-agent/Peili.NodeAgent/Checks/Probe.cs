@@ -47,7 +47,7 @@ internal static class Probe
         using var cri = new CriClient(node.Host.At(node.SocketPath));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         ending.CancelAfter(Patience);
-        var pull = PullAsync(cri, image, ending.Token);
+        var pull = TestPull.RunAsync(cri, image, PullCredentials.None, ending.Token);
         ProbeReport answer;
         bool ended;
         do
@@ -58,7 +58,7 @@ internal static class Probe
         while (!ended && !answer.Reached);
 
         await ending.CancelAsync();
-        var error = await pull;
+        var error = (await pull).Detail;
         cancellationToken.ThrowIfCancellationRequested();
         return answer switch
         {
@@ -66,24 +66,6 @@ internal static class Probe
             { Reached: true } => Failed("containerd contacted the agent without the registry secret: its hosts.toml was not written by this agent", node.HostsDirectory),
             _ => Failed($"containerd did not contact the agent when it pulled {image}. Its error: {error}", node.SocketPath),
         };
-    }
-
-    /// <summary>What containerd said; the pull of a name that does not exist never succeeds.</summary>
-    private static async Task<string> PullAsync(CriClient cri, string image, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await cri.PullImageAsync(image, cancellationToken);
-            return "pulled";
-        }
-        catch (RpcException exception)
-        {
-            return exception.Message;
-        }
-        catch (OperationCanceledException)
-        {
-            return "nothing in time";
-        }
     }
 
     private static async Task<ProbeReport> AskAsync(IPEndPoint agent, string id, CancellationToken cancellationToken) =>

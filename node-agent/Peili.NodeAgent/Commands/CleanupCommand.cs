@@ -4,6 +4,7 @@ using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Containerd.Layers;
 using Peili.Containerd.Unpacking;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.Terminal;
 
@@ -41,6 +42,9 @@ internal static class CleanupCommand
         var statePath = parsed.GetRequiredValue(CommonOptions.StatePath);
         RefuseUnreadable(root.At(statePath));
         var folder = parsed.GetValue(CommonOptions.HostsDirectory) ?? HostsDirectory.Recorded(root.At(statePath)) ?? HostsPlace.Find(parsed, root).Folder;
+
+        // Before the hosts files, with which an empty state path goes.
+        GrantFiles.DeleteAll(root.At(statePath));
 
         // First the drop-in, which stands in a folder that goes with the last of the others.
         var dropIn = new K0sDropIn(root, statePath).Cleanup();

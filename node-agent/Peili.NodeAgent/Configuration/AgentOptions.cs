@@ -73,6 +73,9 @@ internal sealed record AgentOptions
 
     public UpstreamOptions Upstream { get; init; } = new();
 
+    /// <summary>True if the agent asks registries with the credentials of pulls, and records their answers as grants.</summary>
+    public bool UsesGrants => Upstream.UsesPullCredentials && ResolveTags != TagResolution.Always && !Inspect;
+
     public LayerOptions Layers { get; init; } = new();
 
     /// <summary>Its part in cold starts.</summary>

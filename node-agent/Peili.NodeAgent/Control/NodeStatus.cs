@@ -5,6 +5,7 @@ using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
@@ -33,6 +34,7 @@ internal sealed class NodeStatus(
     ImageStager stager,
     KeptLayers layers,
     RegistryHealth health,
+    GrantStatistics grants,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
@@ -67,6 +69,7 @@ internal sealed class NodeStatus(
         status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        status.Grants = grants.Read();
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {

@@ -71,10 +71,20 @@ internal sealed partial class BlobRelay(
     /// Probes a registry that counts as up, before the agent gives up on a holder: after a 404, containerd does not ask again. Bytes
     /// that the pull has just received from upstream replace the probe, unless this blob's own download has broken off.
     /// </summary>
-    private async ValueTask<bool> HasUpstreamJustFailedAsync(FetchContext context) =>
-        context is { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
-        && (session.IsOrigin || !(state.SinceUpstreamBytes < TransferTiming.Tick))
-        && !await registries.ConfirmUpAsync(registry, context.Content.Path, isSuspect: session.IsOrigin, context.Aborted);
+    private async ValueTask<bool> HasUpstreamJustFailedAsync(FetchContext context)
+    {
+        if (context is not { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
+            || (!session.IsOrigin && state.SinceUpstreamBytes < TransferTiming.Tick))
+        {
+            return false;
+        }
+
+        // A registry that is only slow must not hold up the download.
+        var request = new ProbeRequest(registry, context.Content.Path) { Purpose = ProbePurpose.Download };
+        var reuse = session.IsOrigin ? ProbeReuse.AnyPending : ProbeReuse.AnyRequest;
+        await registries.ProbeAsync(request, reuse, ProbeWait.Brief, context.Aborted);
+        return registries.Read(registry).IsDown;
+    }
 
     /// <summary>Returns the outcome, and the offset at which the response ended if it has a body.</summary>
     private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(FetchContext context)

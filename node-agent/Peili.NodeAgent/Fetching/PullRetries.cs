@@ -38,7 +38,7 @@ internal sealed class PullRetries(PullTable pulls, RegistryHealth health, TimePr
         if (misses is [var first, ..] && question.Registry is { } registry)
         {
             // containerd reports only the agent's 404. The probe finds the registry's reason.
-            health.ProbeInBackground(registry, first.Content.Path);
+            health.ProbeInBackground(new ProbeRequest(registry, first.Content.Path) { Purpose = ProbePurpose.Download });
         }
     }
 

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
@@ -20,6 +21,7 @@ using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Registry.Lists;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Staging;
@@ -99,9 +101,18 @@ internal static class AgentHost
         services.AddSingleton<IHostProbe, HostProbe>();
         services.AddSingleton<UpstreamRoutes>();
         services.AddSingleton<KnownRegistries>();
+        services.AddSingleton<HostSequence>();
+        services.AddSingleton<FailedLogins>();
+        services.AddSingleton<SilentMirrors>();
         services.AddSingleton<RegistryHealth>();
         services.AddSingleton<RegistryOnlyImages>();
-        services.AddSingleton<ResolutionPolicy>();
+        services.AddSingleton(new ResolutionPolicy(options.ResolveTags, options.PrivateImages));
+        services.AddSingleton<AllHolders>();
+        services.AddSingleton<Holdings>();
+        services.AddSingleton<ProbePermits>();
+        services.AddSingleton<CredentialChallenge>();
+        services.AddSingleton<ManifestCheck>();
+        services.AddSingleton<Resolver>();
         services.AddSingleton<Referrals>();
         services.AddSingleton<ReferralEndpoint>();
         services.AddSingleton<NameResolution>();
@@ -115,6 +126,16 @@ internal static class AgentHost
         services.AddSingleton<ListEndpoint>();
         services.AddSingleton<ProbeLog>();
         services.AddSingleton<RegistryEndpoint>();
+
+        services.AddSingleton<CredentialHashes>();
+        services.AddSingleton<GrantFiles>();
+        services.AddSingleton<GrantStore>();
+        services.AddSingleton<GrantExchange>();
+        services.AddSingleton<GrantReader>();
+        services.AddSingleton<GrantRecorder>();
+        services.AddSingleton<GrantWriter>();
+        services.AddSingleton<GrantStatistics>();
+        services.AddSingleton<OldAgentGuard>();
 
         services.AddSingleton<AgentMeters>();
         services.AddSingleton<TransferStatistics>();
@@ -208,6 +229,13 @@ internal static class AgentHost
         if (options.MetricsFiles is { Token: not null } or { Certificate: not null })
         {
             services.AddLoop<MetricsCredentials>("metrics credentials watch", credentials => credentials.RunAsync);
+        }
+
+        if (options.UsesGrants)
+        {
+            services.AddSingleton<GrantKeeper>();
+            services.AddLoop<GrantKeeper>("held repositories", keeper => keeper.FollowAsync);
+            services.AddLoop<GrantKeeper>("grant checks", keeper => keeper.CheckAsync);
         }
 
         services.AddSingleton<UpstreamBytes>();

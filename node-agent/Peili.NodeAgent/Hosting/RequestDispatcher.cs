@@ -1,10 +1,12 @@
 using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Control;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Upstream;
 
@@ -13,6 +15,7 @@ namespace Peili.NodeAgent.Hosting;
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
     RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
+    GrantExchange grants, CredentialChallenge challenge,
     MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
     public async Task HandleAsync(HttpContext http)
@@ -26,7 +29,9 @@ internal sealed partial class RequestDispatcher(
                 Listener.Metrics => metrics.HandleAsync(http),
                 Listener.Peer when http.Request.Path == BulkEndpoint.Path => bulk.HandleAsync(http),
                 Listener.Peer when http.Request.Path.StartsWithSegments(OwnCopies.Path, StringComparison.Ordinal, out var digest) => copies.HandleAsync(http, digest.Value ?? string.Empty),
+                Listener.Peer when http.Request.Path == GrantExchange.Path => grants.HandleAsync(http),
                 Listener.Peer when ControlEndpoint.Has(http.Request.Path) => control.HandleAsync(http),
+                Listener.Registry when http.Request.Path == CredentialChallenge.Path => challenge.IssueAsync(http),
                 Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
                 Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
                 Listener.Registry when http.Request.Path.StartsWithSegments(Referrals.Path, StringComparison.Ordinal, out var path) => referrals.HandleAsync(http, path.Value ?? string.Empty),

@@ -8,7 +8,8 @@ using Peili.Overlay;
 namespace Peili.NodeAgent.Membership;
 
 /// <summary>Finds holders in the overlay's directory.</summary>
-internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upstream, AgentMeters meters, TimeProvider time) : IPeerLocator
+internal sealed class OverlayLocator(
+    ClusterOverlay overlay, RegistryHealth upstream, KnownRegistries known, AgentMeters meters, TimeProvider time) : IPeerLocator
 {
     private static readonly KeyValuePair<string, object?>[] OutcomeLabels =
         [.. Enum.GetValues<LookupOutcome>().Select(outcome => new KeyValuePair<string, object?>("outcome", Labels.Of(outcome)))];
@@ -32,8 +33,8 @@ internal sealed class OverlayLocator(ClusterOverlay overlay, RegistryHealth upst
             var key = AnnouncedKeys.Of(request);
             var registry = request.Registry;
             var result = await PatientLookup.FindAsync(
-                () => node.LookupAsync(key, isThorough || (registry is not null && upstream.IsDown(registry)), cancellationToken),
-                () => registry is not null && upstream.MayBeDown(registry),
+                () => node.LookupAsync(key, isThorough || (registry is not null && upstream.Read(registry).IsDown), cancellationToken),
+                () => registry is not null && !upstream.Read(registry, mayRefresh: true).IsUp && known.Contains(registry),
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);

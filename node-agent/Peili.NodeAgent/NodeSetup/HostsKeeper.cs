@@ -5,6 +5,7 @@ using Peili.Containerd.Daemon;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
@@ -89,6 +90,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         {
             // First the mark: whatever ends this process now, nobody writes the hosts again.
             HostsTarget.SetReleased(options.StatePath, released: true);
+            GrantFiles.DeleteAll(options.StatePath);
             _reverted.Clear();
             var changes = Restore();
             _state = new HostsState(HostsStep.Released, null);

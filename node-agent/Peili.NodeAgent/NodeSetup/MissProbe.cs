@@ -115,17 +115,11 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
 
     private async Task<StatusCode> PullAsync(CriClient cri, string registry, CancellationToken cancellationToken)
     {
-        try
-        {
-            await cri.PullImageAsync(
-                $"{registry}/{Repository}@sha256:{RandomNumberGenerator.GetHexString(64, lowercase: true)}", cancellationToken);
-            return StatusCode.OK;
-        }
-        catch (RpcException exception)
-        {
-            LogEnded(exception.Status.Detail);
-            return exception.StatusCode;
-        }
+        var reference = $"{registry}/{Repository}@{TestPull.CreateDigest()}";
+        var status = await TestPull.RunAsync(cri, reference, PullCredentials.None, cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        LogEnded(status.Detail);
+        return status.StatusCode;
     }
 
     [LoggerMessage(EventId = 126, Level = LogLevel.Debug, Message = "The test pull ended: {Reason}")]

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
@@ -47,6 +48,7 @@ internal sealed class AgentMetrics : IDisposable
         KeptLayers layers,
         ImageStager stager,
         ClusterOverlay overlay,
+        GrantStatistics grants,
         IServiceProvider services,
         Refusals? refusals = null,
         CredentialsSource? credentials = null,
@@ -58,6 +60,7 @@ internal sealed class AgentMetrics : IDisposable
         meters.Agent.CreateObservableGauge(
             "peili.agent.layers.kept", () => layers.Bytes, "By",
             "Size of the layers that are kept although containerd would discard them.");
+        GrantMetrics.Add(meters.Agent, grants);
         StagingMetrics.Add(meters.Agent, stager);
         OverlayMetrics.Add(meters.Overlay, overlay);
         _provider = CreateProvider(options, meters);

@@ -37,6 +37,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>The value of <see cref="Protocol.TagVersion.ResponseHeader"/>; null if the peer sent none.</summary>
     public string? TagVersion { get; private init; }
 
+    /// <summary>True if the peer has a manifest from the repository of the request; null if it does not say.</summary>
+    public bool? HasName { get; private init; }
+
     /// <summary>The nodes that the bytes come through, from their origin down to the peer; none when the peer holds the whole content.</summary>
     public IReadOnlyList<string> Path { get; private init; } = [];
 
@@ -113,6 +116,7 @@ internal sealed class PeerAnswer : IDisposable
             ZoneDelay = RelayHeaders.ReadZoneDelay(response),
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
+            HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) ? named.First() == "true" : null,
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
             Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Containerd.Digest.TryParse(values.First(), out var digest)
                 ? digest

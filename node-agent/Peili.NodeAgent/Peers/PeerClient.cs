@@ -57,6 +57,11 @@ internal sealed class PeerClient : IDisposable
             request.Headers.TryAddWithoutValidation(RelayQuestion.Header, question.ToString());
         }
 
+        if (content.Path.Kind == ContentKind.Manifest)
+        {
+            request.Headers.TryAddWithoutValidation(NameHeaders.ChecksGrants, "true");
+        }
+
         if (architecture is not null)
         {
             request.Headers.TryAddWithoutValidation(TagVersion.RequestHeader, architecture);

@@ -14,6 +14,9 @@ internal sealed record ContentRequest(RegistryPath Path, string? Registry)
         ? $"{Registry}/{Path.Repository}@{digest}"
         : $"{Registry}/{Path.Repository}:{Path.Reference.Tag}";
 
+    /// <summary><c>host/repository</c>, as containerd names images.</summary>
+    public string QualifiedRepository => $"{Registry}/{Path.Repository}";
+
     /// <summary>Path and query of the same request to a peer.</summary>
     public string PathAndQuery => Registry is null ? Path.ToString() : $"{Path}?ns={Uri.EscapeDataString(Registry)}";
 

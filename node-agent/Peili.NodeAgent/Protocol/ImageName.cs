@@ -62,6 +62,11 @@ internal static partial class ImageName
         || (repository.StartsWith(Official, StringComparison.Ordinal) && group.Equals($"{DefaultRegistry}/{repository[Official.Length..]}", StringComparison.OrdinalIgnoreCase)
             && registry.Equals(DefaultRegistry, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>Returns true if <c>registry/repository</c> is in one of the groups.</summary>
+    public static bool IsInAny(IReadOnlyList<string> groups, string qualifiedRepository) =>
+        groups.Count > 0 && qualifiedRepository.Split('/', 2) is [var registry, var repository]
+        && groups.Any(group => IsIn(group, registry, repository));
+
     /// <summary>Whether the first part of a name is a registry, by Docker's rule.</summary>
     public static bool IsRegistry(string first) => first.Contains('.') || first.Contains(':') || first == "localhost";
 

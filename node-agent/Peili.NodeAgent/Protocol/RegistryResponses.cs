@@ -8,6 +8,12 @@ namespace Peili.NodeAgent.Protocol;
 /// <summary>Status lines, headers and error bodies of the pull API.</summary>
 internal static class RegistryResponses
 {
+    private const int MaxHeaderText = 300;
+
+    /// <summary>Returns a text that fits into a header or a status line.</summary>
+    public static string ToHeaderText(string text) =>
+        string.Concat(text.Take(MaxHeaderText).Select(character => character is >= ' ' and <= '~' and not '\\' ? character : '?'));
+
     /// <summary>Writes an OCI error document (OCI distribution specification 1.1, "Error codes").</summary>
     public static async Task WriteErrorAsync(HttpContext http, RegistryError error)
     {

@@ -55,9 +55,13 @@ internal sealed partial class PullTable(RegistryHealth health, TimeProvider time
             return pull.Measure(UpstreamCondition.Unknown);
         }
 
-        var upstream = pull.IsRetry || health.IsDown(registry) ? UpstreamCondition.Down
-            : health.IsUp(registry) ? UpstreamCondition.Up
-            : UpstreamCondition.Unknown;
+        var condition = health.Read(registry, mayRefresh: true);
+        var upstream = condition.IsUp ? UpstreamCondition.Up : UpstreamCondition.Unknown;
+        if (pull.IsRetry || condition.IsDown)
+        {
+            upstream = UpstreamCondition.Down;
+        }
+
         return pull.Measure(upstream) with
         {
             UpstreamRate = Rates.Of(registry),

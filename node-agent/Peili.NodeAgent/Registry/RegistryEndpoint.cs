@@ -1,11 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry.Lists;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
@@ -19,6 +21,7 @@ internal sealed partial class RegistryEndpoint(
     KnownRegistries known,
     NameResolution names,
     NamedPulls named,
+    OldAgentGuard oldAgents,
     TagSelection tags,
     LocalTags localTags,
     ListEndpoint lists,
@@ -77,7 +80,11 @@ internal sealed partial class RegistryEndpoint(
         }
         finally
         {
-            requests.Count(listener, request?.Kind ?? RequestKind.Other, outcome);
+            // containerd repeats a challenged request, and that one counts.
+            if (request is null || !CredentialChallenge.IsSet(http))
+            {
+                requests.Count(listener, request?.Kind ?? RequestKind.Other, outcome);
+            }
         }
     }
 
@@ -204,6 +211,12 @@ internal sealed partial class RegistryEndpoint(
             }
         }
 
+        var left = await names.LeaveAsync(request);
+        if (CredentialChallenge.IsSet(request.Http))
+        {
+            return new Answer(RequestOutcome.Refused);
+        }
+
         if (request is { Listener: Listener.Registry, Content.Path.Kind: ContentKind.Manifest }
             and ({ IsHead: true } or { Content.Digest: null }))
         {
@@ -220,12 +233,12 @@ internal sealed partial class RegistryEndpoint(
             await pulled.OnRequestAsync(request.Content);
         }
 
-        using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
-        if (await names.LeaveAsync(request, found is not null) is { } left)
+        if (left is not null)
         {
-            return left;
+            return left.Value;
         }
 
+        using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
         if (names.IsTagInOutage(request)
             && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected
             && selected != found?.Digest)
@@ -243,15 +256,9 @@ internal sealed partial class RegistryEndpoint(
     {
         if (found is not null)
         {
-            if (request is { Listener: Listener.Peer, Content.Path.Kind: ContentKind.Manifest }
-                && (string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
-            {
-                var version = await localTags.DescribeAsync(
-                    request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
-                request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
-            }
-
-            return Answer.Of(await sender.SendAsync(request, found));
+            var isPeersManifest = request is { Listener: Listener.Peer, Content.Path.Kind: ContentKind.Manifest };
+            var refusal = isPeersManifest ? await DescribeAsync(request, found) : null;
+            return refusal ?? Answer.Of(await sender.SendAsync(request, found));
         }
 
         if (request.Listener == Listener.Peer)
@@ -267,6 +274,26 @@ internal sealed partial class RegistryEndpoint(
 
         statistics.CountMiss(request);
         return Answer.Missing(request.Content.Path, "no node of this cluster holds it");
+    }
+
+    /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
+    private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
+    {
+        var hasName = request.Content.Digest is null || local.HasName(request.Content, found.Digest);
+        if (oldAgents.Check(request, hasName) is { } refusal)
+        {
+            return refusal;
+        }
+
+        request.Response.Headers[NameHeaders.HasName] = hasName ? "true" : "false";
+        if ((string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
+        {
+            var version = await localTags.DescribeAsync(
+                request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
+            request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
+        }
+
+        return null;
     }
 
     /// <summary>"Not here" is everyday business; a request that no client should send is not.</summary>

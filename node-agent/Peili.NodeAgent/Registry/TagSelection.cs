@@ -1,6 +1,5 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Fetching;
-using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
@@ -12,24 +11,15 @@ namespace Peili.NodeAgent.Registry;
 /// complete for this node's platform. Every node compares the same holders, so all get the same digest.
 /// </summary>
 internal sealed class TagSelection(
-    LocalTags localTags, AdoptedTags adopted, PeerOpener peers, OtherMembers members)
+    LocalTags localTags, AdoptedTags adopted, PeerOpener peers, AllHolders all)
 {
-    /// <summary>The most holders that one lookup returns. Fewer are all there are.</summary>
-    private const int LookupSize = 3;
-
-    /// <summary>In clusters up to this size every member is asked.</summary>
-    private const int MaxMembersAsked = 64;
-
-    /// <summary>In larger clusters each lookup draws another sample of the holders.</summary>
-    private const int SampleLookups = 16;
-
     /// <summary>Returns the digest; null if no holder responds.</summary>
     /// <param name="request">The request for a tag.</param>
     /// <param name="local">The tag's digest on this node; null if it has none.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
     public async Task<Digest?> SelectAsync(ContentRequest request, Digest? local, CancellationToken cancellationToken)
     {
-        var holders = await FindHoldersAsync(request, cancellationToken);
+        var holders = await all.FindAsync(request, cancellationToken);
         var answers = Task.WhenAll(holders.Select(holder => AskAsync(holder, request, cancellationToken)));
         var own = local is { } digest
             ? await localTags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
@@ -41,26 +31,6 @@ internal sealed class TagSelection(
 
         adopted.Add(request.QualifiedName, chosen);
         return chosen.Digest;
-    }
-
-    private async Task<IReadOnlyCollection<Peer>> FindHoldersAsync(ContentRequest request, CancellationToken cancellationToken)
-    {
-        var holders = new HashSet<Peer>(await peers.LocateAsync(request, cancellationToken));
-        if (holders.Count < LookupSize)
-        {
-            return holders;
-        }
-
-        var live = members().Where(member => member.IsLive).Take(MaxMembersAsked + 1).ToList();
-        if (live.Count <= MaxMembersAsked)
-        {
-            holders.UnionWith(live.Select(member => new Peer(member.Name, member.Address.ToEndPoint())));
-            return holders;
-        }
-
-        var samples = Enumerable.Range(0, SampleLookups).Select(_ => peers.LocateAsync(request, cancellationToken).AsTask());
-        holders.UnionWith((await Task.WhenAll(samples)).SelectMany(sample => sample));
-        return holders;
     }
 
     private async Task<TagVersion?> AskAsync(Peer peer, ContentRequest request, CancellationToken cancellationToken)

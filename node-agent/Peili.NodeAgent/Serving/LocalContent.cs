@@ -35,6 +35,17 @@ internal sealed partial class LocalContent(
         return new LocalBlob(digest, contentType, file);
     }
 
+    /// <summary>Returns true if an image of the request's registry and repository has a digest as its part.</summary>
+    /// <remarks>containerd's labels of a blob do not count: they omit the registry's port.</remarks>
+    public bool HasName(ContentRequest request, Digest digest)
+    {
+        var repository = request.QualifiedRepository;
+        return watcher.Current?.ImagesOf(digest).Any(IsOfRepository) == true;
+
+        bool IsOfRepository(string name) => name.Length > repository.Length && name[repository.Length] is ':' or '@'
+            && name.StartsWith(repository, StringComparison.OrdinalIgnoreCase);
+    }
+
     /// <summary>A blob that has just come is in no list yet.</summary>
     private IReadOnlyCollection<string> NamesOf(Digest digest, ImageStoreSnapshot? snapshot) =>
         snapshot?.NamesOf(digest) is { Length: > 0 } names ? names : sessions.NamesOf(digest);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Cri;
@@ -84,15 +83,15 @@ internal sealed partial class ContainerdProbe(
             return null;
         }
 
-        var marker = MarkerPrefix + RandomNumberGenerator.GetHexString(Digest.TextLength - MarkerPrefix.Length, lowercase: true);
+        var marker = TestPull.CreateDigest(MarkerPrefix);
         var repository = request.Path is { } path ? request.Host.RepositoryOf(path) : BaseRepository;
-        var pull = _pulls[marker] = new ProbePull(request.Host.AsSecured().UrlOf(request.Path, request.Registry), onSent)
-        {
-            IsForBlob = request.Path?.Kind == Protocol.ContentKind.Blob,
-        };
+        var host = request.IsPlainHttp ? request.Host : request.Host.AsSecured();
+        var pull = new ProbePull(host.UrlOf(request.Path, request.Registry), onSent) { Purpose = request.Purpose };
+        _pulls[marker] = pull;
         try
         {
-            var answer = await PullAsync($"{folder?.Registry ?? request.Registry}/{repository}@{marker}", marker, pull, cancellationToken);
+            var reference = $"{folder?.Registry ?? request.Registry}/{repository}@{marker}";
+            var answer = await PullAsync(reference, request.Credentials, marker, pull, cancellationToken);
             return answer is null ? null : answer with { IsTentative = IsTentative(request.Host, answer, hasFolder: folder is not null) };
         }
         finally
@@ -118,25 +117,25 @@ internal sealed partial class ContainerdProbe(
         || (!hasFolder && (host.Settings.IsSecured || host.Settings.Headers.Count > 0))
         || (answer.Outcome == HostOutcome.TlsFailure && (!hasFolder || host.AsSecured() != host));
 
-    private async Task<HostAnswer?> PullAsync(string reference, string marker, ProbePull pull, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> PullAsync(
+        string reference, PullCredentials credentials, string marker, ProbePull pull, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        HostAnswer? answer = null;
-        try
-        {
-            var call = _cri.Value.PullImageAsync(reference, ending.Token);
-            await Task.WhenAny(call, pull.Resolved, WatchIngestAsync(marker, pull, ending.Token));
-            await ending.CancelAsync();
-            await call;
-        }
-        catch (OperationCanceledException) when (pull.Resolved.IsCompleted)
+        var call = TestPull.RunAsync(_cri.Value, reference, credentials, ending.Token);
+        await Task.WhenAny(call, pull.Resolved, WatchIngestAsync(marker, pull, ending.Token));
+        await ending.CancelAsync();
+        var status = await call;
+        HostAnswer? answer;
+        if (status.StatusCode == StatusCode.Cancelled && pull.Resolved.IsCompleted)
         {
             answer = await pull.Resolved;
         }
-        catch (RpcException exception)
+        else
         {
-            answer = pull.WasRedirected ? PullErrors.Classify(exception.Status.Detail, marker, pull.Url) : null;
-            LogError(pull.Url, exception.Message);
+            cancellationToken.ThrowIfCancellationRequested();
+            var error = credentials.Redact(status.Detail);
+            answer = pull.WasRedirected ? PullErrors.Classify(error, marker, pull.Url) : null;
+            LogError(pull.Url, error);
         }
 
         if (answer is { Outcome: HostOutcome.Found } || pull.Resolved.IsCompleted)
@@ -161,7 +160,8 @@ internal sealed partial class ContainerdProbe(
                 if (pull.WasRedirected && await containerd.FindIngestAsync(marker, cancellationToken) is { } ingest)
                 {
                     // containerd names an ingest after the media type of the response.
-                    await Task.Delay(pull.IsForBlob ? TimeSpan.Zero : ProbeTiming.Prompt / 2, cancellationToken);
+                    var delay = pull.Purpose == ProbePurpose.Download ? TimeSpan.Zero : ProbeTiming.Prompt / 2;
+                    await Task.Delay(delay, cancellationToken);
                     pull.Accept(isManifest: ingest.Split('-')[0] is "manifest" or "index");
                     return;
                 }

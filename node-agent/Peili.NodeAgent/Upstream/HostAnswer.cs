@@ -19,6 +19,18 @@ internal sealed record HostAnswer(HostOutcome Outcome, string Message)
     /// <summary>True if containerd sent the request without some of the host's certificates or headers.</summary>
     public bool IsTentative { get; init; }
 
+    /// <summary>True if the host has confirmed a manifest to the request's credentials, and to nothing else that it carried.</summary>
+    public bool IsProof { get; init; }
+
+    /// <summary>True if the host is the one that containerd asks first.</summary>
+    public bool IsFromFirstHost { get; init; }
+
+    /// <summary>True if the host rejects the credentials for this repository.</summary>
+    public bool IsDenied => this is { Outcome: HostOutcome.Refused, Status: 401 or 403, IsTentative: false };
+
+    /// <summary>True if the host refuses this content to everybody, as Harbor does with a vulnerable image.</summary>
+    public bool IsBlockedByPolicy => Status is 412 or 451;
+
     /// <summary>True if no client can use the host for this request.</summary>
     public bool IsOutage => Outcome is not (HostOutcome.Found or HostOutcome.Refused or HostOutcome.Missing);
 

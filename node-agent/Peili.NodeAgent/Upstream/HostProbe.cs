@@ -1,22 +1,25 @@
+using Peili.NodeAgent.Configuration;
+
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>Asks a host through containerd. The agent's own request counts only where containerd's evidence is not conclusive.</summary>
-internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, TimeProvider time) : IHostProbe
+internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd, RegistryClient own, TimeProvider time) : IHostProbe
 {
     /// <inheritdoc/>
-    public async Task<HostAnswer> AskAsync(HostRequest request, TimeSpan silence, CancellationToken cancellationToken)
+    public async Task<HostAnswer> AskAsync(HostRequest request, Action onSilent, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(ProbeTiming.Timeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var sent = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var first = AskFirstAsync(request, () => sent.TrySetResult(time.GetTimestamp()), ending.Token);
+        var attempts = new ProbeAttempts(time);
+        var first = AskFirstAsync(request, attempts.Add, ending.Token);
         try
         {
             // The clock starts when the request leaves, so that a busy containerd is not taken for a silent host.
-            if (await Task.WhenAny(first, sent.Task) == sent.Task && silence < ProbeTiming.Timeout
-                && await IsSilentAsync(request, first, await sent.Task, silence, ending.Token))
+            await Task.WhenAny(first, attempts.Started, Task.Delay(UpstreamOptions.MaxSilenceTimeout, time, ending.Token));
+            if (!first.IsCompleted && (!attempts.Started.IsCompleted || await IsSilentAsync(request, first, attempts, onSilent, ending.Token)))
             {
-                return TimedOut(request, silence);
+                cancellationToken.ThrowIfCancellationRequested();
+                return TimedOut(request, options.Upstream.SilenceTimeout);
             }
 
             var (answer, isContainerds) = await first;
@@ -38,7 +41,16 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
     private async Task<(HostAnswer Answer, bool IsContainerds)> AskFirstAsync(
         HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
-        if (await containerd.AskAsync(request, onSent, cancellationToken) is { } evidence)
+        var evidence = await containerd.AskAsync(request, onSent, cancellationToken);
+
+        // containerd falls back from HTTPS to HTTP, but not after a redirect.
+        if (evidence is { Outcome: HostOutcome.TlsFailure or HostOutcome.Unreachable } && request.Host.AsSecured() != request.Host
+            && await containerd.AskAsync(request with { IsPlainHttp = true }, onSent, cancellationToken) is { Status: not 400 } plain)
+        {
+            evidence = plain;
+        }
+
+        if (evidence is not null)
         {
             return (evidence, true);
         }
@@ -55,9 +67,12 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
             && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
         {
             var second = await TryOwnAsync(request, cancellationToken);
-            return second is { Status: not null } or { Outcome: HostOutcome.TlsFailure } ? second
-                : evidence.IsOutage ? evidence with { Outcome = HostOutcome.Refused }
-                : evidence;
+            if (second is { Status: not null } or { Outcome: HostOutcome.TlsFailure })
+            {
+                return second;
+            }
+
+            return evidence.IsOutage ? evidence with { Outcome = HostOutcome.Refused } : evidence;
         }
 
         if (request.Path is null)
@@ -66,16 +81,20 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
             return evidence.Outcome == HostOutcome.NotARegistry ? evidence with { Outcome = HostOutcome.Found } : evidence;
         }
 
-        return evidence.MayBePage
-            && await TryOwnAsync(request, cancellationToken) is { Outcome: HostOutcome.NotARegistry } page
-            ? page
-            : evidence;
+        if (!evidence.MayBePage)
+        {
+            return evidence;
+        }
+
+        // A refusal must not cost a second failed login.
+        var again = await TryOwnAsync(evidence.Outcome == HostOutcome.Refused ? request.Anonymous : request, cancellationToken);
+        return again is { Outcome: HostOutcome.NotARegistry } ? again : evidence;
     }
 
     /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
     private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(ProbeTiming.Silence, time);
+        using var deadline = new CancellationTokenSource(ProbeTiming.Suspicion, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
@@ -87,38 +106,67 @@ internal sealed class HostProbe(ContainerdProbe containerd, RegistryClient own, 
         }
     }
 
-    /// <summary>Returns true if the host answers neither the request nor one for the base of its API in time.</summary>
+    /// <summary>Waits for the answer, and returns true if the silence timeout ends first.</summary>
+    /// <remarks>
+    /// containerd repeats a request after a refusal, and newer releases also after a timeout. So a repetition restarts the clock only if
+    /// the host responds to the base of its API.
+    /// </remarks>
     private async Task<bool> IsSilentAsync(
-        HostRequest request, Task answer, long sentAt, TimeSpan silence, CancellationToken cancellationToken)
+        HostRequest request, Task answer, ProbeAttempts attempts, Action onSilent, CancellationToken cancellationToken)
     {
-        var expired = AfterAsync(silence);
-        if (await Task.WhenAny(answer, AfterAsync(ProbeTiming.Prompt)) == answer)
+        var timeout = options.Upstream.SilenceTimeout;
+        if (await AnswersWithinAsync(ProbeTiming.Prompt - attempts.SinceFirst))
         {
             return false;
         }
 
-        // A response to the agent counts too: containerd reports its result late while its disk is busy.
-        List<Task> pending = [answer, expired];
-        Task<HostAnswer?>[] signs = [OwnAsync(), containerd.AskAsync(request.Base, () => { }, cancellationToken)];
-        pending.AddRange(signs);
-        await foreach (var ended in Task.WhenEach(pending))
+        var isAlive = IsAliveAsync(request.Base, cancellationToken);
+        var suspicion = timeout < ProbeTiming.Suspicion ? timeout : ProbeTiming.Suspicion;
+        if (!await AnswersWithinAsync(suspicion - attempts.SinceFirst) && !await HasRespondedAsync())
         {
-            if (ended == answer || ended == expired)
+            onSilent();
+        }
+
+        while (!answer.IsCompleted)
+        {
+            var silence = await HasRespondedAsync() ? attempts.SinceLast : attempts.SinceFirst;
+            if (silence >= timeout)
             {
-                return !answer.IsCompleted;
+                return true;
             }
 
-            if (ended is Task<HostAnswer?> { IsCompletedSuccessfully: true } sign && await sign is { IsOutage: false })
+            await AnswersWithinAsync(timeout - silence);
+        }
+
+        return false;
+
+        async Task<bool> HasRespondedAsync() => isAlive.IsCompletedSuccessfully && await isAlive;
+
+        async Task<bool> AnswersWithinAsync(TimeSpan delay)
+        {
+            if (delay > TimeSpan.Zero)
             {
-                break;
+                await Task.WhenAny(answer, Task.Delay(delay, time, cancellationToken));
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            return answer.IsCompleted;
+        }
+    }
+
+    /// <summary>A response to the agent counts too: containerd reports its result late while its disk is busy.</summary>
+    private async Task<bool> IsAliveAsync(HostRequest request, CancellationToken cancellationToken)
+    {
+        await foreach (var sign in Task.WhenEach(OwnAsync(), containerd.AskAsync(request, () => { }, cancellationToken)))
+        {
+            if (sign.IsCompletedSuccessfully && await sign is { IsOutage: false })
+            {
+                return true;
             }
         }
 
         return false;
 
-        Task AfterAsync(TimeSpan delay) =>
-            delay - time.GetElapsedTime(sentAt) is { Ticks: > 0 } left ? Task.Delay(left, time, cancellationToken) : Task.CompletedTask;
-
-        async Task<HostAnswer?> OwnAsync() => await own.ProbeAsync(request.Base, cancellationToken);
+        async Task<HostAnswer?> OwnAsync() => await own.ProbeAsync(request, cancellationToken);
     }
 }

@@ -1,3 +1,4 @@
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
@@ -8,6 +9,16 @@ namespace Peili.NodeAgent.Upstream;
 /// <param name="Path">The manifest or blob; null for the base of the API.</param>
 internal sealed record HostRequest(UpstreamHost Host, string Registry, RegistryPath? Path)
 {
+    public PullCredentials Credentials { get; init; } = PullCredentials.None;
+
+    public ProbePurpose Purpose { get; init; }
+
+    /// <summary>True for containerd's second attempt at a host whose URL begins with http, after HTTPS has failed.</summary>
+    public bool IsPlainHttp { get; init; }
+
+    /// <summary>The same request without credentials, which cannot cost a failed login.</summary>
+    public HostRequest Anonymous => this with { Credentials = PullCredentials.Anonymous };
+
     /// <summary>The request for the base of the API, which shows whether the host responds at all.</summary>
-    public HostRequest Base => this with { Path = null };
+    public HostRequest Base => Anonymous with { Path = null, Purpose = ProbePurpose.Download };
 }

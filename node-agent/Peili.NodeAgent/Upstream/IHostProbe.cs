@@ -5,7 +5,7 @@ internal interface IHostProbe
 {
     /// <summary>Asks one host. Ends within <see cref="ProbeTiming.Timeout"/>.</summary>
     /// <param name="request">The host and the content to ask for.</param>
-    /// <param name="silence">Timeout of a host that responds to nothing.</param>
-    /// <param name="cancellationToken">Fires when the agent stops.</param>
-    Task<HostAnswer> AskAsync(HostRequest request, TimeSpan silence, CancellationToken cancellationToken);
+    /// <param name="onSilent">Called if the host responds to nothing for <see cref="ProbeTiming.Suspicion"/>.</param>
+    /// <param name="cancellationToken">Ends the probe.</param>
+    Task<HostAnswer> AskAsync(HostRequest request, Action onSilent, CancellationToken cancellationToken);
 }

@@ -8,6 +8,9 @@ namespace Peili.NodeAgent.Upstream;
 /// <param name="IsGeneral">True if every image is affected. A proxy project can fail in a registry that otherwise works.</param>
 internal sealed record Outage(RegistryPath? Path, HostAnswer Failure, bool IsGeneral)
 {
+    /// <summary>True if only requests with a secret have failed. A request for the password then does not show a recovery.</summary>
+    public bool IsBehindLogin { get; init; }
+
     /// <summary>Returns true if an answer shows that the failing request works again.</summary>
     /// <param name="answered">The request that was answered; null for the base of the API, which works in many outages.</param>
     /// <param name="answer">The answer.</param>

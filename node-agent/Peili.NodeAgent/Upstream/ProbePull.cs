@@ -23,8 +23,8 @@ internal sealed class ProbePull(string url, Action onSent)
     /// <summary>Completes if the host accepts the HEAD request.</summary>
     public Task<HostAnswer> Resolved => _resolved.Task;
 
-    /// <summary>True if the media type of the host's response does not matter.</summary>
-    public bool IsForBlob { get; init; }
+    /// <summary>What the result is for.</summary>
+    public ProbePurpose Purpose { get; init; }
 
     /// <summary>Records that containerd has accepted the host's response, but has not asked for the content yet.</summary>
     public void Accept(bool isManifest) => _resolved.TrySetResult(Found(isManifest));
@@ -33,7 +33,10 @@ internal sealed class ProbePull(string url, Action onSent)
     public async Task HandleAsync(HttpContext http)
     {
         var request = http.Request;
-        if (HttpMethods.IsGet(request.Method) && _wasRedirected)
+
+        // A GET of the resolution follows a HEAD that got 405 or no length. Only a grant is worth a request that registries count.
+        var isFollowed = Purpose == ProbePurpose.Grant && Referrals.IsResolution(request);
+        if (HttpMethods.IsGet(request.Method) && _wasRedirected && !isFollowed)
         {
             // Without a response containerd does not go on to another host before the pull is cancelled.
             _resolved.TrySetResult(Judge(request));
@@ -64,5 +67,5 @@ internal sealed class ProbePull(string url, Action onSent)
             : Found(isManifest);
     }
 
-    private HostAnswer Found(bool isManifest) => new(HostOutcome.Found, url) { MayBePage = !isManifest };
+    private HostAnswer Found(bool isManifest) => new(HostOutcome.Found, url) { MayBePage = !isManifest, IsProof = isManifest };
 }

@@ -1,17 +1,18 @@
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>The durations of probes.</summary>
+/// <summary>The durations of probes. The time after which silence is an outage is <c>--silence-timeout</c>.</summary>
 internal static class ProbeTiming
 {
+    /// <summary>The longest probe: containerd repeats a refused request five times, and a registry may delay each refusal.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(150);
+
     /// <summary>
-    /// Timeout of a host that responds to other requests. A cache first asks its own upstream. containerd 2.3 waits 30 s.
+    /// Silence after which a registry may be down. That is enough for what needs no permission: transfers stay with their holders, and
+    /// nodes serve public digests.
     /// </summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Suspicion = TimeSpan.FromSeconds(3);
 
-    /// <summary>Timeout of a host that responds to nothing. The first pull of an outage waits this long.</summary>
-    public static readonly TimeSpan Silence = TimeSpan.FromSeconds(3);
-
-    /// <summary>The time in which a healthy host responds. Later pulls of an outage wait this long.</summary>
+    /// <summary>The time in which a healthy host responds. Pulls in a known outage wait this long.</summary>
     public static readonly TimeSpan Prompt = TimeSpan.FromSeconds(1);
 
     /// <summary>Interval at which a probe looks for its ingest: about one round trip to a registry.</summary>
@@ -20,7 +21,10 @@ internal static class ProbeTiming
     /// <summary>Lifetime of a result for the same request. One pull asks several times.</summary>
     public static readonly TimeSpan ResultLifetime = TimeSpan.FromSeconds(1);
 
-    /// <summary>Minimum interval between probes of a healthy registry.</summary>
+    /// <summary>The time for which the agent holds a pull's credentials: from its resolution to the download of its manifests.</summary>
+    public static readonly TimeSpan CredentialsLifetime = TimeSpan.FromMinutes(3);
+
+    /// <summary>Minimum interval between background probes of a healthy registry.</summary>
     public static readonly TimeSpan HealthyInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Age at which the result for a failed registry is outdated. Recovery must be noticed within 10 s.</summary>

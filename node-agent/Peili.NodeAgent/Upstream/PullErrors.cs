@@ -10,15 +10,15 @@ internal static partial class PullErrors
 {
     private const int MaxMessageLength = 400;
 
+    /// <summary>Phrases of a 401, whose status containerd does not report.</summary>
+    private static readonly string[] s_denials = ["pull access denied", "no token", "did not include a token"];
+
     /// <summary>Phrases of errors without an HTTP status. The first match counts.</summary>
     private static readonly (string Phrase, HostOutcome Outcome)[] s_phrases =
     [
-        ("pull access denied", HostOutcome.Refused),
         ("tls: certificate required", HostOutcome.Refused),
         ("tls: bad certificate", HostOutcome.Refused),
         ("tls: unknown certificate authority", HostOutcome.Refused),
-        ("no token", HostOutcome.Refused),
-        ("did not include a token", HostOutcome.Refused),
         ("unable to decode token response", HostOutcome.NotARegistry),
         ("stopped after 10 redirects", HostOutcome.NotARegistry),
         ("malformed HTTP", HostOutcome.NotARegistry),
@@ -40,6 +40,13 @@ internal static partial class PullErrors
         // Names of images and URLs are the user's text, and must not be taken for phrases.
         var words = QuotedOrUrl().Replace(error, "\"\"");
         var message = Describe(error, marker, url);
+
+        // containerd asks its image verifiers only after the host has resolved the name. Their reason is free text.
+        if (Verifier().IsMatch(words))
+        {
+            return new HostAnswer(HostOutcome.Found, url) { MayBePage = true };
+        }
+
         if (Status().Match(words) is { Success: true } match)
         {
             var answer = HostAnswer.OfStatus(int.Parse(match.Groups["status"].ValueSpan, CultureInfo.InvariantCulture), message);
@@ -69,6 +76,11 @@ internal static partial class PullErrors
             return new HostAnswer(HostOutcome.Found, $"{url}: an empty response") { MayBePage = true };
         }
 
+        if (Array.Exists(s_denials, phrase => words.Contains(phrase, StringComparison.Ordinal)))
+        {
+            return HostAnswer.OfStatus(401, message);
+        }
+
         return s_phrases.Where(row => words.Contains(row.Phrase, StringComparison.Ordinal))
             .Select(row => new HostAnswer(row.Outcome, message)).FirstOrDefault();
     }
@@ -85,6 +97,9 @@ internal static partial class PullErrors
 
     [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex QuotedOrUrl();
+
+    [GeneratedRegex(@"image verifier \S+ (blocked pull|returned error)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Verifier();
 
     [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Query();

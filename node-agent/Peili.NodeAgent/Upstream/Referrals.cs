@@ -54,6 +54,7 @@ internal sealed class Referrals(AgentOptions options, RegistryAccess access, Ima
     /// Where containerd is sent with a question: to the first host that it asks after the agent. Only that one's error counts. Null when it finds the way by
     /// itself, because hosts.toml has no such host, or one with other settings.
     /// </summary>
-    public string? Find(ContentRequest question) =>
-        IsOn && question.Registry is { } registry ? routes.FindReferred(registry)?.UrlOf(question.Path, registry) : null;
+    public string? Find(ContentRequest question) => IsOn && question.Registry is { } registry
+        ? routes.FindReferred(registry, isForTag: question.Digest is null)?.UrlOf(question.Path, registry)
+        : null;
 }

@@ -1,16 +1,18 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using Peili.Containerd;
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// The agent's own HEAD request to an upstream host, as containerd sends it for a pod without a pull secret: with the certificates and
-/// headers of hosts.toml, through containerd's proxies, following redirects and fetching a token.
+/// The agent's own HEAD request to an upstream host, as containerd sends it for a pod with the same credentials: with the
+/// certificates and headers of hosts.toml, through containerd's proxies, following redirects and fetching a token.
 /// </summary>
 /// <remarks>Not for the data path: each request has its own connections.</remarks>
 /// <param name="proxy">containerd's proxies; null for none.</param>
@@ -28,15 +30,21 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
 
     /// <summary>
     /// Sends a request that only shows whether the host works. containerd may trust a CA that the agent cannot read, so an unknown CA is
-    /// no outage. Such a host is asked again without verification, and without any headers or client certificates.
+    /// no outage. Such a host is asked again without verification, and without credentials, headers or client certificates.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token fired.</exception>
     public async Task<HostAnswer> ProbeAsync(HostRequest request, CancellationToken cancellationToken)
     {
         // A probe gets its token in any domain, as containerd does for the same request.
         var (answer, isUntrusted) = await TryAskAsync(request, request.Host.Settings, RegistryTrust.MayRedirect, cancellationToken);
-        var unverified = new RegistryHost(request.Host.Url) { SkipVerify = true };
-        return isUntrusted ? (await TryAskAsync(request, unverified, RegistryTrust.MayRedirect, cancellationToken)).Answer : answer;
+        if (!isUntrusted)
+        {
+            return answer;
+        }
+
+        var settings = new RegistryHost(request.Host.Url) { SkipVerify = true };
+        var (unverified, _) = await TryAskAsync(request.Anonymous, settings, RegistryTrust.MayRedirect, cancellationToken);
+        return unverified with { IsTentative = true, IsProof = false };
     }
 
     private async Task<(HostAnswer Answer, bool IsUntrusted)> TryAskAsync(
@@ -57,7 +65,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         {
             try
             {
-                var (answer, from) = await FollowAsync(connection, new Uri(url), mayIssueTokens, cancellationToken);
+                var (answer, from) = await FollowAsync(connection, new Uri(url), request.Credentials, mayIssueTokens, cancellationToken);
 
                 // A CDN may reject the HEAD request for a blob with a page, and serve the GET.
                 var isPage = answer.MayBePage && request.Path?.Kind == ContentKind.Manifest
@@ -78,9 +86,14 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
 
     /// <summary>Returns the last response, and the URL that it came from.</summary>
     private static async Task<(HostAnswer Answer, Uri From)> FollowAsync(
-        RegistryConnection connection, Uri url, Func<Uri, Uri, bool> mayIssueTokens, CancellationToken cancellationToken)
+        RegistryConnection connection,
+        Uri url,
+        PullCredentials credentials,
+        Func<Uri, Uri, bool> mayIssueTokens,
+        CancellationToken cancellationToken)
     {
-        var (first, token) = (url, (string?)null);
+        var first = url;
+        AuthenticationHeaderValue? authorization = null;
         var tokenHost = url.Authority;
         for (var count = 0; count < MaxRequests; count++)
         {
@@ -88,7 +101,12 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
 
             // Without the types, registries report that they lack what they would have to convert.
             request.Headers.TryAddWithoutValidation("Accept", [.. MediaTypes.All, "*/*"]);
-            connection.AddHeaders(request, url.Authority == first.Authority, url.Authority == tokenHost ? token : null);
+            connection.AddHeaders(request, url.Authority == first.Authority, token: null);
+            if (authorization is not null && url.Authority == tokenHost)
+            {
+                request.Headers.Authorization = authorization;
+            }
+
             using var response = await connection.SendAsync(request, cancellationToken);
             if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } location
                 && RegistryTrust.MayRedirect(url, new Uri(url, location)))
@@ -97,15 +115,28 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
                 continue;
             }
 
-            if (response.StatusCode != HttpStatusCode.Unauthorized || token is not null
-                || BearerChallenge.Find(response.Headers.WwwAuthenticate) is not { } challenge
-                || !mayIssueTokens(url, challenge.Realm))
+            if (response.StatusCode != HttpStatusCode.Unauthorized || authorization is not null)
             {
                 return (Read(url, response), url);
             }
 
-            using var issued = await connection.RequestTokenAsync(challenge, cancellationToken);
-            token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
+            // A host that a redirect has led to gets no credentials.
+            var presented = url.Authority == first.Authority ? credentials : PullCredentials.Anonymous;
+            var challenge = BearerChallenge.Find(response.Headers.WwwAuthenticate);
+            tokenHost = url.Authority;
+            if (challenge is null && presented.UserName.Length > 0)
+            {
+                authorization = new AuthenticationHeaderValue("Basic", presented.ToBasic());
+                continue;
+            }
+
+            if (challenge is null || !mayIssueTokens(url, challenge.Realm))
+            {
+                return (Read(url, response), url);
+            }
+
+            using var issued = await connection.RequestTokenAsync(challenge, presented, cancellationToken);
+            var token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
             if (token is null)
             {
                 // Without a token the registry's 401 stands, unless the token server has failed.
@@ -116,7 +147,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
                     : (Read(url, response) with { MayBePage = isPage }, challenge.Realm);
             }
 
-            tokenHost = url.Authority;
+            authorization = new AuthenticationHeaderValue("Bearer", token);
         }
 
         return (new HostAnswer(HostOutcome.NotARegistry, $"{first} redirects without end") { Status = 307 }, url);
@@ -130,7 +161,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         if (response.IsSuccessStatusCode && response.Headers.TryGetValues("Docker-Content-Digest", out var values)
             && Digest.TryParse(values.First(), out var digest))
         {
-            return answer with { Digest = digest };
+            return answer with { Digest = digest, IsProof = true };
         }
 
         var isText = response.IsSuccessStatusCode && type?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true;

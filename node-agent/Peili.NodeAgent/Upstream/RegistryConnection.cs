@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Peili.AgentApi.Security;
+using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 
 namespace Peili.NodeAgent.Upstream;
@@ -75,6 +76,35 @@ internal sealed class RegistryConnection : IDisposable
     public async Task<HttpResponseMessage> RequestTokenAsync(BearerChallenge challenge, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, challenge.TokenUrl);
+        return await _http.SendAsync(request, cancellationToken);
+    }
+
+    /// <summary>Requests a token as containerd does: by a password, or by an identity token, which only a POST can carry.</summary>
+    public async Task<HttpResponseMessage> RequestTokenAsync(
+        BearerChallenge challenge, PullCredentials credentials, CancellationToken cancellationToken)
+    {
+        if (!credentials.HasSecret)
+        {
+            return await RequestTokenAsync(challenge, cancellationToken);
+        }
+
+        using var request = new HttpRequestMessage(HttpMethod.Get, challenge.TokenUrl);
+        if (credentials.UserName.Length > 0)
+        {
+            request.Headers.Authorization = new AuthenticationHeaderValue("Basic", credentials.ToBasic());
+            return await _http.SendAsync(request, cancellationToken);
+        }
+
+        request.Method = HttpMethod.Post;
+        request.RequestUri = challenge.Realm;
+        request.Content = new FormUrlEncodedContent(new Dictionary<string, string?>(StringComparer.Ordinal)
+        {
+            ["grant_type"] = "refresh_token",
+            ["refresh_token"] = credentials.Secret,
+            ["client_id"] = "containerd-client",
+            ["service"] = challenge.Service,
+            ["scope"] = challenge.Scope,
+        });
         return await _http.SendAsync(request, cancellationToken);
     }
 

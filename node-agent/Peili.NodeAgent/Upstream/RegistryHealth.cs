@@ -8,15 +8,13 @@ namespace Peili.NodeAgent.Upstream;
 /// A failed one is probed in the background until it recovers.
 /// </summary>
 internal sealed partial class RegistryHealth(
-    UpstreamRoutes routes, KnownRegistries known, IHostProbe hosts, TimeProvider time, ILogger<RegistryHealth> logger) : IDisposable
+    KnownRegistries known, HostSequence hosts, FailedLogins logins, TimeProvider time, ILogger<RegistryHealth> logger) : IDisposable
 {
     private const int MaxRegistries = 256;
 
     /// <summary>An image that no registry has. If the request for it fails too, an outage is general.</summary>
     private static readonly RegistryPath s_otherImage = new(
         "peili-probe/other", ContentKind.Manifest, new RegistryReference(null, "latest"));
-
-    private static readonly HostAnswer s_noUpstream = new(HostOutcome.Unreachable, "containerd asks no host but the agent");
 
     private readonly ConcurrentDictionary<string, UpstreamState> _registries = new(StringComparer.OrdinalIgnoreCase);
     private readonly ConcurrentDictionary<UpstreamState, object> _watchers = new();
@@ -27,166 +25,124 @@ internal sealed partial class RegistryHealth(
         [.. _registries.Values.Select(state => state.Status).OfType<RegistryStatus>()
             .OrderBy(status => status.Registry, StringComparer.Ordinal)];
 
-    /// <summary>
-    /// Returns true if a registry answered recently. For transfers, which cannot wait: an old result is refreshed for later.
-    /// </summary>
-    public bool IsUp(string registry)
+    /// <summary>Returns what is known of a registry, without waiting.</summary>
+    /// <param name="registry">The registry.</param>
+    /// <param name="mayRefresh">True to have an old result refreshed for later.</param>
+    public RegistryCondition Read(string registry, bool mayRefresh = false)
     {
-        var state = StateOf(registry);
-        var isUp = state.IsRecentlyUp(out var needsRefresh);
-        if (needsRefresh)
+        if (!mayRefresh)
         {
-            ProbeInBackground(registry, state.Outage?.Path);
+            return _registries.GetValueOrDefault(registry)?.Condition ?? default;
         }
 
-        return isUp;
+        var state = StateOf(registry);
+        if (state.TryBeginRefresh())
+        {
+            ProbeInBackground(new ProbeRequest(registry, state.Outage?.Path));
+        }
+
+        return state.Condition;
     }
 
-    /// <summary>Returns true if a registry has failed. One that was never probed is neither up nor down.</summary>
-    public bool IsDown(string registry) =>
-        _registries.TryGetValue(registry, out var state) && (state.Outage is not null || state.HasNoUpstream);
-
-    /// <summary>Returns true if a registry may be down. A probe is then under way.</summary>
-    public bool MayBeDown(string registry) => !IsUp(registry) && known.Contains(registry);
-
-    /// <summary>Returns a registry's current outage; null if there is none.</summary>
-    public Outage? OutageOf(string registry) => _registries.GetValueOrDefault(registry)?.Outage;
-
-    /// <summary>Probes a registry without waiting for the result, unless it has just answered.</summary>
+    /// <summary>Probes a registry without waiting for the result, unless it has just answered or must not be probed.</summary>
     /// <remarks>Runs on another thread, because <see cref="KnownRegistries"/> reads folders.</remarks>
-    public void ProbeInBackground(string registry, RegistryPath? path) =>
-        _ = Task.Run(() => known.Contains(registry) ? Request(StateOf(registry), path, isSuspect: false, mayShare: true) : null);
+    public void ProbeInBackground(ProbeRequest request) => _ = Task.Run(() =>
+    {
+        if (known.Contains(request.Registry) && StateOf(request.Registry) is { HasJustAnswered: false } state)
+        {
+            Start(state, request, ProbeReuse.AnyRequest);
+        }
+    });
 
-    /// <summary>Returns true if containerd gets an answer for some content, even a refusal. False if it asks only the agent.</summary>
-    /// <param name="registry">The registry.</param>
-    /// <param name="path">The content; null for the base of the API.</param>
-    /// <param name="isSuspect">True if containerd has just failed to get this content.</param>
+    /// <summary>Returns the answer that containerd gets for a request; null if the wait ends first.</summary>
+    /// <param name="request">The request. The caller checks that its registry may be probed.</param>
+    /// <param name="reuse">The earlier probes that will do.</param>
+    /// <param name="wait">How long the caller waits.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the probe.</param>
-    public async Task<bool> IsUpAsync(string registry, RegistryPath? path, bool isSuspect, CancellationToken cancellationToken)
+    public async Task<HostAnswer?> ProbeAsync(ProbeRequest request, ProbeReuse reuse, ProbeWait wait, CancellationToken cancellationToken)
     {
-        var state = StateOf(registry);
-        var patience = state.Patience;
-        var askedAt = state.Now;
-        var probe = Request(state, path, isSuspect, mayShare: true);
-        if (probe is not null && probe.Path != path)
+        if (logins.FindRefusal(request) is { } refusal)
         {
-            // Pulls that start together share one probe of a healthy registry.
-            await Task.WhenAny(probe.Result.Task, Task.Delay(ProbeTiming.Prompt, time, cancellationToken));
-            if (probe.Result.Task.IsCompleted && state.Outage is { IsGeneral: true })
-            {
-                return false;
-            }
-
-            // A probe that was sent before containerd failed says nothing about that failure.
-            probe = Request(state, path, isSuspect && probe.StartedAt < askedAt, mayShare: false);
+            return refusal;
         }
 
-        if (probe is null)
+        var state = StateOf(request.Registry);
+        var limit = wait == ProbeWait.Brief ? ProbeTiming.Suspicion + ProbeTiming.Prompt : 2 * ProbeTiming.Timeout;
+        using var deadline = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
         {
-            return true;
+            return await WaitAsync(state, request, reuse, wait, either.Token);
         }
-
-        var result = probe.Result.Task;
-        await Task.WhenAny(result, state.GeneralOutage).WaitAsync(cancellationToken);
-        if (!result.IsCompleted && probe.StartedAt + patience - state.Now is { Ticks: > 0 } left)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            await Task.WhenAny(result, Task.Delay(left, time, cancellationToken));
+            return null;
         }
-
-        return result.IsCompleted && !(await result).IsOutage;
-    }
-
-    /// <summary>Returns true if a registry answers now. For a download that is about to begin, so the probe has no interval.</summary>
-    /// <param name="registry">The registry.</param>
-    /// <param name="path">The content.</param>
-    /// <param name="isSuspect">True if containerd may just have failed to get it, so that no earlier result counts.</param>
-    /// <param name="cancellationToken">Cancels the wait, but not the probe.</param>
-    public async Task<bool> ConfirmUpAsync(string registry, RegistryPath path, bool isSuspect, CancellationToken cancellationToken)
-    {
-        var state = StateOf(registry);
-        var probe = state.RequestExtra(path, mayReuse: !isSuspect, out var isNew);
-        if (isNew)
-        {
-            _ = Task.Run(() => RunAsync(state, probe, state.Silence), CancellationToken.None);
-        }
-
-        // A registry that is only slow must not hold up the download.
-        await Task.WhenAny(probe.Result.Task, Task.Delay(state.Silence + ProbeTiming.Prompt, time, cancellationToken));
-        return state.Outage is null;
-    }
-
-    /// <summary>Returns true if the registry reports that it does not have an image. Always sends a request.</summary>
-    public async Task<bool> IsMissingAsync(string registry, RegistryPath path, CancellationToken cancellationToken)
-    {
-        var state = StateOf(registry);
-        return await CombineAsync(AskAll(state, path, state.Silence)).WaitAsync(cancellationToken) is { Outcome: HostOutcome.Missing };
     }
 
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
 
-    /// <summary>
-    /// The first host that has or refuses the content decides. A 404 counts only from the last: a mirror need not have it.
-    /// </summary>
-    private static async Task<HostAnswer> CombineAsync(Task<HostAnswer>[] requests)
+    private async Task<HostAnswer?> WaitAsync(
+        UpstreamState state, ProbeRequest request, ProbeReuse reuse, ProbeWait wait, CancellationToken cancellationToken)
     {
-        await foreach (var request in Task.WhenEach(requests))
+        var patience = state.Patience;
+        RegistryProbe? probe;
+        while ((probe = Start(state, request, reuse)) is null)
         {
-            if (await request is { Outcome: HostOutcome.Found or HostOutcome.Refused } answer)
+            if (state.GeneralOutage.IsCompleted && state.Outage is { } outage)
             {
-                return answer;
+                return outage.Failure;
+            }
+
+            await Task.Delay(ProbeTiming.IngestPoll, time, cancellationToken);
+        }
+
+        var result = probe.Result.Task;
+        var silence = wait == ProbeWait.Full ? result : probe.Silent.Task;
+        while (!result.IsCompleted)
+        {
+            await Task.WhenAny(result, silence, state.GeneralOutage).WaitAsync(cancellationToken);
+            if (!result.IsCompleted && silence.IsCompleted)
+            {
+                return null;
+            }
+
+            // In a known outage the probe only gets the time in which a recovered registry would answer.
+            if (!result.IsCompleted && probe.StartedAt + patience - state.Now is { Ticks: > 0 } left)
+            {
+                await Task.WhenAny(result, Task.Delay(left, time, cancellationToken));
+            }
+
+            if (!result.IsCompleted && state.GeneralOutage.IsCompleted && state.Outage is { } outage)
+            {
+                return outage.Failure;
             }
         }
 
-        var answers = await Task.WhenAll(requests);
-        if (answers is not [.., var last])
-        {
-            return s_noUpstream;
-        }
-
-        var messages = answers.Where(answer => answer.IsOutage || answer == last).Select(answer => answer.Message);
-        return last with { Message = string.Join("; ", messages) };
+        return await result;
     }
 
-    private RegistryProbe? Request(UpstreamState state, RegistryPath? path, bool isSuspect, bool mayShare)
+    private RegistryProbe? Start(UpstreamState state, ProbeRequest request, ProbeReuse reuse)
     {
-        var probe = state.Request(path, isSuspect, mayShare, out var isNew);
+        var probe = state.Request(request, reuse, out var isNew);
         if (isNew)
         {
-            _ = Task.Run(() => RunAsync(state, probe!, state.Silence));
+            _ = Task.Run(() => RunAsync(state, probe!, request));
         }
 
         return probe;
     }
 
-    /// <summary>A URL that hosts.toml has twice is asked once: with its first entry's credentials, in the place of its last.</summary>
-    private Task<HostAnswer>[] AskAll(UpstreamState state, RegistryPath? path, TimeSpan silence) =>
-    [
-        .. routes.Of(state.Registry).Index().GroupBy(entry => entry.Item.Url).OrderBy(same => same.Last().Index)
-            .Select(same => hosts.AskAsync(new HostRequest(same.First().Item, state.Registry, path), silence, _stopping.Token)),
-    ];
-
-    private async Task RunAsync(UpstreamState state, RegistryProbe probe, TimeSpan silence)
+    private async Task RunAsync(UpstreamState state, RegistryProbe probe, ProbeRequest request)
     {
         try
         {
-            var requests = AskAll(state, probe.Path, silence);
-            var answer = await CombineAsync(requests);
-            state.HasNoUpstream = requests.Length == 0;
+            var answer = await hosts.AskAsync(request, () => state.RecordSilence(probe), _stopping.Token);
+            logins.Record(request, answer);
             if (state.Record(probe, answer))
             {
                 Report(state, answer);
-            }
-
-            // Requests that share this probe must find the registry's answer recorded, unless only a mirror has answered so far.
-            if (requests is [.., { IsCompleted: false }])
-            {
-                probe.Result.TrySetResult(answer);
-            }
-
-            if (requests is [.., var last] && !(await last).IsOutage)
-            {
-                state.RecordRegistryAnswer(probe);
             }
 
             probe.Result.TrySetResult(answer);
@@ -222,7 +178,8 @@ internal sealed partial class RegistryHealth(
     {
         try
         {
-            if (state.Outage is { IsGeneral: false } && (await CombineAsync(AskAll(state, s_otherImage, state.Silence))).IsOutage)
+            var other = new ProbeRequest(state.Registry, s_otherImage);
+            if (state.Outage is { IsGeneral: false } && (await hosts.AskAsync(other, () => { }, _stopping.Token)).IsOutage)
             {
                 state.RecordGeneralOutage();
             }
@@ -245,8 +202,9 @@ internal sealed partial class RegistryHealth(
                     return;
                 }
 
-                // No pull waits for these probes, so they give a slow registry its full time, and overlap.
-                _ = RunAsync(state, new RegistryProbe(outage.Path, state.Now), ProbeTiming.Timeout);
+                // No pull waits for these probes, so they may overlap.
+                var request = new ProbeRequest(state.Registry, outage.Path);
+                _ = RunAsync(state, new RegistryProbe(request, state.Now), request);
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

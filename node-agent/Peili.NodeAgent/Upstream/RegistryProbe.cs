@@ -2,26 +2,31 @@ using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>One probe of all hosts of a registry. Requests for the same content share it.</summary>
-/// <param name="path">The content; null for the base of the API.</param>
+/// <summary>One probe of all hosts of a registry. Equal requests share it. It outlives them, so it does not hold their credentials.</summary>
+/// <param name="request">The request.</param>
 /// <param name="startedAt">The start, on the clock of its <see cref="UpstreamState"/>.</param>
-internal sealed class RegistryProbe(RegistryPath? path, TimeSpan startedAt)
+internal sealed class RegistryProbe(ProbeRequest request, TimeSpan startedAt)
 {
     /// <summary>The content; null for the base of the API.</summary>
-    public RegistryPath? Path => path;
+    public RegistryPath? Path { get; } = request.Path;
+
+    public Guid CredentialsFingerprint { get; } = request.Credentials.Fingerprint;
+
+    /// <summary>True if the request has a password or an identity token.</summary>
+    public bool HasSecret { get; } = request.Credentials.HasSecret;
 
     /// <summary>The start, on the clock of its <see cref="UpstreamState"/>.</summary>
     public TimeSpan StartedAt => startedAt;
 
-    /// <summary>True if the probe was sent ahead of its interval.</summary>
-    public bool IsEarly { get; init; }
-
-    /// <summary>True if the probe precedes a download, and does not count against the interval.</summary>
-    public bool IsExtra { get; init; }
-
     /// <summary>The end; null while the probe is pending.</summary>
     public TimeSpan? EndedAt { get; set; }
 
-    /// <summary>Completes with the answer that decides.</summary>
+    /// <summary>The answer; null while the probe is pending.</summary>
+    public HostAnswer? Answer { get; set; }
+
+    /// <summary>Completes when the answer is recorded.</summary>
     public TaskCompletionSource<HostAnswer> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes if the registry responds to nothing for <see cref="ProbeTiming.Suspicion"/>.</summary>
+    public TaskCompletionSource Silent { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
@@ -5,13 +6,15 @@ namespace Peili.NodeAgent.Upstream;
 /// <summary>Resolves a tag for a client other than containerd, at the hosts of hosts.toml in their order.</summary>
 internal sealed class RegistryTags(UpstreamRoutes routes, RegistryClient client, TimeProvider time)
 {
+    private static readonly TimeSpan s_timeout = UpstreamOptions.MaxSilenceTimeout;
+
     /// <summary>Returns the answer of the first host that names a digest, or else the most telling one.</summary>
     /// <param name="registry">The registry, as image names have it. The caller checks that it may be asked.</param>
     /// <param name="path">Repository and tag.</param>
     /// <param name="cancellationToken">Cancels the requests.</param>
     public async Task<HostAnswer> ResolveAsync(string registry, RegistryPath path, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(ProbeTiming.Timeout, time);
+        using var deadline = new CancellationTokenSource(s_timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         HostAnswer? result = null;
         foreach (var host in routes.Of(registry))
@@ -23,7 +26,7 @@ internal sealed class RegistryTags(UpstreamRoutes routes, RegistryClient client,
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                answer = new HostAnswer(HostOutcome.Timeout, $"{host.Url}: no answer within {ProbeTiming.Timeout.TotalSeconds:0} s");
+                answer = new HostAnswer(HostOutcome.Timeout, $"{host.Url}: no answer within {s_timeout.TotalSeconds:0} s");
             }
 
             if (answer.Digest is not null)

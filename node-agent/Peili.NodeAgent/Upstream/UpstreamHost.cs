@@ -21,6 +21,12 @@ internal sealed record UpstreamHost(string Url, bool IsRegistry)
     /// <summary>True if hosts.toml has credentials in this host's headers.</summary>
     public bool HasCredentials => Settings.Headers.Keys.Any(RegistryHost.IsCredential);
 
+    /// <summary>
+    /// True if this host's answer is about a request's own credentials and repository. Headers and client certificates may be the node's
+    /// credentials, and the URL after a rewrite is uncertain.
+    /// </summary>
+    public bool CanProveAccess => Settings is { Headers.Count: 0, Clients.Count: 0, Rewrites.Count: 0 };
+
     /// <summary>A host of a hosts.toml.</summary>
     public static UpstreamHost Of(RegistryHost host, string registry) =>
         new(host.Endpoint(registry), host.Is(registry)) { Settings = host };

@@ -22,11 +22,13 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
     /// The hosts, in the order in which containerd asks them; none when it asks nobody but the agent. Where a file has <c>http://registry:5000</c> and no server,
     /// containerd comes back to that port by https, which it does not speak: that one is left out.
     /// </summary>
-    public IReadOnlyList<UpstreamHost> Of(string registry)
+    /// <param name="registry">The registry, as image names have it.</param>
+    /// <param name="isForTag">False for a digest, for which containerd also asks the hosts that resolve no tags.</param>
+    public IReadOnlyList<UpstreamHost> Of(string registry, bool isForTag = true)
     {
         var hosts = new List<UpstreamHost>();
         var schemes = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var host in Read(registry).Hosts.Where(host => host.Resolves).Select(host => UpstreamHost.Of(host, registry)))
+        foreach (var host in Read(registry).Hosts.Where(host => Serves(host, isForTag)).Select(host => UpstreamHost.Of(host, registry)))
         {
             if (!Uri.TryCreate(host.Url, UriKind.Absolute, out var url)
                 || (url.Authority != _agent && (schemes.TryAdd($"{url.Host}:{url.Port}", url.Scheme) || schemes[$"{url.Host}:{url.Port}"] == url.Scheme)))
@@ -39,7 +41,7 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
     }
 
     /// <summary>The host that containerd can be sent on to; null if hosts.toml has none for that, or none with the same settings.</summary>
-    public UpstreamHost? FindReferred(string registry)
+    public UpstreamHost? FindReferred(string registry, bool isForTag)
     {
         var hosts = Read(registry).Hosts;
         if (hosts.FirstOrDefault(host => host.Url == $"http://{_agent}{Referrals.Path}") is not { } referral
@@ -48,9 +50,20 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
             return null;
         }
 
+        // A mirror that only serves digests comes first for them, and containerd finds it by itself.
+        if (hosts.TakeWhile(host => host != next).Any(host => Serves(host, isForTag) && !IsAgent(host, registry)))
+        {
+            return null;
+        }
+
         // Only the containerd of k3s and RKE2 applies a rewrite, so the URL of such a host is not certain.
         return next.Rewrites.Count == 0 ? UpstreamHost.Of(next, registry).AsSecured() : null;
     }
+
+    private static bool Serves(RegistryHost host, bool isForTag) => isForTag ? host.Resolves : host.Pulls;
+
+    private bool IsAgent(RegistryHost host, string registry) =>
+        Uri.TryCreate(host.Endpoint(registry), UriKind.Absolute, out var url) && url.Authority == _agent;
 
     private HostsInForce Read(string registry)
     {

@@ -123,8 +123,12 @@ internal sealed class CopiesEndpoint(
             Digest.TryParse(result.Digest, out var digest) ? rules.CheckMirrored(request.At(digest)) : PullObstacle.None,
             rules.CheckResolution(request),
             result.Obstacle,
-            rules.NeedsOtherImage(request) ? PullObstacle.RegistryNotProbed : PullObstacle.None,
+            await rules.HasOtherNameAsync(request, cancellationToken) ? PullObstacle.NoHolder : PullObstacle.None,
         ];
-        return result with { Obstacle = Array.Find(obstacles, obstacle => obstacle != PullObstacle.None) };
+        return result with
+        {
+            Obstacle = Array.Find(obstacles, obstacle => obstacle != PullObstacle.None),
+            Grant = await rules.FindGrantAsync(request, cancellationToken),
+        };
     }
 }

@@ -1,11 +1,13 @@
 using Peili.Containerd;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Operations.Copies;
 
 /// <summary>Applies the policies of this agent's pulls to an image, as they would apply on an empty node with the same options.</summary>
-internal sealed class OutageRules(RegistryPolicy policy, ResolutionPolicy resolution, RegistryAccess access, UpstreamRoutes routes)
+internal sealed class OutageRules(
+    RegistryPolicy policy, ResolutionPolicy resolution, Resolver resolver, Holdings holdings, GrantReader grants, GrantStatistics statistics)
 {
     /// <summary>Checks whether the image is mirrored.</summary>
     public PullObstacle CheckMirrored(ContentRequest request) => policy.Check(request) switch
@@ -14,13 +16,42 @@ internal sealed class OutageRules(RegistryPolicy policy, ResolutionPolicy resolu
         var error => error == RegistryError.Filtered() ? PullObstacle.Filtered : PullObstacle.RegistryNotMirrored,
     };
 
-    /// <summary>Checks whether the nodes may resolve the image.</summary>
-    public PullObstacle CheckResolution(ContentRequest request) =>
-        resolution.NodesResolve(RegistryVerdict.Outage, request) ? PullObstacle.None
-        : resolution.NodesResolve(RegistryVerdict.Outage, request.At(default(Digest))) ? PullObstacle.TagNotResolved
-        : PullObstacle.NotPublic;
+    /// <summary>Checks whether the nodes may resolve the image, for a pull that has a grant.</summary>
+    public PullObstacle CheckResolution(ContentRequest request)
+    {
+        var evidence = resolver.InOutage(request, Access.Granted);
+        if (resolution.NodesResolve(evidence))
+        {
+            return PullObstacle.None;
+        }
 
-    /// <summary>Returns true if <see cref="ResolutionPolicy.MayProbe"/> depends on the node's other images.</summary>
-    public bool NeedsOtherImage(ContentRequest request) =>
-        request is { Digest: not null, Registry: { } registry } && resolution.IsShared && access.Secret is null && !routes.HasOwn(registry);
+        return resolution.NodesResolve(evidence with { IsTag = false }) ? PullObstacle.TagNotResolved : PullObstacle.NotPublic;
+    }
+
+    /// <summary>Returns true if the cluster holds a digest, but only from other registries or repositories.</summary>
+    public async Task<bool> HasOtherNameAsync(ContentRequest request, CancellationToken cancellationToken) =>
+        resolution.IsShared && request.Digest is not null
+        && await holdings.FindAsync(request, isLastChance: true, cancellationToken) is var holding and not Holding.None
+        && holding < resolution.RequiredHolding;
+
+    /// <summary>Returns who has a grant for the image; null if a pull needs none.</summary>
+    public async Task<ImageGrant?> FindGrantAsync(ContentRequest request, CancellationToken cancellationToken)
+    {
+        if (resolution.PrivateImages != PrivateImages.Verified)
+        {
+            return null;
+        }
+
+        if (statistics.IsListed(request.QualifiedRepository))
+        {
+            return ImageGrant.Everybody;
+        }
+
+        return await grants.CheckAsync(new Upstream.ProbeRequest(request.Registry!, request.Path), cancellationToken) switch
+        {
+            Access.Unknown => ImageGrant.None,
+            Access.Denied => ImageGrant.Credentials,
+            _ => ImageGrant.Everybody,
+        };
+    }
 }

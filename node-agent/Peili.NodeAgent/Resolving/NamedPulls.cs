@@ -1,16 +1,15 @@
-using Peili.NodeAgent.Fetching;
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Serving;
+using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Upstream;
 
-namespace Peili.NodeAgent.Registry;
+namespace Peili.NodeAgent.Resolving;
 
 /// <summary>
 /// Pulls of clients that name the registry in the path (<see cref="NamedRegistry"/>). containerd asks the registry itself what a tag means; these clients ask
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
-internal sealed class NamedPulls(
-    ResolutionPolicy policy, KeptImages kept, RegistryAccess access, RegistryTags registries, LocalContent local, PeerOpener peers)
+internal sealed class NamedPulls(ResolutionPolicy policy, Resolver resolver, Holdings holdings, RegistryAccess access, RegistryTags registries)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,
@@ -34,7 +33,8 @@ internal sealed class NamedPulls(
             return (request with { Content = question with { Registry = null } }, null);
         }
 
-        if (!await IsHeldAsync(question, request.Http.RequestAborted))
+        var aborted = request.Http.RequestAborted;
+        if (await holdings.FindAsync(question, isLastChance: false, aborted) == Holding.None)
         {
             return (request, Answer.Missing(question.Path, "no node of this cluster holds it"));
         }
@@ -44,28 +44,38 @@ internal sealed class NamedPulls(
             return (request, null);
         }
 
-        var aborted = request.Http.RequestAborted;
-        var answer = await policy.IsOutageAsync(question, isSuspect: false, aborted) ? null
-            : await registries.ResolveAsync(registry, question.Path, aborted);
-        if (answer is null || (answer.IsOutage && await policy.IsOutageAsync(question, isSuspect: true, aborted)))
+        // A probe does not see the digest, so the agent asks by itself, unless that would mean waiting for an outage.
+        var resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.Direct, aborted);
+        var answer = resolution.Answer;
+        if (resolution.Outcome != ResolutionOutcome.Nodes && answer is not { IsOutage: true })
         {
-            return (request, policy.NodesResolve(RegistryVerdict.Outage, question) ? null
-                : Answer.Missing(
-                    question.Path, $"{registry} does not answer, and it alone resolves this tag (--resolve-tags, --private-images)"));
+            answer = await registries.ResolveAsync(registry, question.Path, aborted);
+            if (answer.IsOutage)
+            {
+                resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.AfterReferral, aborted);
+            }
         }
 
-        return answer.Digest is { } digest ? (request with { Content = question.At(digest) with { Registry = null } }, null)
-            : answer.Outcome == HostOutcome.Missing && kept.Contains(question) && policy.NodesResolve(RegistryVerdict.DeletedKeptImage, question) ? (request, null)
+        if (resolution.Outcome == ResolutionOutcome.Nodes)
+        {
+            return (request, null);
+        }
+
+        return answer!.Digest is { } digest
+            ? (request with { Content = question.At(digest) with { Registry = null } }, null)
             : (request, Refuse(question, answer));
     }
 
-    private static Answer Refuse(ContentRequest question, HostAnswer answer) => answer.Status is 401 or 403
-        ? new Answer(RequestOutcome.Refused, RegistryError.Denied($"{question.Registry} refuses {question.Path.Repository}:{question.Path.Reference} to clients without credentials; pull it by digest"))
-        : Answer.Missing(question.Path, $"{question.Registry} did not resolve it: {answer.Message}");
-
-    private async Task<bool> IsHeldAsync(ContentRequest question, CancellationToken cancellationToken)
+    private static Answer Refuse(ContentRequest question, HostAnswer answer)
     {
-        using var found = await local.OpenAsync(question, cancellationToken);
-        return found is not null || (await peers.LocateAsync(question, cancellationToken)).Count > 0;
+        var registry = question.Registry;
+        if (answer.Status is 401 or 403)
+        {
+            var reason = $"{registry} refuses {question.Path.Repository}:{question.Path.Reference} to clients without credentials";
+            return new Answer(RequestOutcome.Refused, RegistryError.Denied($"{reason}; pull it by digest"));
+        }
+
+        var remark = answer.IsOutage ? " The nodes may not resolve it (--resolve-tags, --private-images)" : string.Empty;
+        return Answer.Missing(question.Path, $"{registry} did not resolve it: {answer.Message}.{remark}");
     }
 }

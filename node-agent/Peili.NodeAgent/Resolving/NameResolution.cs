@@ -1,15 +1,25 @@
-using Peili.NodeAgent.Fetching;
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Upstream;
 
-namespace Peili.NodeAgent.Registry;
+namespace Peili.NodeAgent.Resolving;
 
 /// <summary>
 /// The question that containerd begins a pull with: what does a name mean? Its answer also says that this pull may have the image. It is asked by HEAD, or by
 /// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
 /// </summary>
 internal sealed class NameResolution(
-    ResolutionPolicy policy, KeptImages kept, Referrals referrals, RegistryHealth health, AdoptedTags adopted, PeerOpener peers)
+    ResolutionPolicy policy,
+    CredentialChallenge challenge,
+    Resolver resolver,
+    ManifestCheck manifests,
+    GrantWriter grants,
+    KeptImages kept,
+    Referrals referrals,
+    RegistryHealth health,
+    AdoptedTags adopted)
 {
     /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
     public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
@@ -20,58 +30,55 @@ internal sealed class NameResolution(
         && (WasReferred(request)
             || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
 
-    /// <summary>Why containerd has to ask the registry; null when the cluster answers, or when this is no such question.</summary>
+    /// <summary>Why containerd has to ask the registry; null when the cluster answers, or when the registry has no say.</summary>
+    /// <remarks>Also null if the response has been set to a challenge: see <see cref="CredentialChallenge.IsSet"/>.</remarks>
     /// <param name="request">The request, after <see cref="Read"/>.</param>
-    /// <param name="isHere">Whether this node has what it names.</param>
-    public async Task<Answer?> LeaveAsync(MirrorRequest request, bool isHere)
+    public async Task<Answer?> LeaveAsync(MirrorRequest request)
     {
         var question = request.Content;
         if (!IsQuestion(request))
         {
+            var isDownload = policy.IsShared && request is { Listener: Listener.Registry, IsNamed: false }
+                && ManifestCheck.IsDownload(request.Http.Request, question);
+            return isDownload ? await LeaveDownloadAsync(request) : null;
+        }
+
+        var credentials = question.Registry is null ? PullCredentials.None : challenge.ReadOrChallenge(request.Http);
+        if (credentials is null)
+        {
             return null;
         }
 
-        if (policy.NodesResolve(RegistryVerdict.Outage, question))
+        var stage = WasReferred(request) || IsSecondQuestion(request) ? PullStage.AfterReferral : PullStage.Direct;
+        switch ((await resolver.ResolveAsync(question, credentials, stage, request.Http.RequestAborted)).Outcome)
         {
-            // Only for what the cluster holds does it matter whether the registry answers.
-            var isSuspect = WasReferred(request) || IsSecondQuestion(request);
-            if (!isHere && (await peers.LocateAsync(question, request.Http.RequestAborted, isSuspect)).Count == 0)
-            {
-                if (isSuspect && question.Registry is { } registry)
-                {
-                    health.ProbeInBackground(registry, question.Path);
-                }
-
-                return Left(question, "no node of this cluster holds it");
-            }
-
-            if (await policy.IsOutageAsync(question, isSuspect, request.Http.RequestAborted)
-                || await IsDeletedAndKeptAsync(question, isSuspect, request.Http.RequestAborted))
-            {
+            case ResolutionOutcome.Nodes:
                 return null;
-            }
+            case ResolutionOutcome.NotHeld:
+                return Left(question, "no node of this cluster holds it");
+            default:
+                adopted.Release(question.QualifiedName);
+                return Left(
+                    question, $"what it means, and who may have it, is left to {question.Registry} (--resolve-tags, --private-images)");
         }
-
-        adopted.Release(question.QualifiedName);
-        return Left(question, $"what it means, and who may have it, is left to {question.Registry} (--resolve-tags, --private-images)");
     }
 
     /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
     public bool IsTagInOutage(MirrorRequest request) =>
         request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } }
-            && (policy.IsShared || health.IsDown(registry));
+            && (policy.IsShared || health.Read(registry).IsDown);
 
-    private async Task<bool> IsDeletedAndKeptAsync(ContentRequest question, bool isSuspect, CancellationToken cancellationToken)
+    private async Task<Answer?> LeaveDownloadAsync(MirrorRequest request)
     {
-        var isKept = kept.Contains(question);
-        if (!(isKept || (isSuspect && kept.IsWatched(question)))
-            || !await health.IsMissingAsync(question.Registry!, question.Path, cancellationToken))
+        var content = request.Content;
+        grants.OnDownload(content.QualifiedRepository);
+        if (manifests.IsReported(content))
         {
-            return false;
+            return Left(content, $"{content.Registry} is to see each pull (--report-pulls)");
         }
 
-        kept.ReportNotFound(question);
-        return isKept;
+        var refusal = await manifests.FindRefusalAsync(request.Http, content, PullStage.Direct);
+        return refusal is null ? null : Left(content, $"{content.Registry} refuses it: {refusal.Message}");
     }
 
     private static Answer Left(ContentRequest question, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(question.Path, reason));

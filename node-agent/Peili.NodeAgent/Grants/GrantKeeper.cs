@@ -1,0 +1,112 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Membership;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Grants;
+
+/// <summary>
+/// Keeps the grants of the repositories that this node holds current without any pull: it announces the repositories, fetches their
+/// lists, and has each checked once a day. So a public image gets its grant also if it was here before the agent.
+/// </summary>
+internal sealed class GrantKeeper(
+    AgentOptions options,
+    ImageStoreWatcher watcher,
+    RegistryPolicy policy,
+    ClusterOverlay overlay,
+    GrantStore store,
+    GrantExchange exchange,
+    GrantRecorder recorder,
+    TimeProvider time)
+{
+    /// <summary>The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
+
+    /// <summary>The interval at which a list is compared with those of other holders, in case a change has missed this node.</summary>
+    private static readonly TimeSpan s_syncInterval = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_probePause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Follows containerd's images until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        var node = await overlay.WaitForStartAsync(cancellationToken);
+        ImageStoreSnapshot? last = null;
+        await foreach (var snapshot in watcher.WatchAsync(cancellationToken))
+        {
+            if (last is null || snapshot.FindChangedImages(last).Count > 0)
+            {
+                var held = ImagesOf(snapshot).Select(image => image.QualifiedRepository).ToHashSet(StringComparer.Ordinal);
+                var (added, removed) = store.SetHeld(held);
+                node.Withdraw([.. removed.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
+                node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
+                foreach (var repository in last is null ? [] : added)
+                {
+                    _ = exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+                }
+            }
+
+            last = snapshot;
+        }
+    }
+
+    /// <summary>Checks the repositories that are due until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        var nextAt = new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal);
+        while (true)
+        {
+            await Task.Delay(Interval, time, cancellationToken);
+            var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+            var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
+            nextAt = nextAt.Where(entry => held.Contains(entry.Key) && entry.Value > time.GetUtcNow()).ToDictionary(StringComparer.Ordinal);
+            foreach (var repository in held.Where(repository => !nextAt.ContainsKey(repository)).ToList())
+            {
+                var isCurrent = await CheckAsync(repository, failing, cancellationToken);
+                nextAt[repository] = time.GetUtcNow() + (isCurrent ? s_syncInterval : s_retryInterval);
+            }
+        }
+    }
+
+    /// <summary>Returns false if the registry is needed, but has an outage. That is added to <paramref name="failing"/>.</summary>
+    private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        if (!list.NeedsCheck(time.GetUtcNow()) || HostsTarget.IsReleased(options.StatePath))
+        {
+            return true;
+        }
+
+        // The registry may have deleted some of the images, so each check takes another one.
+        var images = ImagesOf(watcher.Current ?? ImageStoreSnapshot.Empty).Where(image => image.QualifiedRepository == repository);
+        if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image || failing.Contains(registry))
+        {
+            return false;
+        }
+
+        var answer = await recorder.CheckPublicAsync(new ProbeRequest(registry, image.Path), cancellationToken);
+        await Task.Delay(s_probePause, time, cancellationToken);
+
+        // A status may concern one repository alone, such as a proxy project.
+        if (answer is { IsOutage: true, Status: null })
+        {
+            failing.Add(registry);
+        }
+
+        return answer?.IsOutage != true;
+    }
+
+    /// <summary>Returns the mirrored images by digest: tags move, and some hosts serve digests only.</summary>
+    private IEnumerable<ContentRequest> ImagesOf(ImageStoreSnapshot snapshot)
+    {
+        foreach (var (name, target) in snapshot.Targets)
+        {
+            if (ContentRequest.Parse(name) is { Registry: not null } image && policy.Allows(name, target))
+            {
+                yield return image.At(target);
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using Peili.AgentApi;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Grants;
+
+/// <summary>Finds out whether credentials have a grant, from this node's list and those of other holders.</summary>
+internal sealed class GrantReader(AgentOptions options, GrantStore store, GrantExchange exchange, CredentialHashes hashes)
+{
+    /// <summary>Returns what the grants say of a request's credentials.</summary>
+    public async Task<Access> CheckAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        if (ImageName.IsInAny(options.Upstream.NodeCredentials, request.Repository))
+        {
+            return Access.Granted;
+        }
+
+        if (!options.UsesGrants)
+        {
+            return Access.Unknown;
+        }
+
+        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
+        var access = await JudgeAsync(list, request, cancellationToken);
+        if (access >= Access.Granted)
+        {
+            return access;
+        }
+
+        // The few may be new holders, which have not received the list yet.
+        list = await exchange.ExchangeAsync(list, Reach.All, cancellationToken);
+        return await JudgeAsync(list, request, cancellationToken);
+    }
+
+    private async Task<Access> JudgeAsync(GrantList list, ProbeRequest request, CancellationToken cancellationToken)
+    {
+        if (list.IsPublic())
+        {
+            return Access.Public;
+        }
+
+        if (!list.HasCredentials())
+        {
+            return Access.Unknown;
+        }
+
+        return list.FindValid(await hashes.ComputeAsync(request, cancellationToken)) is null ? Access.Denied : Access.Granted;
+    }
+}

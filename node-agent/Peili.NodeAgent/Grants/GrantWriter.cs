@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Grants;
+
+/// <summary>Follows the pulls of this node, and has their grants made, removed or counted. No pull waits for it.</summary>
+internal sealed partial class GrantWriter(
+    AgentOptions options,
+    GrantRecorder recorder,
+    GrantReader reader,
+    GrantStore store,
+    GrantStatistics statistics,
+    KnownRegistries known,
+    FailedLogins logins,
+    TimeProvider time,
+    ILogger<GrantWriter> logger) : IDisposable
+{
+    /// <summary>Of each kind. Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
+    private const int MaxJobs = 128;
+
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The time in which containerd comes back from a registry that refuses a pull.</summary>
+    private static readonly TimeSpan s_refusalTime = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<(JobKind Kind, string Repository, Guid Credentials), bool> _jobs = new();
+    private readonly ExpiringMap<string, long> _downloads = new(MaxJobs, TimeSpan.FromMinutes(1), time);
+    private readonly CancellationTokenSource _stopping = new();
+
+    private enum JobKind
+    {
+        Await,
+        Accept,
+        Revoke,
+        Count,
+    }
+
+    /// <summary>Called for a pull that goes to the registry without a probe. It is probed once it seems to succeed.</summary>
+    public void OnPull(ProbeRequest request) => Start(JobKind.Await, request, async cancellationToken =>
+    {
+        if (await WaitForSuccessAsync(request, cancellationToken))
+        {
+            await recorder.AcceptAsync(request, answer: null, cancellationToken);
+        }
+    });
+
+    /// <summary>Called when containerd downloads a manifest, so that some pull of the repository has been resolved.</summary>
+    public void OnDownload(string repository) => _downloads.Set(repository, time.GetTimestamp());
+
+    /// <summary>Called with the registry's answer to the probe of a pull.</summary>
+    public void OnAnswer(ProbeRequest request, HostAnswer answer)
+    {
+        if (answer.Outcome == HostOutcome.Found)
+        {
+            Start(JobKind.Accept, request, cancellationToken => recorder.AcceptAsync(request, answer, cancellationToken));
+        }
+        else if (answer.IsDenied)
+        {
+            Start(JobKind.Revoke, request, cancellationToken => recorder.RevokeAsync(request, cancellationToken));
+        }
+    }
+
+    /// <summary>Called when the nodes resolve a name in place of the registry.</summary>
+    /// <param name="request">The pull's request.</param>
+    /// <param name="renews">True if this counts as a use of the grant: the registry answers, but has deleted the image.</param>
+    public void OnServed(ProbeRequest request, bool renews) => Start(JobKind.Count, request, async cancellationToken =>
+    {
+        var access = await reader.CheckAsync(request, cancellationToken);
+        if (access < Access.Granted)
+        {
+            statistics.CountUnverifiedPull();
+        }
+        else if (renews)
+        {
+            await recorder.RenewAsync(request, access, cancellationToken);
+        }
+    });
+
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _downloads.Dispose();
+    }
+
+    /// <summary>A download shows that a pull goes on. A pull of an image that is already here shows nothing unless it fails.</summary>
+    private async Task<bool> WaitForSuccessAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        var start = time.GetTimestamp();
+        while (time.GetElapsedTime(start) < ProbeTiming.CredentialsLifetime)
+        {
+            await Task.Delay(s_pollInterval, time, cancellationToken);
+            var hasDownloaded = _downloads.TryGet(request.Repository, out var downloadedAt) && downloadedAt >= start;
+            var seemsDone = time.GetElapsedTime(start) >= s_refusalTime && store.Holds(request.Repository);
+            if (hasDownloaded && known.Contains(request.Registry))
+            {
+                return true;
+            }
+
+            if (seemsDone)
+            {
+                return !logins.IsSuspected(request);
+            }
+        }
+
+        return false;
+    }
+
+    private void Start(JobKind kind, ProbeRequest request, Func<CancellationToken, Task> job)
+    {
+        var key = (kind, request.Repository, request.Credentials.Fingerprint);
+        if (!options.UsesGrants || _jobs.Keys.Count(other => other.Kind == kind) >= MaxJobs || !_jobs.TryAdd(key, true))
+        {
+            return;
+        }
+
+        _ = Task.Run(async () =>
+        {
+            try
+            {
+                await job(_stopping.Token);
+            }
+            catch (Exception exception) when (!_stopping.IsCancellationRequested)
+            {
+                LogUnexpected(exception, request.Repository);
+            }
+            finally
+            {
+                _jobs.TryRemove(key, out _);
+            }
+        });
+    }
+
+    [LoggerMessage(EventId = 523, Level = LogLevel.Error, Message = "Updating the grants of {Repository} failed unexpectedly")]
+    private partial void LogUnexpected(Exception exception, string repository);
+}

@@ -1,0 +1,20 @@
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>A HEAD request to the hosts of a registry, as a pull would send it.</summary>
+/// <param name="Registry">The registry, as image names have it.</param>
+/// <param name="Path">The manifest or blob; null for the base of the API.</param>
+internal sealed record ProbeRequest(string Registry, RegistryPath? Path)
+{
+    public PullCredentials Credentials { get; init; } = PullCredentials.None;
+
+    public ProbePurpose Purpose { get; init; }
+
+    /// <summary>The registry and the repository, as image names have them.</summary>
+    public string Repository => $"{Registry}/{Path?.Repository}";
+
+    /// <summary>True if the hosts must resolve a tag. containerd asks more hosts for a digest.</summary>
+    public bool IsForTag => Path is { Reference.Digest: null };
+}
