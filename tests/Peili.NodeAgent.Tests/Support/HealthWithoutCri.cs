@@ -10,6 +10,7 @@ internal sealed class HealthWithoutCri : IDisposable
 {
     private readonly ContainerdClient _containerd;
     private readonly ContainerdProbe _probe;
+    private readonly FailedLogins _logins;
 
     public HealthWithoutCri(TimeProvider time, string? hostsDirectory = null, ContainerdProxy? proxy = null)
     {
@@ -18,8 +19,9 @@ internal sealed class HealthWithoutCri : IDisposable
         _containerd = new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, time);
         _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, NullLogger<ContainerdProbe>.Instance);
         Known = new KnownRegistries(routes);
-        Health = new RegistryHealth(
-            routes, Known, new HostProbe(_probe, new RegistryClient(proxy), time), time, NullLogger<RegistryHealth>.Instance);
+        _logins = new FailedLogins(time);
+        var hosts = new HostSequence(routes, new HostProbe(options, _probe, new RegistryClient(proxy), time), time);
+        Health = new RegistryHealth(Known, hosts, _logins, time, NullLogger<RegistryHealth>.Instance);
     }
 
     public KnownRegistries Known { get; }
@@ -29,6 +31,7 @@ internal sealed class HealthWithoutCri : IDisposable
     public void Dispose()
     {
         Health.Dispose();
+        _logins.Dispose();
         _probe.Dispose();
         _containerd.Dispose();
     }

@@ -39,7 +39,9 @@ public sealed class PullErrorsTests
         ($"{Token}Get \"https://auth.test/token\": dial tcp 10.0.0.2:443: connect: connection refused", "Unreachable"),
         ($"{Token}unable to decode token response: invalid character '<' looking for beginning of value", "NotARegistry"),
         ("mkdir /var/lib/containerd/io.containerd.content.v1.content/ingest/0a: no space left on device", null),
-        ($"image verifier bindir blocked pull of {Reference} with digest {Marker} for reason: unsigned", null),
+        ($"image verifier bindir blocked pull of {Reference} with digest {Marker} for reason: unsigned", "Found"),
+        ($"image verifier bindir blocked pull of {Reference} with digest {Marker} for reason: unexpected status: 503", "Found"),
+        ($"blocking pull of {Reference} with digest {Marker}: image verifier bindir returned error: timeout", "Found"),
     ];
 
     /// <summary>Repositories are the user's text, and may contain the words that the classification looks for.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Time.Testing;
+using Peili.Containerd.Cri;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Protocol;
@@ -134,7 +135,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         await AdvanceUntilAsync(() => ForTag.Count == 6);
         (_time.GetUtcNow() - start).TotalSeconds.ShouldBeGreaterThanOrEqualTo(1 + 2 + 4 + 8 + 16);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
-        await AdvanceUntilAsync(() => !_probe.IsDown(Registry));
+        await AdvanceUntilAsync(() => !_probe.Read(Registry).IsDown);
 
         _probe.Snapshot().ShouldHaveSingleItem().IsUp.ShouldBeTrue();
     }
@@ -147,7 +148,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
 
         await AdvanceUntilAsync(() => _probe.Snapshot().Count == 0, TimeSpan.FromSeconds(10));
 
-        _probe.IsDown(Registry).ShouldBeFalse();
+        _probe.Read(Registry).IsDown.ShouldBeFalse();
     }
 
     /// <summary>With a mirror in front, whose file names the registry as the last host.</summary>
@@ -155,7 +156,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     [InlineData(404, 200, true)]
     [InlineData(404, 404, true)]
     [InlineData(404, 503, false)]
-    [InlineData(401, 503, true)]
+    [InlineData(401, 503, false)]
+    [InlineData(412, 503, true)]
     [InlineData(200, 503, true)]
     [InlineData(503, 404, true)]
     public async Task A_mirror_that_lacks_an_image_does_not_speak_for_the_registry(int mirror, int registry, bool isUp)
@@ -212,20 +214,45 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_registry_that_answered_is_not_asked_again_for_five_seconds()
+    public async Task A_result_counts_for_a_second_and_only_for_the_same_content_and_credentials()
     {
-        await AskAsync(null);
-        await AskAsync(null);
-        _upstream.Probes.ShouldBe(1);
-
         await AskAsync(Tag);
+        await AskAsync(Tag);
+        ForTag.Count.ShouldBe(1);
+
+        await ProbeAsync(PullCredentials.Of("owner", "word"));
+        ForTag.Count.ShouldBe(2);
+
         _time.Advance(TimeSpan.FromSeconds(2));
         await AskAsync(Tag);
-        _upstream.Requests.ShouldBeEmpty();
+        ForTag.Count.ShouldBe(3);
+    }
 
-        _time.Advance(TimeSpan.FromSeconds(4));
-        await AskAsync(null);
-        _upstream.Probes.ShouldBe(2);
+    [Fact]
+    public async Task A_refused_password_is_presented_once_a_minute()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(401, ("WWW-Authenticate", "Basic realm=\"r\"")));
+        var wrong = PullCredentials.Of("owner", "wrong");
+
+        for (var second = 0; second <= 60; second += 10)
+        {
+            (await ProbeAsync(wrong)).ShouldNotBeNull().IsDenied.ShouldBeTrue();
+            ForTag.Count(request => request.Authorization is not null).ShouldBe(second < 60 ? 1 : 2);
+            _time.Advance(TimeSpan.FromSeconds(10));
+        }
+    }
+
+    [Fact]
+    public async Task A_request_for_the_password_does_not_end_an_outage_behind_the_login()
+    {
+        Volatile.Write(ref _behaviour, exchange => exchange.Request.Authorization is null
+            ? exchange.SendEmptyAsync(401, ("WWW-Authenticate", "Basic realm=\"r\""))
+            : exchange.SendEmptyAsync(503));
+
+        (await ProbeAsync(PullCredentials.Of("owner", "word"))).ShouldNotBeNull().IsOutage.ShouldBeTrue();
+        (await AskAsync(Tag)).ShouldBeTrue();
+
+        _probe.Snapshot().ShouldHaveSingleItem().IsUp.ShouldBeFalse();
     }
 
     /// <summary>containerd looks for a digest among the manifests and then among the blobs, and may repeat a request.</summary>
@@ -307,19 +334,19 @@ public sealed class RegistryHealthTests : IAsyncDisposable
             return Task.CompletedTask;
         });
         (await _probe.IsUpAsync(Registry, Tag, isSuspect: true, TestContext.Current.CancellationToken)).ShouldBeFalse();
-        _probe.OutageOf(Registry).ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Unreachable);
+        _probe.Read(Registry).Outage.ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Unreachable);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
         _time.Advance(TimeSpan.FromSeconds(2));
         (await AskAsync(Tag)).ShouldBeTrue();
     }
 
     [Fact]
-    public async Task A_silent_registry_is_waited_for_three_seconds_and_the_next_time_one()
+    public async Task A_silent_registry_is_waited_for_thirty_seconds_and_the_next_time_one()
     {
         Volatile.Write(ref _behaviour, exchange => exchange.HangAsync());
 
-        (await WaitAsync()).ShouldBeInRange(2.9, 15);
-        _probe.OutageOf(Registry).ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Timeout);
+        (await WaitAsync()).ShouldBeInRange(29.9, 59);
+        _probe.Read(Registry).Outage.ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Timeout);
 
         // The same pull asks twice, and the pod has other images.
         var next = AskAsync(OtherTag);
@@ -329,25 +356,22 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Two_questions_to_a_silent_registry_wait_for_it_together()
+    public async Task Silence_of_a_few_seconds_keeps_transfers_with_their_holders_but_is_no_outage()
     {
         Volatile.Write(ref _behaviour, exchange => exchange.HangAsync());
-        _known.Add(Registry);
-        _probe.ProbeInBackground(Registry, null);
-        await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
-        _time.Advance(TimeSpan.FromSeconds(2.5));
-        var question = AskAsync(Tag);
+        var question = ProbeAsync(PullCredentials.None, ProbeWait.UntilSilent);
 
-        _time.Advance(TimeSpan.FromSeconds(0.5));
+        await AdvanceUntilAsync(() => question.IsCompleted, TimeSpan.FromMilliseconds(20));
 
-        (await question.WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        (await question).ShouldBeNull();
+        _probe.Read(Registry).ShouldBe(new RegistryCondition(IsUp: false, IsDown: true, Outage: null));
     }
 
     /// <summary>A cache that asks a slow registry first.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_registry_that_is_there_gets_twenty_seconds_for_a_tag(bool afterFailure)
+    public async Task A_registry_that_is_there_gets_thirty_seconds_for_a_tag(bool afterFailure)
     {
         if (afterFailure)
         {
@@ -368,7 +392,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
         _time.Advance(TimeSpan.FromSeconds(1));
         await Task.Delay(500, TestContext.Current.CancellationToken);
-        _time.Advance(TimeSpan.FromSeconds(10));
+        _time.Advance(TimeSpan.FromSeconds(25));
 
         question.IsCompleted.ShouldBeFalse();
         answers.SetResult();
@@ -379,14 +403,14 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     public async Task A_transfer_learns_without_waiting_whether_a_registry_answers()
     {
         _known.Add(Registry);
-        _probe.IsUp(Registry).ShouldBeFalse();
-        await Eventually.IsTrueAsync(() => _probe.IsUp(Registry), "it is up");
+        _probe.Read(Registry, mayRefresh: true).IsUp.ShouldBeFalse();
+        await Eventually.IsTrueAsync(() => _probe.Read(Registry, mayRefresh: true).IsUp, "it is up");
         _upstream.Probes.ShouldBe(1);
 
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(503));
         _time.Advance(TimeSpan.FromSeconds(11));
-        _probe.IsUp(Registry).ShouldBeTrue();
-        await Eventually.IsTrueAsync(() => !_probe.IsUp(Registry), "it is down");
+        _probe.Read(Registry, mayRefresh: true).IsUp.ShouldBeTrue();
+        await Eventually.IsTrueAsync(() => !_probe.Read(Registry, mayRefresh: true).IsUp, "it is down");
     }
 
     /// <summary>A transfer asks at every read.</summary>
@@ -403,11 +427,11 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         watcher.Created += (_, _) => isMarked.TrySetResult();
         watcher.EnableRaisingEvents = true;
 
-        probe.IsUp("reg.test").ShouldBeFalse();
+        probe.Read("reg.test", mayRefresh: true).IsUp.ShouldBeFalse();
         await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is probed");
         for (var read = 0; read < 1000; read++)
         {
-            probe.IsUp("reg.test").ShouldBeFalse();
+            probe.Read("reg.test", mayRefresh: true).IsUp.ShouldBeFalse();
         }
 
         // Events arrive in order.
@@ -424,9 +448,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         await using var stranger = new FakePeer(exchange => exchange.SendEmptyAsync(200));
         _known.Add(Registry);
 
-        _probe.IsUp($"{stranger.Address}").ShouldBeFalse();
-        _probe.MayBeDown($"{stranger.Address}").ShouldBeFalse();
-        await Eventually.IsTrueAsync(() => _probe.IsUp(Registry), "the other one is asked");
+        _probe.Read($"{stranger.Address}", mayRefresh: true).IsUp.ShouldBeFalse();
+        await Eventually.IsTrueAsync(() => _probe.Read(Registry, mayRefresh: true).IsUp, "the other one is asked");
 
         stranger.Probes.ShouldBe(0);
     }
@@ -455,6 +478,9 @@ public sealed class RegistryHealthTests : IAsyncDisposable
             await Task.Delay(2, deadline.Token);
         }
     }
+
+    private Task<HostAnswer?> ProbeAsync(PullCredentials credentials, ProbeWait wait = ProbeWait.Full) => _probe.ProbeAsync(
+        new ProbeRequest(Registry, Tag) { Credentials = credentials }, ProbeReuse.SameRequest, wait, TestContext.Current.CancellationToken);
 
     private Task<bool> AskAsync(RegistryPath? path) =>
         _probe.IsUpAsync(Registry, path, isSuspect: false, TestContext.Current.CancellationToken);

@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Tests.Upstream;
 /// <summary>The decision whether a request needs a probe, on virtual time.</summary>
 public sealed class UpstreamStateTests
 {
-    private static readonly HostAnswer s_found = HostAnswer.OfStatus(200, "found");
+    private static readonly HostAnswer s_found = HostAnswer.OfStatus(200, "found") with { IsFromFirstHost = true };
     private static readonly HostAnswer s_refused = HostAnswer.OfStatus(401, "refused");
     private static readonly HostAnswer s_limited = HostAnswer.OfStatus(429, "limited");
     private static readonly HostAnswer s_timeout = new(HostOutcome.Timeout, "silent");
@@ -16,37 +16,6 @@ public sealed class UpstreamStateTests
     private readonly UpstreamState _state;
 
     public UpstreamStateTests() => _state = new UpstreamState("registry.test", _time);
-
-    /// <summary>Refused pulls may take one probe early, so the total is one higher with them.</summary>
-    [Theory]
-    [InlineData(1, 0.0, 1)]
-    [InlineData(2, 0.0, 1)]
-    [InlineData(3, 0.3, 2)]
-    [InlineData(4, 1.0, 2)]
-    public void A_healthy_registry_gets_one_probe_in_five_seconds(int seed, double refusedShare, int burst)
-    {
-        var random = new Random(seed);
-        var probes = 0;
-        for (var pull = 0; pull < 2000; pull++)
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(random.Next(600)));
-            probes += Ask(Image(random.Next(50)), s_found, isSuspect: random.NextDouble() < refusedShare) ? 1 : 0;
-            probes.ShouldBeLessThanOrEqualTo((int)(_state.Now.TotalSeconds / 5) + burst);
-        }
-
-        probes.ShouldBeGreaterThan((int)(_state.Now.TotalSeconds / 6));
-    }
-
-    [Fact]
-    public void A_pull_that_failed_at_the_registry_gets_a_probe_within_the_interval()
-    {
-        Ask(Image(1), s_found);
-        _time.Advance(TimeSpan.FromMilliseconds(100));
-
-        Ask(Image(2), s_limited).ShouldBeFalse();
-        Ask(Image(2), s_limited, isSuspect: true).ShouldBeTrue();
-        _state.Outage.ShouldNotBeNull().Failure.ShouldBe(s_limited);
-    }
 
     [Fact]
     public void A_pull_that_failed_just_after_its_own_probe_gets_one_more()
@@ -59,60 +28,41 @@ public sealed class UpstreamStateTests
     }
 
     [Fact]
-    public void Layers_share_the_probe_before_a_download_but_not_that_of_the_resolution()
+    public void Layers_share_any_recent_probe_unless_their_download_has_broken_off()
     {
-        Ask(Image(1), s_found);
-        var probe = _state.RequestExtra(Image(1), mayReuse: true, out var isNew);
-        _state.Record(probe, s_found);
+        var probe = Request(Image(1), ProbeReuse.AnyRequest, out _);
+        Request(Image(2), ProbeReuse.AnyPending, out _).ShouldBeSameAs(probe);
+        _state.Record(probe!, s_found);
 
-        isNew.ShouldBeTrue();
-        _state.RequestExtra(Image(2), mayReuse: true, out _).ShouldBeSameAs(probe);
-        _time.Advance(2 * ProbeTiming.ResultLifetime);
-        _state.RequestExtra(Image(2), mayReuse: true, out _).ShouldNotBeSameAs(probe);
+        Request(Image(2), ProbeReuse.AnyRequest, out _).ShouldBeSameAs(probe);
+        Request(Image(2), ProbeReuse.AnyPending, out _).ShouldNotBeSameAs(probe);
     }
 
     [Fact]
-    public void Probes_before_downloads_do_not_use_up_the_early_probe()
+    public void Pulls_of_one_image_share_a_probe_and_those_of_another_do_not()
     {
-        Ask(Image(1), s_found);
-        for (var download = 0; download < 3; download++)
-        {
-            var probe = _state.RequestExtra(Image(1), mayReuse: false, out var isNew);
-            isNew.ShouldBeTrue();
-            _state.RequestExtra(Image(2), mayReuse: false, out _).ShouldBeSameAs(probe);
-            _state.Record(probe, s_found);
-            _state.RecordRegistryAnswer(probe);
-        }
+        var first = Request(Image(1), ProbeReuse.SameRequest, out _);
 
-        Ask(Image(2), s_limited, isSuspect: true).ShouldBeTrue();
+        Request(Image(1), ProbeReuse.SameRequest, out _).ShouldBeSameAs(first);
+        Request(Image(2), ProbeReuse.SameRequest, out _).ShouldNotBeSameAs(first);
     }
 
     [Fact]
-    public void Neither_repeated_refusals_nor_a_recovery_use_up_the_early_probe()
+    public void Pending_probes_are_bounded()
+    {
+        var probes = Enumerable.Range(0, UpstreamState.MaxPendingProbes + 1).Select(image => Request(Image(image), default, out _));
+
+        probes.Count(probe => probe is not null).ShouldBe(UpstreamState.MaxPendingProbes);
+    }
+
+    /// <summary>Another account may have a higher limit, so its pull waits for its own answer.</summary>
+    [Fact]
+    public void A_rate_limit_never_shortens_the_wait_of_a_pull()
     {
         Ask(Image(1), s_limited);
-        _time.Advance(TimeSpan.FromSeconds(2));
-        var probes = Enumerable.Range(1, 3).Select(image => _state.Request(Image(image), isSuspect: false, mayShare: true, out _)!)
-            .ToList();
-        foreach (var probe in probes)
-        {
-            _state.Record(probe, probe == probes[2] ? s_refused : s_found);
-            _state.RecordRegistryAnswer(probe);
-        }
+        _state.RecordGeneralOutage();
 
-        _time.Advance(TimeSpan.FromSeconds(2));
-
-        Ask(Image(3), s_refused, isSuspect: true).ShouldBeFalse();
-        Ask(Image(4), s_limited, isSuspect: true).ShouldBeTrue();
-    }
-
-    [Fact]
-    public void Pulls_that_start_together_share_a_probe()
-    {
-        var first = _state.Request(Image(1), isSuspect: false, mayShare: true, out _);
-
-        _state.Request(Image(2), isSuspect: false, mayShare: true, out var isNew).ShouldBeSameAs(first);
-        isNew.ShouldBeFalse();
+        _state.GeneralOutage.IsCompleted.ShouldBeFalse();
     }
 
     [Fact]
@@ -126,7 +76,7 @@ public sealed class UpstreamStateTests
         Ask(Image(2), s_found).ShouldBeTrue();
 
         _state.Status.ShouldBe(new RegistryStatus("registry.test", IsUp: false, since, "RateLimited", "limited"));
-        _state.IsRecentlyUp(out _).ShouldBeFalse();
+        _state.Condition.IsUp.ShouldBeFalse();
         Ask(Image(1), s_found).ShouldBeTrue();
         _state.Status.ShouldBe(new RegistryStatus("registry.test", IsUp: true, since.AddSeconds(2), null, null));
     }
@@ -134,7 +84,7 @@ public sealed class UpstreamStateTests
     [Fact]
     public void A_refusal_limits_a_general_outage_and_a_found_image_ends_it()
     {
-        Ask(Image(1), s_limited);
+        Ask(Image(1), HostAnswer.OfStatus(503, "unavailable"));
         _state.RecordGeneralOutage();
         _state.GeneralOutage.IsCompleted.ShouldBeTrue();
 
@@ -150,26 +100,13 @@ public sealed class UpstreamStateTests
     [Fact]
     public void A_probe_that_times_out_after_the_recovery_starts_no_outage()
     {
-        var lost = new RegistryProbe(Image(1), _state.Now);
+        var lost = new RegistryProbe(new ProbeRequest("registry.test", Image(1)), _state.Now);
         _time.Advance(TimeSpan.FromSeconds(8));
         Ask(Image(1), s_found);
         _time.Advance(TimeSpan.FromSeconds(12));
 
         _state.Record(lost, s_timeout).ShouldBeFalse();
         _state.Outage.ShouldBeNull();
-    }
-
-    /// <summary>A node whose first name server is dead reaches every registry after 5 s.</summary>
-    [Fact]
-    public void A_registry_that_is_known_to_be_slow_gets_more_time()
-    {
-        _state.Silence.ShouldBe(TimeSpan.FromSeconds(3));
-        var slow = new RegistryProbe(Image(1), _state.Now);
-        _time.Advance(TimeSpan.FromSeconds(5));
-
-        _state.Record(slow, s_found);
-
-        _state.Silence.ShouldBe(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -185,20 +122,18 @@ public sealed class UpstreamStateTests
 
     private static RegistryPath Image(int number) => new($"team/app{number}", ContentKind.Manifest, new RegistryReference(null, "1"));
 
+    private RegistryProbe? Request(RegistryPath? path, ProbeReuse reuse, out bool isNew) =>
+        _state.Request(new ProbeRequest("registry.test", path), reuse, out isNew);
+
     /// <summary>Returns true if the request caused a probe, which gets <paramref name="answer"/> at once.</summary>
     private bool Ask(RegistryPath? path, HostAnswer answer, bool isSuspect = false)
     {
-        if (_state.Request(path, isSuspect, mayShare: true, out var isNew) is not { } probe || !isNew)
+        if (Request(path, isSuspect ? ProbeReuse.UnlessContradicted : ProbeReuse.SameRequest, out var isNew) is not { } probe || !isNew)
         {
             return false;
         }
 
         _state.Record(probe, answer);
-        if (!answer.IsOutage)
-        {
-            _state.RecordRegistryAnswer(probe);
-        }
-
         return true;
     }
 }

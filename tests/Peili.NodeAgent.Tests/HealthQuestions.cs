@@ -1,0 +1,16 @@
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Tests;
+
+/// <summary>The question that most tests have for <see cref="RegistryHealth"/>.</summary>
+internal static class HealthQuestions
+{
+    /// <summary>Probes a registry without credentials, and returns true if it answers.</summary>
+    public static async Task<bool> IsUpAsync(
+        this RegistryHealth health, string registry, RegistryPath? path, bool isSuspect, CancellationToken cancellationToken)
+    {
+        var reuse = isSuspect ? ProbeReuse.UnlessContradicted : ProbeReuse.SameRequest;
+        return await health.ProbeAsync(new ProbeRequest(registry, path), reuse, ProbeWait.Full, cancellationToken) is { IsOutage: false };
+    }
+}
