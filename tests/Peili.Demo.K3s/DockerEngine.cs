@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using DotNet.Testcontainers.Configurations;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.Demo.K3s;
@@ -96,14 +97,11 @@ internal sealed class DockerEngine : IAsyncDisposable
         }
 
         var folder = Directory.CreateTempSubdirectory("peili-docker-").FullName;
-        _guard = Process.Start(Tools.Prepare("unshare", ["--mount", "--", "sh", "-c", Guard, "guard", folder, daemon]))!;
-        for (var start = Stopwatch.GetTimestamp(); !await AnswersAsync(Path.Combine(folder, "docker.sock")); await Task.Delay(100))
-        {
-            if (Stopwatch.GetElapsedTime(start) > s_patience)
-            {
-                throw new TimeoutException($"dockerd did not start:\n{string.Join('\n', File.ReadLines(Path.Combine(folder, "log")).TakeLast(20))}");
-            }
-        }
+        _guard = Command.Start("unshare", ["--mount", "--", "sh", "-c", Guard, "guard", folder, daemon]);
+        await new Poll(s_patience, TimeSpan.FromMilliseconds(100)).UntilAsync(
+            () => AnswersAsync(Path.Combine(folder, "docker.sock")),
+            () => $"dockerd starts:\n{string.Join('\n', File.ReadLines(Path.Combine(folder, "log")).TakeLast(20))}",
+            CancellationToken.None);
 
         // Nothing that Testcontainers would have to remove outlives this engine.
         TestcontainersSettings.ResourceReaperEnabled = false;

@@ -186,7 +186,7 @@ internal sealed class K3sCluster : IAsyncDisposable
     {
         _nodes.Add(node);
         await node.StartAsync(cancellationToken);
-        await Poll.UntilAsync(
+        await ClusterState.UntilAsync(
             $"{node.Name} is Ready",
             () => KubectlAsync($"get node {node.Name} -o jsonpath={{.status.conditions[?(@.type==\"Ready\")].status}}", cancellationToken),
             status => status == "True",

@@ -18,7 +18,7 @@ internal sealed record K3sNode(string Name, IContainer Container, string DataDir
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(Poll.Deadline);
+        deadline.CancelAfter(ClusterState.Deadline);
         try
         {
             await Container.StartAsync(deadline.Token);

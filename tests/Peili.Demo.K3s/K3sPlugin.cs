@@ -28,7 +28,7 @@ internal static class K3sPlugin
             printf %s "$0" | kubectl create -f -
             """,
             Manifest(server, command).ToJsonString());
-        await Poll.UntilAsync(
+        await ClusterState.UntilAsync(
             $"kubectl peili {command} has ended",
             () => cluster.KubectlAsync($"get pod -n peili-system {Pod} -o jsonpath={{.status.phase}}", cancellationToken),
             phase => phase is "Succeeded" or "Failed",

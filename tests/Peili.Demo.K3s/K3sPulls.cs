@@ -27,7 +27,7 @@ internal static class K3sPulls
         var pod = $"pull-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
         var overrides = $$$"""{"apiVersion":"v1","spec":{"nodeName":"{{{node.Name}}}","automountServiceAccountToken":false}}""";
         await cluster.KubectlAsync($"run {pod} --image={image} --restart=Never --overrides={overrides}", cancellationToken);
-        var state = await Poll.UntilAsync(
+        var state = await ClusterState.UntilAsync(
             $"{node.Name} has pulled {image}",
             () => cluster.KubectlAsync($"get pod {pod} -o jsonpath={State}", cancellationToken),
             isFinal,

@@ -30,7 +30,7 @@ internal sealed class K3sRegistry
             .WithEnvironment("REGISTRY_HTTP_TLS_CERTIFICATE", "/tls/tls.crt")
             .WithEnvironment("REGISTRY_HTTP_TLS_KEY", "/tls/tls.key")
             .WithVolumeMount(archives, Archives)
-            .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("listening on", wait => wait.WithTimeout(Poll.Deadline)));
+            .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("listening on", wait => wait.WithTimeout(ClusterState.Deadline)));
         Container = (images.IsStandIn ? builder.WithCommand("registry") : builder).Build();
     }
 

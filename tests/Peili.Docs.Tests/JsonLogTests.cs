@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Peili.Docs.Tests.Support;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Docs.Tests;
 
@@ -47,12 +47,7 @@ public sealed class JsonLogTests : IDisposable
     {
         // timeout ends the program if this process is killed.
         string[] command = ["120", Programs.Find(program)!, .. arguments.Split(' '), "--log-format", "json"];
-        using var process = Process.Start(new ProcessStartInfo("timeout", command)
-        {
-            WorkingDirectory = _folder,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        })!;
+        using var process = Command.Start("timeout", command, new() { WorkingDirectory = _folder, InheritsOutput = true });
         try
         {
             var line = (await process.StandardError.ReadLineAsync(TestContext.Current.CancellationToken)).ShouldNotBeNull();

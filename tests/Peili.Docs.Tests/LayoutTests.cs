@@ -30,6 +30,14 @@ public sealed partial class LayoutTests
         .SelectMany(line => line.Split('|')[1].Split(',', StringSplitOptions.TrimEntries))
         .ShouldBe(Directory.GetDirectories(Checkout.PathOf("tests"), "Peili.*").Select(path => Path.GetFileName(path)), ignoreOrder: true);
 
+    [Fact]
+    public void No_project_compiles_a_file_of_another() => File.ReadLines(Checkout.PathOf("Operator.sln"))
+        .SelectMany(line => line.Split('"'))
+        .Where(word => word.EndsWith(".csproj", StringComparison.Ordinal))
+        .Append("Directory.Build.props")
+        .Where(project => File.ReadAllText(Checkout.PathOf(project.Split('\\'))).Contains("<Compile Include", StringComparison.Ordinal))
+        .ShouldBeEmpty();
+
     // Some lines name several, and what is indented is below the last that is not.
     private static HashSet<string> Folders()
     {

@@ -64,13 +64,7 @@ public sealed partial class QuickStartTests
         command.ShouldBe("make demo ARGS=\"--quick --keep\"");
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
         var demo = Checkout.PathOf("artifacts/dotnet/bin/Peili.Demo", configuration, "Peili.Demo");
-        return Process.Start(new ProcessStartInfo(demo, ["agent", "--keep"])
-        {
-            UseShellExecute = false,
-            WorkingDirectory = Checkout.PathOf(),
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        })!;
+        return Command.Start(demo, ["agent", "--keep"], new() { WorkingDirectory = Checkout.PathOf(), InheritsError = true });
     }
 
     private static async Task<string> ReadUntilAsync(Process demo, string end, CancellationToken cancellationToken)

@@ -102,7 +102,7 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         }
 
         // k3s has replaced this file: the embedded registry is no longer in it.
-        await Poll.UntilAsync(
+        await ClusterState.UntilAsync(
             "the agent has added itself again",
             () => ShellAsync(Server, $"cat {Server.HostsFolder}/{K3sCluster.MirroredRegistry}/hosts.toml"),
             text => text.Contains(AgentAddress, StringComparison.Ordinal) && !text.Contains(":6443", StringComparison.Ordinal),
@@ -208,13 +208,13 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         node,
         status => status["conditions"]?.AsArray().Any(one => ((string?)one!["type"], (string?)one["status"]) == ("Ready", "True")) == true);
 
-    private async Task<JsonNode> WaitForStatusAsync(K3sNode node, Func<JsonNode, bool> accept) => JsonNode.Parse(await Poll.UntilAsync(
+    private async Task<JsonNode> WaitForStatusAsync(K3sNode node, Func<JsonNode, bool> accept) => JsonNode.Parse(await ClusterState.UntilAsync(
         $"{node.Name} has the expected status",
         () => KubectlAsync($"get nodemirrorstatus {node.Name} -o jsonpath={{.status}}"),
         text => text.Length > 0 && accept(JsonNode.Parse(text)!),
         Cancellation))!;
 
-    private Task<string> WaitUntilNoPodAsync(string selector) => Poll.UntilAsync(
+    private Task<string> WaitUntilNoPodAsync(string selector) => ClusterState.UntilAsync(
         $"no pod matches {selector}",
         () => KubectlAsync($"get pods -n peili-system -l {selector} -o name"),
         pods => pods == "",

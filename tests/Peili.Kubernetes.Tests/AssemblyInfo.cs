@@ -1,3 +1,3 @@
 using Peili.Kubernetes.Tests.Support;
 
-[assembly: AssemblyFixture(typeof(SharedControlPlane))]
+[assembly: AssemblyFixture(typeof(SharedApiServer))]

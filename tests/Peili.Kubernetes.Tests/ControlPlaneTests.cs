@@ -1,10 +1,10 @@
-using System.Diagnostics;
 using Peili.Kubernetes.Tests.Support;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Kubernetes.Tests;
 
 /// <summary>The server that the other tests rely on, seen by kubectl.</summary>
-public sealed class ControlPlaneTests(SharedControlPlane shared)
+public sealed class ControlPlaneTests(SharedApiServer shared)
 {
     [Fact]
     public async Task Kubectl_gets_on_with_the_control_plane()
@@ -17,15 +17,6 @@ public sealed class ControlPlaneTests(SharedControlPlane shared)
         (await KubectlAsync("--kubeconfig", controlPlane.KubeConfig, "get", "namespaces", "-o", "name")).ShouldContain("namespace/default");
     }
 
-    private static async Task<string> KubectlAsync(params string[] arguments)
-    {
-        using var process = Process.Start(new ProcessStartInfo(
-            "kubectl", arguments)
-        { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var errors = process.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
-        process.ExitCode.ShouldBe(0, await errors);
-        return output;
-    }
+    private static async Task<string> KubectlAsync(params string[] arguments) =>
+        (await Command.RunAsync("kubectl", arguments, "", TestContext.Current.CancellationToken)).OutputOrThrow("kubectl");
 }

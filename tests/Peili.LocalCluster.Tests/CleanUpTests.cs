@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Tests;
 
@@ -60,11 +61,7 @@ public sealed class CleanUpTests : ClusterTest
         cluster.Nodes[0].Containerd.Process.Exited.IsCompleted.ShouldBeFalse();
     }
 
-    private static Process StartOwner()
-    {
-        var start = new ProcessStartInfo(TestProgram, ["own-cluster", TestProgram]) { UseShellExecute = false, RedirectStandardOutput = true };
-        return Process.Start(start) ?? throw new InvalidOperationException($"{TestProgram} did not start");
-    }
+    private static Process StartOwner() => Command.Start(TestProgram, ["own-cluster", TestProgram], new() { InheritsError = true });
 
     private static int KeeperOf(string directory) =>
         int.Parse(Path.GetFileName(Path.GetDirectoryName(ClusterTraces.Of(directory).Single(trace =>

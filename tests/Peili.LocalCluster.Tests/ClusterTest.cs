@@ -1,3 +1,4 @@
+using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 
@@ -25,15 +26,7 @@ public abstract class ClusterTest
     }
 
     /// <summary>Waits for something that happens by itself soon; the bound is for a machine that is very busy.</summary>
-    protected static async Task EventuallyAsync(Func<bool> condition, string what)
-    {
-        var deadline = Environment.TickCount64 + 60_000;
-        while (!condition())
-        {
-            (Environment.TickCount64 < deadline).ShouldBeTrue(what);
-            await Task.Delay(20, Cancellation);
-        }
-    }
+    protected static Task EventuallyAsync(Func<bool> condition, string what) => Eventually.IsTrueAsync(condition, what);
 
     protected static async Task ShouldPullAsync(ClusterNode node, string reference)
     {

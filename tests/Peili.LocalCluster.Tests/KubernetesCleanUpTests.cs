@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Tests;
 
@@ -27,8 +27,7 @@ public sealed class KubernetesCleanUpTests : KubernetesTest
     public async Task A_cluster_whose_owner_is_killed_leaves_nothing()
     {
         Skip(ContainerdRelease.V1_6);
-        using var owner = Process.Start(
-            new ProcessStartInfo(TestProgram, ["own-kubernetes", "1"]) { UseShellExecute = false, RedirectStandardOutput = true })!;
+        using var owner = Command.Start(TestProgram, ["own-kubernetes", "1"], new() { InheritsError = true });
         var directory = (await owner.StandardOutput.ReadLineAsync(Cancellation)).ShouldNotBeNull();
         ClusterTraces.Of(directory).Count.ShouldBeGreaterThan(10);
 

@@ -42,12 +42,10 @@ public abstract class KubernetesTest : ClusterTest
     /// <summary>Waits until kubectl writes this; the bound is for a machine that is very busy.</summary>
     protected static async Task ShouldComeToAsync(KubernetesCluster cluster, string expected, params string[] arguments)
     {
-        var deadline = Environment.TickCount64 + 300_000;
-        string output;
-        while ((output = await KubectlAsync(cluster, arguments)) != expected)
-        {
-            (Environment.TickCount64 < deadline).ShouldBeTrue($"kubectl {string.Join(' ', arguments)}: {output}, not {expected}\n{cluster.ReadLogs()}");
-            await Task.Delay(500, Cancellation);
-        }
+        var output = "";
+        await new Poll(TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500)).UntilAsync(
+            async () => (output = await KubectlAsync(cluster, arguments)) == expected,
+            () => $"kubectl {string.Join(' ', arguments)}: {output}, not {expected}\n{cluster.ReadLogs()}",
+            Cancellation);
     }
 }

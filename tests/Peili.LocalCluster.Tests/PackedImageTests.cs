@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Tests;
 
@@ -49,18 +49,13 @@ public sealed class PackedImageTests : ClusterTest
     {
         var program = new FileInfo(Checkout.PathOf("artifacts", "bin", "peili-agent"));
         Assert.SkipUnless(program is { Exists: true, LinkTarget: null }, $"{program.FullName} is no native program (make programs)");
-        using var packing = Process.Start(new ProcessStartInfo(Checkout.PathOf("scripts", "build-images"), [directory])
+        var options = new CommandOptions
         {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["LAYER_CACHE"] = layerCache, ["REPOSITORY_URL"] = "https://git.example/team/peili" },
-        })!;
-        var output = packing.StandardOutput.ReadToEndAsync(Cancellation);
-        var error = await packing.StandardError.ReadToEndAsync(Cancellation);
-        await packing.WaitForExitAsync(Cancellation);
-        Assert.SkipWhen(packing.ExitCode == Unavailable, error.Trim());
-        packing.ExitCode.ShouldBe(0, $"{await output}{error}");
+            Environment = [new("LAYER_CACHE", layerCache), new("REPOSITORY_URL", "https://git.example/team/peili")],
+        };
+        var packing = await Command.RunAsync(Checkout.PathOf("scripts", "build-images"), [directory], "", options, Cancellation);
+        Assert.SkipWhen(packing.ExitCode == Unavailable, packing.Error.Trim());
+        packing.ExitCode.ShouldBe(0, packing.Output + packing.Error);
         return Path.Combine(directory, "peili-agent.tar");
     }
 

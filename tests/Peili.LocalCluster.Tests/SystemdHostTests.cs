@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Systemd;
 
 namespace Peili.LocalCluster.Tests;
@@ -27,8 +27,7 @@ public sealed class SystemdHostTests : ClusterTest
     public async Task A_host_whose_owner_is_killed_leaves_nothing()
     {
         Assert.SkipWhen(SystemdHost.WhyNot() is not null, SystemdHost.WhyNot() ?? "");
-        using var owner = Process.Start(
-            new ProcessStartInfo(TestProgram, ["own-systemd-host"]) { UseShellExecute = false, RedirectStandardOutput = true })!;
+        using var owner = Command.Start(TestProgram, ["own-systemd-host"], new() { InheritsError = true });
         var root = (await owner.StandardOutput.ReadLineAsync(Cancellation)).ShouldNotBeNull();
         GroupsOf(root).ShouldNotBeEmpty();
 

@@ -49,8 +49,7 @@ internal sealed class ClusterSwitch : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The kernel refused; the message has what it said.</exception>
     internal static async Task<ClusterSwitch> StartAsync(ClusterDirectory directory, CancellationToken cancellationToken)
     {
-        var start = Tools.Prepare("sh", ["-c", Keeper, "peili-keeper", directory.Path]);
-        var keeper = Process.Start(start) ?? throw new InvalidOperationException("the keeper did not start");
+        var keeper = Command.Start("sh", ["-c", Keeper, "peili-keeper", directory.Path]);
         var answer = await keeper.StandardOutput.ReadLineAsync(cancellationToken).AsTask().WaitAsync(Patience, cancellationToken);
         if (answer != "up"
             || ProcessTree.FirstChildOf(keeper.Id) is not { } unshare

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster;
@@ -56,11 +55,8 @@ internal static class Prerequisites
 
     private static string? Try(string script, string argument)
     {
-        var start = Tools.Prepare(
+        var trial = Command.Run(
             "unshare", ["--fork", "--pid", "--mount", "--mount-proc", "--net", "--", "sh", "-c", script, "trial", argument]);
-        using var process = Process.Start(start) ?? throw new InvalidOperationException("unshare did not start");
-        var error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : $"no namespaces or mounts here: {error.ReplaceLineEndings(" ").Trim()}";
+        return trial.ExitCode == 0 ? null : $"no namespaces or mounts here: {trial.Error.ReplaceLineEndings(" ").Trim()}";
     }
 }

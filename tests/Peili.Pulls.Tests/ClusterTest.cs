@@ -81,21 +81,9 @@ public abstract class ClusterTest(MirroredCluster nodes)
 
     /// <param name="condition">What will be true.</param>
     /// <param name="seen">What is seen instead, where the agents' logs do not say it.</param>
-    protected async Task EventuallyAsync(Func<Task<bool>> condition, Func<string?>? seen = null)
-    {
-        var start = Environment.TickCount64;
-        while (!await condition())
-        {
-            var waited = (int)(Environment.TickCount64 - start);
-            if (waited > Patience.TotalMilliseconds)
-            {
-                Assert.Fail($"not within {Patience}: {seen?.Invoke()}\n{nodes.ReadAgentLogs()}");
-            }
-
-            // Pauses grow with the wait: each look takes the processor from what is waited for.
-            await Task.Delay(Math.Clamp(waited / 10, 50, 500), Cancelled);
-        }
-    }
+    protected Task EventuallyAsync(Func<Task<bool>> condition, Func<string?>? seen = null) =>
+        new Poll(Patience, TimeSpan.FromMilliseconds(500))
+            .UntilAsync(condition, () => $"{seen?.Invoke()}\n{nodes.ReadAgentLogs()}", Cancelled);
 
     /// <summary>What an administrator writes into a node's certs.d, with the agent in front a moment later.</summary>
     protected async Task WriteHostsAsync(ClusterNode node, string registry, string hosts)

@@ -85,13 +85,6 @@ public sealed class KubeletTests
     private static async Task<string> KubectlAsync(KubernetesCluster cluster, params string[] arguments) =>
         (await cluster.KubectlAsync(arguments, Cancelled)).OutputOrThrow($"kubectl {string.Join(' ', arguments)}");
 
-    private static async Task EventuallyAsync(Func<Task<bool>> condition, Func<string> describe)
-    {
-        var deadline = Environment.TickCount64 + (long)s_patience.TotalMilliseconds;
-        while (!await condition())
-        {
-            (Environment.TickCount64 < deadline).ShouldBeTrue($"not within {s_patience}\n{describe()}");
-            await Task.Delay(500, Cancelled);
-        }
-    }
+    private static Task EventuallyAsync(Func<Task<bool>> condition, Func<string> describe) =>
+        new Poll(s_patience, TimeSpan.FromMilliseconds(500)).UntilAsync(condition, describe, Cancelled);
 }

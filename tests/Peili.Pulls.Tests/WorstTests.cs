@@ -1,6 +1,6 @@
-using Peili.Bench.Worst;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Worst;
 
 namespace Peili.Pulls.Tests;
 

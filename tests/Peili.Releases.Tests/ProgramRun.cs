@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Releases.Tests;
 
@@ -23,19 +24,7 @@ internal sealed class ProgramRun : IAsyncDisposable
     public static ProgramRun Start(string program, IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null)
     {
         var folder = Recording.Release is null ? Checkout.Programs : Environment.GetEnvironmentVariable("PEILI_RELEASE").ShouldNotBeNull();
-        var start = new ProcessStartInfo(Path.Combine(folder, program), arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var (name, value) in environment ?? [])
-        {
-            start.Environment[name] = value;
-        }
-
-        return new ProgramRun(Process.Start(start)!);
+        return new ProgramRun(Command.Start(Path.Combine(folder, program), arguments, new() { Environment = environment }));
     }
 
     /// <summary>Runs it to its end.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.LocalCluster;
@@ -85,8 +84,7 @@ internal sealed class ContainerdHost : IAsyncDisposable
         var program = Path.Combine(Checkout.Programs, "peili-agent");
         var agent = Directory.EnumerateDirectories("/proc").Where(process => char.IsAsciiDigit(Path.GetFileName(process)[0])).Single(process =>
             CommandLine(process) is [var first, .. var arguments] && first == program && arguments.Contains(_host.Root, StringComparer.Ordinal));
-        using var kill = Process.Start("kill", ["-TERM", Path.GetFileName(agent)]);
-        await kill.WaitForExitAsync(Cancellation);
+        var kill = await Command.RunAsync("kill", ["-TERM", Path.GetFileName(agent)], "", Cancellation);
         kill.ExitCode.ShouldBe(0);
     }
 
@@ -102,7 +100,7 @@ internal sealed class ContainerdHost : IAsyncDisposable
     /// <summary>Whether containerd asks the mirror of <c>_default</c> when it is made to pull a name that does not exist.</summary>
     public async Task<bool> AsksMirrorAsync()
     {
-        await using var mirror = new RecordingMirror();
+        await using var mirror = new EmptyMirror();
         Directory.CreateDirectory(At($"{HostsDirectory}/_default"));
         await File.WriteAllTextAsync(
             At($"{HostsDirectory}/_default/hosts.toml"), $"[host.\"{mirror.Address}\"]\ncapabilities = [\"pull\", \"resolve\"]\n", Cancellation);
@@ -126,19 +124,10 @@ internal sealed class ContainerdHost : IAsyncDisposable
         }
     }
 
-    private async Task WaitForSocketAsync()
-    {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        while (!await AnswersAsync())
-        {
-            if (Environment.TickCount64 > deadline)
-            {
-                throw new InvalidOperationException($"containerd does not come up: {(File.Exists(At("/var/log/containerd.log")) ? Read("/var/log/containerd.log") : "no log")}");
-            }
-
-            await Task.Delay(50, Cancellation);
-        }
-    }
+    private Task WaitForSocketAsync() => new Poll(Patience, TimeSpan.FromMilliseconds(50)).UntilAsync(
+        AnswersAsync,
+        () => $"containerd comes up: {(File.Exists(At("/var/log/containerd.log")) ? Read("/var/log/containerd.log") : "no log")}",
+        Cancellation);
 
     private async Task<bool> AnswersAsync()
     {

@@ -6,7 +6,7 @@ using Grpc.Net.Client;
 namespace Peili.Containerd.Calls;
 
 /// <summary>gRPC over a unix socket. The connection is made by the first call that needs it, and again after it broke.</summary>
-internal sealed class SocketChannel : IDisposable
+public sealed class SocketChannel : IDisposable
 {
     private const int MaxReceiveMessageSize = 16 * 1024 * 1024;
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(5);

@@ -130,10 +130,8 @@ internal sealed class HerdCluster : IAsyncDisposable
 
     private static async Task<TimeSpan> WaitCommittedAsync(PushedImage image, IReadOnlyList<ClusterNode> nodes, long start, CancellationToken cancellationToken)
     {
-        while (!nodes.All(node => image.Image.Blobs.All(node.Containerd.Content.Has)) && Stopwatch.GetElapsedTime(start) < PullPatience)
-        {
-            await Task.Delay(LookEvery, cancellationToken);
-        }
+        await new Poll(PullPatience - Stopwatch.GetElapsedTime(start), LookEvery).TryUntilAsync(
+            () => Task.FromResult(nodes.All(node => image.Image.Blobs.All(node.Containerd.Content.Has))), cancellationToken);
 
         return Stopwatch.GetElapsedTime(start);
     }

@@ -174,15 +174,8 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         bool HasBegun(ClusterNode node) => node.Containerd.Content.ReadIngests().Count > 0 || image.Image.Layers.Any(node.Containerd.Content.Has);
         bool IsComing(BlobDescriptor layer) => nodes.Any(node => node.Containerd.Content.Has(layer)
             || node.Containerd.Content.ReadIngests().Any(ingest => ingest.Written > 0 && ingest.Reference.Contains(layer.Hex, StringComparison.Ordinal)));
-        for (var start = Stopwatch.GetTimestamp();
-            !(nodes.Any(IsHalf) && nodes.All(HasBegun) && image.Image.Layers.All(IsComing));
-            await Task.Delay(LookEvery, cancellationToken))
-        {
-            if (Stopwatch.GetElapsedTime(start) > Patience)
-            {
-                throw new TimeoutException("no layer came");
-            }
-        }
+        await new Poll(Patience, LookEvery).UntilAsync(
+            () => nodes.Any(IsHalf) && nodes.All(HasBegun) && image.Image.Layers.All(IsComing), () => "no layer came", cancellationToken);
     }
 
     /// <summary>What was broken.</summary>

@@ -34,6 +34,7 @@ internal sealed class LargeCluster : IAsyncDisposable
     private static readonly ResourceKind<ApiObject> s_statuses =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.NodeMirrorStatus.Plural, CrdKinds.NodeMirrorStatus.Kind, isNamespaced: false);
 
+    private static readonly TimeSpan s_timeout = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(50);
 
@@ -136,10 +137,11 @@ internal sealed class LargeCluster : IAsyncDisposable
     /// <summary>Waits until the RegistryMirror says that so many nodes are ready.</summary>
     public async Task WaitReadyAsync(int nodes, CancellationToken cancellationToken)
     {
-        while ((await _client.GetAsync(CrdKinds.RegistryMirror, new NamespacedName(null, NodeObjects.Mirror), cancellationToken))?.Status?.Nodes?.Ready != nodes)
-        {
-            await Task.Delay(s_period, cancellationToken);
-        }
+        var mirror = new NamespacedName(null, NodeObjects.Mirror);
+        await new Poll(s_timeout, s_period).UntilAsync(
+            async () => (await _client.GetAsync(CrdKinds.RegistryMirror, mirror, cancellationToken))?.Status?.Nodes?.Ready == nodes,
+            () => $"{nodes} nodes are ready",
+            cancellationToken);
     }
 
     /// <summary>Changes how much agents log, and tells how long it takes until their DaemonSet and the conditions say so.</summary>
@@ -213,11 +215,7 @@ internal sealed class LargeCluster : IAsyncDisposable
 
     private static async Task<TimeSpan> UntilAsync(long start, Func<Task<bool>> condition, CancellationToken cancellationToken)
     {
-        while (!await condition())
-        {
-            await Task.Delay(s_look, cancellationToken);
-        }
-
+        await new Poll(s_timeout, s_look).UntilAsync(condition, () => "the operator reacts", cancellationToken);
         return Stopwatch.GetElapsedTime(start);
     }
 

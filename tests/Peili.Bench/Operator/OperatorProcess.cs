@@ -57,13 +57,8 @@ internal sealed class OperatorProcess : IAsyncDisposable
         }
 
         string[] arguments = ["run", $"--kubeconfig={kubeConfig}", "--agent-image=peili.dev/peili-agent:bench", $"--probe-address=127.0.0.1:{FreePort()}", $"--page-address=127.0.0.1:{FreePort()}"];
-        return new OperatorProcess(Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment = { ["MALLOC_ARENA_MAX"] = "1" }, // as in config/manager
-        })!);
+        var options = new CommandOptions { Environment = [new("MALLOC_ARENA_MAX", "1")] }; // as in config/manager
+        return new OperatorProcess(Command.Start(program, arguments, options));
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Peili.LocalCluster;
@@ -144,16 +143,8 @@ internal sealed class RolloutCluster(KubernetesCluster cluster, CancellationToke
     }
 
     /// <exception cref="TimeoutException">The condition did not become true.</exception>
-    public async Task WaitAsync(Func<Task<bool>> condition, string what)
-    {
-        for (var start = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(250, cancellationToken))
-        {
-            if (Stopwatch.GetElapsedTime(start) > s_patience)
-            {
-                throw new TimeoutException($"not within {s_patience}: {what}");
-            }
-        }
-    }
+    public Task WaitAsync(Func<Task<bool>> condition, string what) =>
+        new Poll(s_patience, TimeSpan.FromMilliseconds(250)).UntilAsync(condition, () => what, cancellationToken);
 
     private async Task<double> ReadStartAsync(string pod)
     {

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 
@@ -39,23 +39,15 @@ internal sealed class Nginx : IAsyncDisposable
 
     private static async Task WaitForListenerAsync(Machine machine, MachineProcess process, CancellationToken cancellationToken)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        while (true)
-        {
-            try
+        await new Poll(Patience, TimeSpan.FromMilliseconds(10)).UntilReadyAsync(
+            async () =>
             {
                 using var connection = await machine.ConnectAsync(Address, cancellationToken);
-                return;
-            }
-            catch (SocketException) when (!process.Exited.IsCompleted && Environment.TickCount64 < deadline)
-            {
-                await Task.Delay(10, cancellationToken);
-            }
-            catch (SocketException exception)
-            {
-                throw new InvalidOperationException($"nginx does not answer: {process.Error}", exception);
-            }
-        }
+                return true;
+            },
+            () => process.Exited.IsCompleted,
+            () => $"nginx does not answer: {process.Error}",
+            cancellationToken);
     }
 
     private static string Configuration(string directory, string root) =>

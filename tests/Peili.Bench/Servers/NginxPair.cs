@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
@@ -129,22 +128,14 @@ internal sealed class NginxPair : IAsyncDisposable
 
     private static async Task WaitForListenerAsync(Machine machine, IPEndPoint address, MachineProcess process, CancellationToken cancellationToken)
     {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        while (true)
-        {
-            try
+        await new Poll(Patience, TimeSpan.FromMilliseconds(10)).UntilReadyAsync(
+            async () =>
             {
                 using var connection = await machine.ConnectAsync(address, cancellationToken);
-                return;
-            }
-            catch (SocketException) when (!process.Exited.IsCompleted && Environment.TickCount64 < deadline)
-            {
-                await Task.Delay(10, cancellationToken);
-            }
-            catch (SocketException exception)
-            {
-                throw new InvalidOperationException($"nginx does not answer: {process.Error}", exception);
-            }
-        }
+                return true;
+            },
+            () => process.Exited.IsCompleted,
+            () => $"nginx does not answer: {process.Error}",
+            cancellationToken);
     }
 }

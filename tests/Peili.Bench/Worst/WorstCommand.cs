@@ -3,6 +3,7 @@ using System.Text.Json;
 using Peili.Bench.Results;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Worst;
 using Peili.Reporting;
 using Spectre.Console;
 

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Containerd.Tests.Hosts;
 
@@ -25,10 +25,8 @@ internal sealed partial record AskedHosts(IReadOnlyList<string> Requests, string
     {
         ContainerdProcess.SkipUnlessAvailable(release);
         string[] arguments = ["--net", ContainerdProcess.FindProgram("ctr", release)!, "--debug", "content", "fetch-object", "--hosts-dir", hostsDirectory, image];
-        using var process = Process.Start(new ProcessStartInfo("unshare", arguments) { UseShellExecute = false, RedirectStandardError = true, RedirectStandardOutput = true })!;
-        var output = process.StandardOutput.ReadToEndAsync();
-        var log = await process.StandardError.ReadToEndAsync() + await output;
-        await process.WaitForExitAsync();
+        var result = await Command.RunAsync("unshare", arguments, "", TestContext.Current.CancellationToken);
+        var log = result.Error + result.Output;
         return new AskedHosts([.. Request().Matches(log).Select(Describe)], log);
     }
 

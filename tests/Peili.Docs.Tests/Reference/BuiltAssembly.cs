@@ -6,7 +6,6 @@ using Peili.LocalCluster;
 namespace Peili.Docs.Tests.Reference;
 
 /// <summary>An assembly of the last build, with the comments that the compiler has collected beside it.</summary>
-/// <remarks>The programs cannot be referenced together, because they compile some of the same files.</remarks>
 internal sealed partial class BuiltAssembly
 {
     private readonly Assembly _assembly;

@@ -8,12 +8,13 @@ internal static class ReasonsPage
     {
         var agent = BuiltAssembly.Of("Peili.NodeAgent", "peili-agent");
         var controller = BuiltAssembly.Of("Peili.Operator", "peili-operator");
+        var reports = BuiltAssembly.Of("Peili.Reports", "Peili.Reports");
         var flavors = BuiltAssembly.Of("Peili.Flavors", "Peili.Flavors");
         var hostsStates = agent.ReadNames("Peili.NodeAgent.NodeSetup.HostsStep").Where(step => step.Name != "Mirrored")
             .Select(step => step with { Name = $"Hosts{step.Name}", Meaning = $"`Ready` is false. {step.Meaning}" });
         var outages = agent.ReadNames("Peili.NodeAgent.Upstream.HostOutcome")
             .Where(outcome => outcome.Name is not ("Found" or "Refused" or "Missing"));
-        var obstacles = agent.ReadNames("Peili.NodeAgent.Operations.Copies.PullObstacle").Where(obstacle => obstacle.Name != "None");
+        var obstacles = reports.ReadNames("Peili.NodeAgent.Operations.Copies.PullObstacle").Where(obstacle => obstacle.Name != "None");
 
         return $"""
             <!-- Generated from comments in the code by `make docs`; do not edit. -->

@@ -20,7 +20,7 @@ internal static class Plugin
 
     /// <summary>Starts it; the caller ends it.</summary>
     public static Process Start(string kubeConfig, params IEnumerable<string> arguments) =>
-        Process.Start(new ProcessStartInfo("env", [.. Variables(kubeConfig, null), s_kubectl, .. arguments]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        Command.Start("env", [.. Variables(kubeConfig, null), s_kubectl, .. arguments]);
 
     private static IEnumerable<string> Variables(string kubeConfig, string? firstOnPath) =>
         [$"KUBECONFIG={kubeConfig}", $"PATH={(firstOnPath is null ? "" : firstOnPath + ":")}{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}"];

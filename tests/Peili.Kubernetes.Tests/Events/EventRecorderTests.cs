@@ -8,7 +8,7 @@ using Peili.Kubernetes.Tests.Support;
 namespace Peili.Kubernetes.Tests.Events;
 
 /// <summary>Events on a real API server.</summary>
-public sealed class EventRecorderTests(SharedControlPlane shared) : ServerTest(shared)
+public sealed class EventRecorderTests(SharedApiServer shared) : ServerTest(shared)
 {
     [Fact]
     public async Task An_event_is_written_and_one_seen_again_is_counted()

@@ -5,7 +5,7 @@ using Peili.Kubernetes.Tests.Support;
 namespace Peili.Kubernetes.Tests.LeaderElection;
 
 /// <summary>Leader election on a real API server.</summary>
-public sealed class ServerLeaseTests(SharedControlPlane shared) : ServerTest(shared)
+public sealed class ServerLeaseTests(SharedApiServer shared) : ServerTest(shared)
 {
     [Fact]
     public async Task One_leads_at_a_time_and_gives_up_at_its_end()

@@ -9,7 +9,7 @@ using Peili.Kubernetes.Tests.Support;
 namespace Peili.Kubernetes.Tests.Rest;
 
 /// <summary>Objects on a real API server.</summary>
-public sealed class ServerObjectTests(SharedControlPlane shared) : ServerTest(shared)
+public sealed class ServerObjectTests(SharedApiServer shared) : ServerTest(shared)
 {
     [Fact]
     public async Task An_object_is_created_read_replaced_and_deleted()

@@ -6,7 +6,7 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Kubernetes.Tests.Support;
 
 /// <summary>Tests against the real API server, each in a namespace of its own.</summary>
-public abstract class ServerTest(SharedControlPlane shared) : IAsyncLifetime
+public abstract class ServerTest(SharedApiServer shared) : IAsyncLifetime
 {
     private static readonly ResourceKind<ApiObject> s_namespaces =
         ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false);

@@ -7,7 +7,7 @@ using Peili.Kubernetes.Watching;
 namespace Peili.Kubernetes.Tests.Watching;
 
 /// <summary>An informer on a real API server.</summary>
-public sealed class ServerWatchTests(SharedControlPlane shared) : ServerTest(shared)
+public sealed class ServerWatchTests(SharedApiServer shared) : ServerTest(shared)
 {
     [Fact]
     public async Task An_informer_follows_a_real_server_over_short_watches()

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using Peili.LocalCluster.Processes;
 
@@ -111,8 +110,7 @@ public sealed record ContainerdInstallation(string Program, string Ctr)
     // "containerd github.com/containerd/containerd 1.6.20~ds1 1.6.20~ds1-1+deb12u1"
     private static string ReadVersion(string program)
     {
-        using var process = Process.Start(Tools.Prepare(program, ["--version"]))!;
-        process.StandardInput.Close();
-        return process.StandardOutput.ReadToEnd().Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, var version, ..] ? version.Trim() : "of no version";
+        var output = Command.Run(program, ["--version"]).Output;
+        return output.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, var version, ..] ? version.Trim() : "of no version";
     }
 }

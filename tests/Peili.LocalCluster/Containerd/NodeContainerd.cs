@@ -115,16 +115,11 @@ public sealed class NodeContainerd : IAsyncDisposable
             ["--config", Paths.Configuration],
             new Dictionary<string, string>(_settings.Environment, StringComparer.Ordinal) { ["PATH"] = _settings.Environment.GetValueOrDefault("PATH", _installation.SearchPath) },
             cancellationToken: cancellationToken);
-        var deadline = Environment.TickCount64 + (long)StartPatience.TotalMilliseconds;
-        while (!await answers(cancellationToken))
-        {
-            if (_process.Exited.IsCompleted || Environment.TickCount64 > deadline)
-            {
-                throw new InvalidOperationException($"containerd {Version} on {_machine.Name} does not answer:\n{_process.Error}");
-            }
-
-            await Task.Delay(20, cancellationToken);
-        }
+        await new Poll(StartPatience, TimeSpan.FromMilliseconds(20)).UntilReadyAsync(
+            () => answers(cancellationToken),
+            () => _process.Exited.IsCompleted,
+            () => $"containerd {Version} on {_machine.Name} does not answer:\n{_process.Error}",
+            cancellationToken);
     }
 
     /// <summary>Ends the daemon: by SIGTERM in order, by SIGKILL as a crash would.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Kubernetes;
 
@@ -127,24 +128,15 @@ public sealed class ControlPlane : IAsyncDisposable
         var etcd = $"http://127.0.0.1:{FreePort()}";
         Server = new Uri($"https://127.0.0.1:{FreePort()}");
         _files.WriteKubeConfig(Server);
-        var start = new ProcessStartInfo(
+        var etcdVariables = ControlPlaneFlags.Etcd(_directory, etcd, $"http://127.0.0.1:{FreePort()}");
+        _guard = Command.Start(
             "/bin/sh",
             [
                 "-c", Guard, "guard", _directory, Find("kube-apiserver"), Find("etcd"),
                 .. ControlPlaneFlags.ApiServer(_files, etcd, IPAddress.Loopback, Server.Port),
                 "--disable-admission-plugins=ServiceAccount", // there is nobody to make service accounts
-            ])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        foreach (var (name, value) in ControlPlaneFlags.Etcd(_directory, etcd, $"http://127.0.0.1:{FreePort()}"))
-        {
-            start.Environment[name] = value;
-        }
-
-        _guard = Process.Start(start)!;
+            ],
+            new() { Environment = etcdVariables, InheritsError = true });
     }
 
     private async Task WaitUntilReadyAsync(CancellationToken cancellationToken)

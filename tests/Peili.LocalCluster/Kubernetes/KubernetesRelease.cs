@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Peili.LocalCluster.Processes;
@@ -40,9 +39,7 @@ public readonly partial record struct KubernetesRelease(int Minor)
     /// <exception cref="InvalidOperationException">It is none of Kubernetes'.</exception>
     public static KubernetesRelease Of(string program) => s_known.GetOrAdd(program, static program =>
     {
-        using var process = Process.Start(Tools.Prepare(program, ["--version"]))!;
-        process.StandardInput.Close();
-        var output = process.StandardOutput.ReadToEnd();
+        var output = Command.Run(program, ["--version"]).Output;
         return TryParse(output) ?? throw new InvalidOperationException($"{program} --version is no release of Kubernetes: {output.Trim()}");
     });
 

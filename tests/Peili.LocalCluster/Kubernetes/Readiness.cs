@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 
 namespace Peili.LocalCluster.Kubernetes;
@@ -6,8 +5,7 @@ namespace Peili.LocalCluster.Kubernetes;
 /// <summary>Waits for a program of Kubernetes that was just started.</summary>
 internal static class Readiness
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
+    private static readonly Poll s_poll = new(TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(200));
 
     /// <summary>Repeats a check until it succeeds. A request that fails or times out counts as "not yet".</summary>
     /// <param name="isReady">The check. Its requests need a timeout of their own.</param>
@@ -15,33 +13,12 @@ internal static class Readiness
     /// <param name="describeFailure">Returns the message of the exception.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="InvalidOperationException">The program has ended, or five minutes have passed.</exception>
-    internal static async Task WaitAsync(
+    internal static Task WaitAsync(
         Func<CancellationToken, Task<bool>> isReady,
         Func<bool> hasExited,
         Func<string> describeFailure,
-        CancellationToken cancellationToken)
-    {
-        for (var start = Stopwatch.GetTimestamp(); ; await Task.Delay(s_pause, cancellationToken))
-        {
-            Exception? failure = null;
-            try
-            {
-                if (await isReady(cancellationToken))
-                {
-                    return;
-                }
-            }
-            catch (Exception exception) when (exception is HttpRequestException or { InnerException: TimeoutException })
-            {
-                failure = exception;
-            }
-
-            if (Stopwatch.GetElapsedTime(start) > s_timeout || hasExited())
-            {
-                throw new InvalidOperationException(describeFailure(), failure);
-            }
-        }
-    }
+        CancellationToken cancellationToken) =>
+        s_poll.UntilReadyAsync(() => isReady(cancellationToken), hasExited, describeFailure, cancellationToken);
 
     /// <summary>Waits until an API server, the base address of <paramref name="client"/>, is ready.</summary>
     /// <exception cref="InvalidOperationException">The server has ended, or five minutes have passed.</exception>

@@ -58,15 +58,11 @@ public sealed class Machine : IAsyncDisposable
         CancellationToken cancellationToken = default)
     {
         // nsenter would stop itself when its child is stopped, and then never see it end; unshare only waits.
-        var start = Tools.Prepare(
+        var wrapper = Command.Start(
             "nsenter",
-            [.. EnterArguments, "--pid", "--no-fork", "--", Tools.Find("unshare"), "--fork", "--kill-child", "--", program, .. arguments]);
-        foreach (var (name, value) in environment ?? new Dictionary<string, string>())
-        {
-            start.Environment[name] = value;
-        }
-
-        return MachineProcess.StartAsync(start, onOutput, cancellationToken);
+            [.. EnterArguments, "--pid", "--no-fork", "--", Tools.Find("unshare"), "--fork", "--kill-child", "--", program, .. arguments],
+            new() { Environment = environment });
+        return MachineProcess.AttachAsync(wrapper, onOutput, cancellationToken);
     }
 
     /// <summary>Runs a program here to its end.</summary>
@@ -181,14 +177,13 @@ public sealed class Machine : IAsyncDisposable
     internal static async Task<Machine> StartAsync(
         string name, int number, HostTable hosts, ClusterSwitch cables, CancellationToken cancellationToken)
     {
-        var start = Tools.Prepare(
+        var init = Command.Start(
             "nsenter",
             [
                 $"--target={cables.InitProcessId}", "--net", "--pid", "--",
                 "unshare", "--fork", "--kill-child", "--pid", "--mount", "--mount-proc", "--net", "--",
                 "sh", "-c", Boot, "peili-machine", hosts.File,
             ]);
-        var init = Process.Start(start) ?? throw new InvalidOperationException("nsenter did not start");
         var answer = await init.StandardOutput.ReadLineAsync(cancellationToken).AsTask().WaitAsync(Patience, cancellationToken);
         if (answer != "up"
             || ProcessTree.FirstChildOf(init.Id) is not { } unshare

@@ -15,8 +15,8 @@ public sealed class MachineProcess : IAsyncDisposable
     private MachineProcess(Process wrapper, Action<string>? onOutput)
     {
         _wrapper = wrapper;
-        wrapper.EnableRaisingEvents = true;
         wrapper.Exited += (_, _) => _exited.TrySetResult(wrapper.ExitCode);
+        wrapper.EnableRaisingEvents = true; // raises the event also if the wrapper has exited already
         wrapper.OutputDataReceived += (_, line) => Take(line.Data, Output, onOutput, _outputEnded);
         wrapper.ErrorDataReceived += (_, line) => Take(line.Data, Error, null, _errorEnded);
     }
@@ -88,17 +88,10 @@ public sealed class MachineProcess : IAsyncDisposable
         _wrapper.Dispose();
     }
 
-    /// <summary>Starts the program through <paramref name="start"/>, a command whose only child is the program itself.</summary>
-    internal static async Task<MachineProcess> StartAsync(
-        ProcessStartInfo start, Action<string>? onOutput, CancellationToken cancellationToken)
+    /// <summary>Takes over a command that was just started, and whose only child is the program itself.</summary>
+    internal static async Task<MachineProcess> AttachAsync(Process wrapper, Action<string>? onOutput, CancellationToken cancellationToken)
     {
-        var wrapper = new Process { StartInfo = start };
         var process = new MachineProcess(wrapper, onOutput);
-        if (!wrapper.Start())
-        {
-            throw new InvalidOperationException($"{start.FileName} did not start");
-        }
-
         wrapper.StandardInput.Close();
         wrapper.BeginOutputReadLine();
         wrapper.BeginErrorReadLine();

@@ -123,18 +123,13 @@ public sealed class SystemdHost : IAsyncDisposable
     /// <summary>Boots: starts systemd, and with it what <c>boot.target</c> wants. Ends when systemd's own socket takes connections, and the system bus' is there.</summary>
     public async Task BootAsync(CancellationToken cancellationToken)
     {
-        var start = Tools.Prepare("sh", ["-c", Keeper, "peili-keeper", Root, $"{SystemdPrerequisites.OwnGroup()}/peili-{_directory.Id}", Boot]);
-        _keeper = Process.Start(start) ?? throw new InvalidOperationException("the keeper did not start");
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        while (!Accepts(PrivateSocket) || (_hasBus && !File.Exists(BusSocket)))
-        {
-            if (_keeper.HasExited || Environment.TickCount64 > deadline)
-            {
-                throw new InvalidOperationException($"systemd does not come up: {ReadLog()}");
-            }
-
-            await Task.Delay(20, cancellationToken);
-        }
+        var keeper = Command.Start("sh", ["-c", Keeper, "peili-keeper", Root, $"{SystemdPrerequisites.OwnGroup()}/peili-{_directory.Id}", Boot]);
+        _keeper = keeper;
+        await new Poll(Patience, TimeSpan.FromMilliseconds(20)).UntilReadyAsync(
+            () => Task.FromResult(Accepts(PrivateSocket) && (!_hasBus || File.Exists(BusSocket))),
+            () => keeper.HasExited,
+            () => $"systemd does not come up: {ReadLog()}",
+            cancellationToken);
     }
 
     /// <summary>Kills everything on the host, and removes it.</summary>

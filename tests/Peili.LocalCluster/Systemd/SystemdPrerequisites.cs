@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Systemd;
@@ -37,9 +36,7 @@ internal static class SystemdPrerequisites
 
     private static string? Try(string group)
     {
-        using var process = Process.Start(Tools.Prepare("sh", ["-c", Trial, "trial", group])) ?? throw new InvalidOperationException("sh did not start");
-        var error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : $"no cgroups for a systemd here: {error.ReplaceLineEndings(" ").Trim()}";
+        var trial = Command.Run("sh", ["-c", Trial, "trial", group]);
+        return trial.ExitCode == 0 ? null : $"no cgroups for a systemd here: {trial.Error.ReplaceLineEndings(" ").Trim()}";
     }
 }

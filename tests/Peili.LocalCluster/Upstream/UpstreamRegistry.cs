@@ -158,23 +158,15 @@ public sealed class UpstreamRegistry : IAsyncDisposable
 
     private async Task WaitForAnswerAsync(string url, MachineProcess process, CancellationToken cancellationToken)
     {
-        var deadline = Environment.TickCount64 + 30_000;
-        while (true)
-        {
-            try
+        await new Poll(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10)).UntilReadyAsync(
+            async () =>
             {
                 using var answer = await _client.GetAsync(new Uri(url), cancellationToken);
-                return;
-            }
-            catch (HttpRequestException) when (!process.Exited.IsCompleted && Environment.TickCount64 < deadline)
-            {
-                await Task.Delay(10, cancellationToken);
-            }
-            catch (HttpRequestException exception)
-            {
-                throw new InvalidOperationException($"the upstream registry does not answer: {process.Error}", exception);
-            }
-        }
+                return true;
+            },
+            () => process.Exited.IsCompleted,
+            () => $"the upstream registry does not answer: {process.Error}",
+            cancellationToken);
     }
 
     private static string RegistryConfiguration(string directory) =>

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Commands;
@@ -65,14 +65,12 @@ public sealed class CompletionTests
     public async Task Fish_completes_too(string line, string completed)
     {
         Assert.SkipUnless(File.Exists("/usr/bin/fish"), "fish is not installed (scripts/install-packages)");
-        var start = new ProcessStartInfo("/usr/bin/fish", ["--no-config", "-c",
-            $"peili-agent completion fish | source; complete -C '{line}'"])
-        { UseShellExecute = false, RedirectStandardOutput = true };
-        start.Environment["PATH"] = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
-        using var fish = Process.Start(start)!;
+        var options = new CommandOptions { Environment = [new("PATH", $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}")] };
+        string[] arguments = ["--no-config", "-c", $"peili-agent completion fish | source; complete -C '{line}'"];
 
-        (await fish.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldBe(completed + "\n");
-        await fish.WaitForExitAsync(TestContext.Current.CancellationToken);
+        var fish = await Command.RunAsync("/usr/bin/fish", arguments, "", options, TestContext.Current.CancellationToken);
+
+        fish.Output.ShouldBe(completed + "\n");
     }
 
     [Theory]
@@ -88,13 +86,8 @@ public sealed class CompletionTests
         script.ShouldNotContain("PROGRAM", Case.Sensitive);
         script.ShouldNotContain("FUNCTION", Case.Sensitive);
         Assert.SkipUnless(File.Exists("/usr/bin/" + shell), $"{shell} is not installed (scripts/install-packages)");
-        using var reader = Process.Start(new ProcessStartInfo(
-            "/usr/bin/" + shell, ["-n"])
-        { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardError = true })!;
-        await reader.StandardInput.WriteAsync(script);
-        reader.StandardInput.Close();
-        (await reader.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken)).ShouldBeEmpty();
-        await reader.WaitForExitAsync(TestContext.Current.CancellationToken);
+        var reader = await Command.RunAsync("/usr/bin/" + shell, ["-n"], script, TestContext.Current.CancellationToken);
+        reader.Error.ShouldBeEmpty();
         reader.ExitCode.ShouldBe(0);
     }
 

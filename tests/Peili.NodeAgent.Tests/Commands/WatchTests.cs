@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Tests.Support;
 
@@ -129,11 +129,8 @@ public sealed class WatchTests
     public async Task It_ends_when_nobody_reads_any_more()
     {
         await using var agent = Answering(s_status);
-        using var shell = Process.Start(new ProcessStartInfo("bash", ["-c", $"\"$0\" {string.Join(' ', Watch(agent))} | head -1; echo ${{PIPESTATUS[0]}}", Path.Combine(Checkout.Programs, "peili-agent")])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        })!;
+        var script = $"\"$0\" {string.Join(' ', Watch(agent))} | head -1; echo ${{PIPESTATUS[0]}}";
+        using var shell = Command.Start("bash", ["-c", script, Path.Combine(Checkout.Programs, "peili-agent")]);
 
         (await shell.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).ShouldBe("node        node-1\n0\n");
     }

@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.Flavors;
+using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.NodeSetup;
 using YamlDotNet.RepresentationModel;
@@ -21,7 +21,7 @@ internal sealed class GoldenHost : IDisposable
     public GoldenHost(string name)
     {
         var source = Path.Combine(Folder(), name);
-        Process.Start("cp", ["-a", Path.Combine(source, "root"), _folder.FullName]).WaitForExit();
+        Command.Run("cp", ["-a", Path.Combine(source, "root"), _folder.FullName]).OutputOrThrow($"copy the host {name}");
         var yaml = new YamlStream();
         yaml.Load(new StringReader(File.ReadAllText(Path.Combine(source, "expected.yaml"))));
         _expected = (YamlMappingNode)yaml.Documents[0].RootNode;

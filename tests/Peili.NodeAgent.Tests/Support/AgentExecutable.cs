@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -24,19 +25,8 @@ internal sealed class AgentExecutable : IAsyncDisposable
     public static AgentExecutable Start(
         IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null, string? program = null)
     {
-        var start = new ProcessStartInfo(program ?? Path.Combine(Checkout.Programs, "peili-agent"), arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var (name, value) in environment ?? [])
-        {
-            start.Environment[name] = value;
-        }
-
-        return new AgentExecutable(Process.Start(start)!);
+        program ??= Path.Combine(Checkout.Programs, "peili-agent");
+        return new AgentExecutable(Command.Start(program, arguments, new() { Environment = environment }));
     }
 
     /// <summary>Runs it to its end.</summary>

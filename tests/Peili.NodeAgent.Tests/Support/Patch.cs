@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -10,19 +10,8 @@ internal static class Patch
     /// <summary>Applies a diff in a folder.</summary>
     public static async Task ApplyAsync(string directory, string diff, params string[] options)
     {
-        var start = new ProcessStartInfo("patch", ["--batch", "--directory", directory, .. options])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        using var patch = Process.Start(start)!;
-        var output = patch.StandardOutput.ReadToEndAsync();
-        var errors = patch.StandardError.ReadToEndAsync();
-        await patch.StandardInput.WriteAsync(diff);
-        patch.StandardInput.Close();
-        await patch.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(s_bound);
-        patch.ExitCode.ShouldBe(0, $"{await output}{await errors}\n{diff}");
+        var patch = await Command.RunAsync("patch", ["--batch", "--directory", directory, .. options], diff, TestContext.Current.CancellationToken)
+            .WaitAsync(s_bound);
+        patch.ExitCode.ShouldBe(0, $"{patch.Output}{patch.Error}\n{diff}");
     }
 }

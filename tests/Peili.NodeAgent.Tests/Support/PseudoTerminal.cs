@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.NodeAgent.Tests.Support;
 
@@ -16,22 +17,16 @@ internal sealed class PseudoTerminal : IAsyncDisposable
     /// <summary>Starts it; <c>peili-agent</c> is found.</summary>
     public PseudoTerminal(string command, params IEnumerable<KeyValuePair<string, string>> environment)
     {
-        var start = new ProcessStartInfo("script", ["--quiet", "--flush", "--return", "--command", $"stty rows 20 cols 60; {command}", "/dev/null"])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        start.Environment["TERM"] = "xterm";
-        start.Environment["SHELL"] = "/bin/bash";
-        start.Environment["PATH"] = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
-        start.Environment.Remove("NO_COLOR");
-        foreach (var (name, value) in environment)
-        {
-            start.Environment[name] = value;
-        }
-
-        _process = Process.Start(start)!;
+        var path = $"{Checkout.Programs}:{Environment.GetEnvironmentVariable("PATH")}";
+        _process = Command.Start(
+            "script",
+            ["--quiet", "--flush", "--return", "--command", $"stty rows 20 cols 60; {command}", "/dev/null"],
+            new()
+            {
+                Environment = [new("TERM", "xterm"), new("SHELL", "/bin/bash"), new("PATH", path), .. environment],
+                RemovedVariables = ["NO_COLOR"],
+                InheritsError = true,
+            });
         _reading = ReadAsync();
     }
 
@@ -57,18 +52,13 @@ internal sealed class PseudoTerminal : IAsyncDisposable
     /// <summary>Waits until a text stands somewhere behind what was seen up to a place. Returns the place behind it.</summary>
     public async Task<int> WaitForAsync(string text, int from = 0)
     {
-        var deadline = Environment.TickCount64 + (long)s_patience.TotalMilliseconds;
-        while (true)
-        {
-            var at = Seen.IndexOf(text, Math.Min(from, Seen.Length), StringComparison.Ordinal);
-            if (at >= 0)
-            {
-                return at + text.Length;
-            }
+        int Find() => Seen.IndexOf(text, Math.Min(from, Seen.Length), StringComparison.Ordinal);
 
-            (Environment.TickCount64 < deadline && !_reading.IsCompleted).ShouldBeTrue($"not seen: {text}\n{Seen[^Math.Min(Seen.Length, 4000)..]}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await new Poll(s_patience, TimeSpan.FromMilliseconds(20)).TryUntilAsync(
+            () => Task.FromResult(_reading.IsCompleted || Find() >= 0), TestContext.Current.CancellationToken);
+        var at = Find();
+        at.ShouldBeGreaterThanOrEqualTo(0, $"not seen: {text}\n{Seen[^Math.Min(Seen.Length, 4000)..]}");
+        return at + text.Length;
     }
 
     /// <summary>Waits for the end of the command. Returns its exit status.</summary>

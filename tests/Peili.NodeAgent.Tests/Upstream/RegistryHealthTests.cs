@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
@@ -178,9 +178,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         using var authority = new CertificateAuthority();
         var (certificate, key) = authority.Issue(identity: null, address: IPAddress.Loopback);
         var address = FreePort.Find();
-        using var server = Process.Start(new ProcessStartInfo(
-            "openssl", ["s_server", "-accept", $"{address}", "-cert", folder.Write("cert.pem", certificate), "-key", folder.Write("key.pem", key), "-Verify", "1", "-verify_return_error", "-www", version])
-        { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false })!;
+        using var server = Command.Start(
+            "openssl", ["s_server", "-accept", $"{address}", "-cert", folder.Write("cert.pem", certificate), "-key", folder.Write("key.pem", key), "-Verify", "1", "-verify_return_error", "-www", version]);
         try
         {
             while (await server.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken) is { } line && line != "ACCEPT")

@@ -169,19 +169,8 @@ public sealed class OutageCluster : IAsyncLifetime
         }
     }
 
-    public static async Task EventuallyAsync(Func<Task<bool>> condition, Func<string> expectation)
-    {
-        var deadline = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
-        for (var round = 1; !await condition(); round++)
-        {
-            if (Environment.TickCount64 > deadline)
-            {
-                throw new TimeoutException($"not within {Patience}: {expectation()}");
-            }
-
-            await Task.Delay(Math.Min(20 * round, 500), Cancelled);
-        }
-    }
+    public static Task EventuallyAsync(Func<Task<bool>> condition, Func<string> expectation) =>
+        new Poll(Patience, TimeSpan.FromMilliseconds(500)).UntilAsync(condition, expectation, Cancelled);
 
     /// <summary>Returns what a registry received from a node, and what the node's agent logged about that registry.</summary>
     public static string Describe(ClusterNode node, FakeRegistry registry) => string.Join(
