@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Kubectl.Bundle;
-using Peili.Kubectl.Tests.Support;
+using Peili.TestSupport;
 
 namespace Peili.Kubectl.Tests.Bundle;
 

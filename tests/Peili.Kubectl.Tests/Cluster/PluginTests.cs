@@ -6,6 +6,7 @@ using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Operations;
+using Peili.TestSupport;
 
 namespace Peili.Kubectl.Tests.Cluster;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using Peili.Kubectl.Tests.Support;
 using Peili.LocalCluster.Images;
+using Peili.TestSupport;
 
 namespace Peili.Operator.Tests.RealNodes;
 

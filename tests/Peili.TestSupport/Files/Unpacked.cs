@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 
-namespace Peili.Kubectl.Tests.Support;
+namespace Peili.TestSupport;
 
 /// <summary>What is in a .tar.gz.</summary>
 public static class Unpacked
