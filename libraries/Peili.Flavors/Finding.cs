@@ -100,4 +100,7 @@ public enum Finding
 
     /// <summary>The agent does not respond on this node.</summary>
     AgentUnreachable,
+
+    /// <summary>A registry's credentials seem to be the node's, so <c>privateImages: Verified</c> needs it listed.</summary>
+    NodeCredentials,
 }

@@ -24,7 +24,8 @@ public sealed class FlavorCatalogTests
     [Fact]
     public void Every_finding_has_a_step_on_every_flavor_but_for_what_only_some_flavors_do()
     {
-        foreach (var finding in Enum.GetValues<Finding>().Except([Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned]))
+        Finding[] withoutStep = [Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials];
+        foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {
             Catalog.Flavors.ShouldAllBe(flavor => flavor.StepFor(finding) != null, $"{finding}");
         }

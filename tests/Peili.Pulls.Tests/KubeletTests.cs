@@ -11,13 +11,14 @@ public sealed class KubeletTests
 {
     private const int FrontPort = 5300;
     private const string PullSecret = "of-somebody";
+    private const string WrongSecret = "of-nobody";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_pod_needs_the_secret_of_a_private_image_that_another_node_has()
+    public async Task A_pod_needs_the_secret_of_a_private_image_that_another_node_has_also_in_an_outage()
     {
         Assert.SkipWhen(KubernetesCluster.WhyNot() is not null, KubernetesCluster.WhyNot() ?? string.Empty);
         await using var cluster = await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = 2 }, Cancelled);
@@ -29,16 +30,14 @@ public sealed class KubeletTests
         await Task.WhenAll(nodes.Select(node => WriteHostsAsync(node, front.Host)));
         var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Files = [new ImageFile("bin/busybox", KubernetesCluster.Busybox)], Command = ["/bin/busybox", "sleep", "infinity"] };
         var image = front.At(await cluster.Machines.PublishAsync(recipe, "test/private", "v1", Cancelled));
-        await KubectlAsync(cluster, "create", "secret", "docker-registry", PullSecret, $"--docker-server={front.Host}", $"--docker-username={RegistryFront.User}", $"--docker-password={RegistryFront.Secret}");
+        await CreateSecretAsync(cluster, PullSecret, front, RegistryFront.Secret);
 
-        await RunAsync(cluster, "first", nodes[0], image, hasSecret: true);
+        await RunAsync(cluster, "first", nodes[0], image, PullSecret);
         await KubectlAsync(cluster, "wait", "--for=condition=Ready", "pod/first", $"--timeout={s_patience.TotalSeconds:0}s");
         await cluster.Machines.WaitAnnouncedAsync(nodes[0], image.Image, Cancelled);
-        await RunAsync(cluster, "refused", nodes[1], image, hasSecret: false);
-        await EventuallyAsync(
-            async () => (await KubectlAsync(cluster, "get", "events", "--field-selector=involvedObject.name=refused", "--output=jsonpath={.items[*].message}")).Contains("pull access denied", StringComparison.Ordinal),
-            cluster.ReadLogs);
-        await RunAsync(cluster, "second", nodes[1], image, hasSecret: true);
+        await RunAsync(cluster, "refused", nodes[1], image, secret: null);
+        await WaitForEventAsync(cluster, "refused", "pull access denied");
+        await RunAsync(cluster, "second", nodes[1], image, PullSecret);
         await KubectlAsync(cluster, "wait", "--for=condition=Ready", "pod/second", $"--timeout={s_patience.TotalSeconds:0}s");
 
         front.Requests.Where(request => request.IsBlobDownload).ShouldAllBe(request => request.Client.Equals(nodes[0].Machine.Address));
@@ -49,13 +48,49 @@ public sealed class KubeletTests
             record.ShouldContain(PullSecret);
             record.ShouldNotContain("nodePodsAccessible");
         }
+
+        await ShouldVerifyInOutageAsync(cluster, front, front.At(
+            await cluster.Machines.PublishAsync(recipe with { Seed = MirroredCluster.NextSeed() }, "test/verified", "v1", Cancelled)));
+    }
+
+    private static async Task ShouldVerifyInOutageAsync(KubernetesCluster cluster, RegistryFront front, PushedImage image)
+    {
+        var nodes = cluster.Machines.Nodes;
+        await CreateSecretAsync(cluster, WrongSecret, front, "wrong");
+        await RunAsync(cluster, "before", nodes[0], image, PullSecret);
+        await KubectlAsync(cluster, "wait", "--for=condition=Ready", "pod/before", $"--timeout={s_patience.TotalSeconds:0}s");
+        await cluster.Machines.WaitAnnouncedAsync(nodes[0], image.Image, Cancelled);
+        await EventuallyAsync(
+            async () => (await nodes[1].Agent.ReadTextAsync($"/copies?ref={image.ByDigest}", Cancelled))
+                .Contains("\"Credentials\"", StringComparison.Ordinal),
+            cluster.ReadLogs);
+        front.AnswerWith(503);
+
+        await RunAsync(cluster, "wrong", nodes[1], image, WrongSecret);
+        await WaitForEventAsync(cluster, "wrong", "503 Service Unavailable");
+        await RunAsync(cluster, "right", nodes[1], image, PullSecret);
+
+        await KubectlAsync(cluster, "wait", "--for=condition=Ready", "pod/right", $"--timeout={s_patience.TotalSeconds:0}s");
+    }
+
+    private static Task<string> CreateSecretAsync(KubernetesCluster cluster, string name, RegistryFront front, string password) =>
+        KubectlAsync(
+            cluster, "create", "secret", "docker-registry", name, $"--docker-server={front.Host}",
+            $"--docker-username={RegistryFront.User}", $"--docker-password={password}");
+
+    private static Task WaitForEventAsync(KubernetesCluster cluster, string pod, string text)
+    {
+        string[] arguments = ["get", "events", $"--field-selector=involvedObject.name={pod}", "--output=jsonpath={.items[*].message}"];
+        return EventuallyAsync(
+            async () => (await KubectlAsync(cluster, arguments)).Contains(text, StringComparison.Ordinal), cluster.ReadLogs);
     }
 
     private static async Task StartAgentsAsync(Cluster machines, CertificateAuthority authority)
     {
         var security = new SecurityFiles(Path.Combine(machines.Directory, "security"), authority);
         security.WriteKeys(SecurityFiles.NewKey());
-        await Task.WhenAll(machines.Nodes.Select(node => node.Agent.StartAsync(new AgentOptions { Security = security, WriteHosts = true }, Cancelled)));
+        var options = new AgentOptions { Security = security, WriteHosts = true, ExtraArguments = ["--private-images", "Verified"] };
+        await Task.WhenAll(machines.Nodes.Select(node => node.Agent.StartAsync(options, Cancelled)));
         await machines.WaitJoinedAsync(Cancelled);
     }
 
@@ -66,7 +101,7 @@ public sealed class KubeletTests
         await EventuallyAsync(async () => (await File.ReadAllTextAsync(file, Cancelled)).Contains($"{AgentProcess.RegistryEndpoint}", StringComparison.Ordinal), () => node.Agent.Log);
     }
 
-    private static async Task RunAsync(KubernetesCluster cluster, string name, ClusterNode node, PushedImage image, bool hasSecret)
+    private static async Task RunAsync(KubernetesCluster cluster, string name, ClusterNode node, PushedImage image, string? secret)
     {
         var manifest =
             $$"""
@@ -76,7 +111,7 @@ public sealed class KubeletTests
               spec:
                 nodeName: {{node.Name}}
                 terminationGracePeriodSeconds: 0
-                imagePullSecrets: [{{(hasSecret ? $"{{ name: {PullSecret} }}" : string.Empty)}}]
+                imagePullSecrets: [{{(secret is null ? string.Empty : $"{{ name: {secret} }}")}}]
                 containers: [{ name: main, image: "{{image.ByDigest}}" }]
               """;
         (await cluster.KubectlAsync(["apply", "-f", "-"], manifest, Cancelled)).OutputOrThrow("kubectl apply");

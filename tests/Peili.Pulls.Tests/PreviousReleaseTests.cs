@@ -38,6 +38,29 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
 
         await ShouldHoldAsync(current, onPrevious.Image);
         await ShouldHoldAsync(previous, onCurrent.Image);
+        await ShouldNotWeakenVerifiedAsync(previous, current, onCurrent);
+    }
+
+    /// <summary>The registry is down, and has never accepted a pull of the image's new name.</summary>
+    private async Task ShouldNotWeakenVerifiedAsync(ClusterNode previous, ClusterNode current, PushedImage image)
+    {
+        var name = (image with { Repository = "private/ungranted" }).ByTag;
+        (await current.Containerd.RunCtrAsync(["images", "tag", image.ByTag, name], Cancelled)).OutputOrThrow("ctr images tag");
+        await current.Agent.StopAsync(Cancelled);
+        await current.Agent.StartAsync(Nodes.OptionsOf() with { ExtraArguments = ["--private-images", "Verified"] }, Cancelled);
+        try
+        {
+            await Outages.OutageCluster.WaitAnnouncedAsync(current, [name], previous);
+
+            (await previous.Containerd.PullAsync(name, TimeSpan.FromMinutes(1), Cancelled)).Succeeded.ShouldBeFalse();
+
+            (await current.Agent.ReadTextAsync("/metrics", Cancelled)).ShouldMatch(@"peili_agent_old_agent_refusals_total\S* [1-9]");
+        }
+        finally
+        {
+            await current.Agent.StopAsync(Cancelled);
+            await current.Agent.StartAsync(Nodes.OptionsOf(), Cancelled);
+        }
     }
 
     private async Task ShouldDownloadOnceAsync(string version)

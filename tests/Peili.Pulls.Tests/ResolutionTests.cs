@@ -211,6 +211,9 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         PushedImage[] images = [await SmallImageAsync(), await SmallImageAsync()];
         await PullAndAnnounceAsync(Nodes.First, images[0]);
         await PullAndAnnounceAsync(Nodes.First, images[1]);
+        await Nodes.Second.Agent.StopAsync(Cancelled);
+        await Nodes.Second.Agent.StartAsync(Impatient(Nodes.Second), Cancelled);
+        await Nodes.Cluster.WaitJoinedAsync(Cancelled);
         await Nodes.Cluster.Upstream.Machine.FallSilentAsync(Cancelled);
         try
         {
@@ -238,7 +241,7 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         await PullAndAnnounceAsync(Nodes.First, image);
         front.IsSilent = true;
         await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => node.Agent.StopAsync(Cancelled)));
-        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => node.Agent.StartAsync(cancellationToken: Cancelled)));
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => node.Agent.StartAsync(Impatient(node), Cancelled)));
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
 
         var pulls = await Task.WhenAll(PullAsync(Nodes.Second, image.ByTag), PullAsync(Nodes.Third, image.ByTag));
@@ -248,6 +251,8 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         pulls.ShouldAllBe(pull => pull < MostWithHungRegistry);
         await ShouldHoldAsync(Nodes.Second, image.Image);
     }
+
+    private static AgentOptions Impatient(ClusterNode node) => node.Agent.Options with { ExtraArguments = ["--silence-timeout", "3s"] };
 
     /// <summary>An error without what differs between two equal pulls, and without where containerd 2 was on its way when a secret was refused: at the registry itself, or sent there.</summary>
     private static string? Normalize(string? error) => error is null ? null

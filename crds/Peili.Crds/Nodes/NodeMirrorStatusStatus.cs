@@ -62,6 +62,11 @@ public sealed record NodeMirrorStatusStatus
     /// <summary>Agents that this agent is connected to, and the content that it announces to them.</summary>
     public OverlayStatus? Overlay { get; init; }
 
+    /// <summary>
+    /// What <c>privateImages: Verified</c> allows on this node, updated at least once an hour. Unset if the agent makes no grants.
+    /// </summary>
+    public GrantsStatus? Grants { get; init; }
+
     /// <summary>Bytes since the agent started, rounded. They are updated with other changes of the status, at least once an hour. Use the metrics for current values.</summary>
     public ByteCounters? Bytes { get; init; }
 

@@ -16,7 +16,7 @@ internal static class ProblemFinder
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
     {
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now),
-            .. OfImageSets(sets), .. OfNodes(nodes)];
+            .. OfImageSets(sets), .. OfNodes(nodes), .. GrantProblems.Find(mirrors, nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 

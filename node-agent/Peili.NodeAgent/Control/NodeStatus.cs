@@ -70,6 +70,11 @@ internal sealed class NodeStatus(
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
         status.Grants = grants.Read();
+        if (status.Grants?.NodeCredentials is [_, ..] registries)
+        {
+            status.Check?.Findings.Add(GrantStatistics.Suggest(registries));
+        }
+
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {

@@ -19,7 +19,7 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
             if (!first.IsCompleted && (!attempts.Started.IsCompleted || await IsSilentAsync(request, first, attempts, onSilent, ending.Token)))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                return TimedOut(request, options.Upstream.SilenceTimeout);
+                return TimedOut(request, attempts.Started.IsCompleted ? attempts.SinceFirst : UpstreamOptions.MaxSilenceTimeout);
             }
 
             var (answer, isContainerds) = await first;
@@ -109,12 +109,14 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
     /// <summary>Waits for the answer, and returns true if the silence timeout ends first.</summary>
     /// <remarks>
     /// containerd repeats a request after a refusal, and newer releases also after a timeout. So a repetition restarts the clock only if
-    /// the host responds to the base of its API.
+    /// the host responds to the base of its API. Such a host is not silent, and gets containerd's own limit for each request.
     /// </remarks>
     private async Task<bool> IsSilentAsync(
         HostRequest request, Task answer, ProbeAttempts attempts, Action onSilent, CancellationToken cancellationToken)
     {
-        var timeout = options.Upstream.SilenceTimeout;
+        // containerd 2.3 waits 30 s for the agent too, so the verdict must come a little earlier.
+        var longest = UpstreamOptions.MaxSilenceTimeout - ProbeTiming.Prompt;
+        var timeout = options.Upstream.SilenceTimeout < longest ? options.Upstream.SilenceTimeout : longest;
         if (await AnswersWithinAsync(ProbeTiming.Prompt - attempts.SinceFirst))
         {
             return false;
@@ -129,13 +131,13 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
 
         while (!answer.IsCompleted)
         {
-            var silence = await HasRespondedAsync() ? attempts.SinceLast : attempts.SinceFirst;
-            if (silence >= timeout)
+            var left = await HasRespondedAsync() ? longest - attempts.SinceLast : timeout - attempts.SinceFirst;
+            if (left <= TimeSpan.Zero)
             {
                 return true;
             }
 
-            await AnswersWithinAsync(timeout - silence);
+            await AnswersWithinAsync(left);
         }
 
         return false;

@@ -32,6 +32,7 @@ internal static class NodeStatusReport
             PodSecurity = new NodePodSecurityStatus { Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
             Agent = reply is null ? before?.Agent is { } known ? known with { Ready = false } : null : AgentOf(reply, seen.Report!.IsReachable),
             Overlay = reply?.Overlay is { } overlay ? OverlayOf(overlay) : before?.Overlay,
+            Grants = reply is null ? before?.Grants : GrantsOf(reply.Grants),
             Bytes = reply?.Bytes is { } bytes
                 ? new ByteCounters
                 {
@@ -49,7 +50,7 @@ internal static class NodeStatusReport
 
     /// <summary>The same without counters and upstream registries, which are written less often.</summary>
     public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) =>
-        status with { Bytes = null, KeptLayerBytes = 0, LastMirroredAt = null, Overlay = null, Upstreams = [] };
+        status with { Bytes = null, KeptLayerBytes = 0, LastMirroredAt = null, Overlay = null, Grants = null, Upstreams = [] };
 
     /// <summary>A registry as the status has it.</summary>
     public static UpstreamStatus UpstreamOf(UpstreamRegistry registry) => new()
@@ -110,6 +111,15 @@ internal static class NodeStatusReport
         Suspect = (int)overlay.Suspect,
         Digests = overlay.Digests,
         Images = overlay.Images,
+    };
+
+    private static GrantsStatus? GrantsOf(GrantCounts? counts) => counts is null ? null : new()
+    {
+        Everybody = (int)counts.Everybody,
+        Credentials = (int)counts.Credentials,
+        None = (int)counts.None,
+        WithoutGrant = [.. counts.WithoutGrant],
+        UnverifiedPulls = (long)counts.UnverifiedPulls,
     };
 
     // As in containerd://1.6.20~ds1.

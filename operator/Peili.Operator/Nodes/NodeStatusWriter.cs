@@ -101,6 +101,7 @@ internal sealed class NodeStatusWriter(
         return !Same(NodeStatusReport.WithoutCounters(before), NodeStatusReport.WithoutCounters(status))
             || (isSmall && before.Overlay?.Alive != status.Overlay?.Alive)
             || (isSmall && age >= s_overlayPeriod && (before.Overlay != status.Overlay || before.KeptLayerBytes != status.KeptLayerBytes))
+            || (isSmall && age >= s_overlayPeriod && !Same(before, before with { Grants = status.Grants }))
             || age >= s_counterPeriod;
     }
 

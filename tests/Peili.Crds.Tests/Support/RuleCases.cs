@@ -27,6 +27,17 @@ public static class RuleCases
             ["""{"privateImages":"Refuse"}""", """{"privateImages":"Refuse","resolveTags":"Never"}""", """{"privateImages":"Serve","resolveTags":"Always"}"""],
             ["""{"privateImages":"Refuse","resolveTags":"Always"}"""]),
         new(
+            Messages.GrantsNeeded,
+            ["""{"privateImages":"Verified","resolveTags":"Never"}""", """{"upstream":{"pullCredentials":"Ignore"}}"""],
+            [
+                """{"privateImages":"Verified","resolveTags":"Always"}""",
+                """{"privateImages":"Verified","upstream":{"pullCredentials":"Ignore"}}""",
+            ]),
+        new(
+            Messages.SilenceRange,
+            ["""{"upstream":{"silenceTimeout":"1s"}}""", """{"upstream":{"silenceTimeout":"30s"}}"""],
+            ["""{"upstream":{"silenceTimeout":"999ms"}}""", """{"upstream":{"silenceTimeout":"1m"}}"""]),
+        new(
             Patterns.RepositoryMessage,
             ["""{"publicImages":["registry.k8s.io","docker.io/library","localhost:5000/a/b-c/d.e_f"]}"""],
             ["""{"publicImages":["https://docker.io"]}""", """{"publicImages":["docker.io/"]}""", """{"publicImages":["docker.io/library/nginx:1"]}""", """{"publicImages":["docker.io/*"]}"""]),

@@ -15,6 +15,24 @@ public sealed class ProblemFinderTests
     [Fact]
     public void Where_everything_is_as_it_should_be_there_is_none() => Find(s_operator, [s_mirror], Node("a", Verdict.Compatible, "True", "Mirroring")).ShouldBeEmpty();
 
+    [Theory]
+    [InlineData(PrivateImages.Serve, "0.4.0", "Verified would refuse repositories without a grant: reg.test/app", false)]
+    [InlineData(PrivateImages.Serve, "0.4.0", "served without a grant: 3", false)]
+    [InlineData(PrivateImages.Verified, "0.4.0", "the nodes refuse repositories without a grant: reg.test/app", false)]
+    [InlineData(PrivateImages.Verified, "0.3.0", "agents before 0.4.0 cannot check grants: a", true)]
+    public void What_Verified_refuses_is_named_and_an_old_agent_is_wrong(PrivateImages value, string version, string text, bool isWrong)
+    {
+        var node = Node("a", Verdict.Compatible, "True", "Mirroring");
+        var grants = new GrantsStatus { None = 1, WithoutGrant = ["reg.test/app"], UnverifiedPulls = 3 };
+        var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants, Agent = new AgentStatus { Version = version } };
+        var mirror = s_mirror with { Spec = new RegistryMirrorSpec { PrivateImages = value } };
+
+        var problems = Find(s_operator, [mirror], node with { Status = status });
+
+        problems.ShouldContain(problem => problem.What.Contains(text, StringComparison.Ordinal));
+        problems.Any(problem => problem.IsWrong).ShouldBe(isWrong);
+    }
+
     [Fact]
     public void An_operator_that_is_not_there_or_does_not_lead_comes_first()
     {

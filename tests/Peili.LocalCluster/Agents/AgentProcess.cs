@@ -94,9 +94,15 @@ public sealed class AgentProcess : IAsyncDisposable
     /// <exception cref="HttpRequestException">It does not answer, or not with 200.</exception>
     public async Task<JsonElement> ReadAsync(string pathAndQuery, CancellationToken cancellationToken = default)
     {
-        using var client = _node.Machine.CreateHttpClient();
-        using var document = JsonDocument.Parse(await client.GetStringAsync(new Uri($"http://{OperationsEndpoint}{pathAndQuery}"), cancellationToken));
+        using var document = JsonDocument.Parse(await ReadTextAsync(pathAndQuery, cancellationToken));
         return document.RootElement.Clone();
+    }
+
+    /// <summary>The same for a page or the metrics.</summary>
+    public async Task<string> ReadTextAsync(string pathAndQuery, CancellationToken cancellationToken = default)
+    {
+        using var client = _node.Machine.CreateHttpClient();
+        return await client.GetStringAsync(new Uri($"http://{OperationsEndpoint}{pathAndQuery}"), cancellationToken);
     }
 
     /// <summary>Kills it (SIGKILL).</summary>

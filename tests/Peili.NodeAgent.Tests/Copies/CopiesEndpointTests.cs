@@ -57,7 +57,7 @@ public sealed class CopiesEndpointTests(Nodes nodes)
         await agent.WaitForCopiesAsync($"ref={nodes.Filtered.Name}", "Filtered on");
         await agent.WaitForCopiesAsync($"ref={nodes.Image.Name}&arch=amd64", "TagNotResolved on a, only on a");
         await agent.WaitForCopiesAsync($"ref={nodes.Index.Name}", "NotPublic on a, only on a");
-        await agent.WaitForCopiesAsync($"ref=registry.test/team/app@{nodes.Image.Target}&arch=amd64", "RegistryNotProbed on a, only on a");
+        await agent.WaitForCopiesAsync($"ref=registry.test/team/app@{nodes.Image.Target}&arch=amd64", "None on a, only on a");
         await agent.WaitForCopiesAsync("ref=registry.test/Team/app", "InvalidName on");
     }
 }

@@ -344,7 +344,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     {
         Volatile.Write(ref _behaviour, exchange => exchange.HangAsync());
 
-        (await WaitAsync()).ShouldBeInRange(29.9, 59);
+        (await WaitAsync()).ShouldBeInRange(28.9, 59);
         _probe.Read(Registry).Outage.ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Timeout);
 
         // The same pull asks twice, and the pod has other images.

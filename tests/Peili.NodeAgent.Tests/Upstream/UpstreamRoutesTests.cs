@@ -52,8 +52,8 @@ public sealed class UpstreamRoutesTests
         var routes = new UpstreamRoutes(TestOptions.Default with { HostsDirectory = hosts.Path, RegistryAddress = IPEndPoint.Parse("127.0.0.1:29950") });
         RegistryPath.TryParse("/v2/team/app/manifests/1", out var path, out _).ShouldBeTrue();
 
-        routes.FindReferred("reg.test")?.UrlOf(path, "reg.test").ShouldBe(expected);
-        (routes.FindReferred("reg.test") is null).ShouldBe(expected is null);
+        routes.FindReferred("reg.test", isForTag: true)?.UrlOf(path, "reg.test").ShouldBe(expected);
+        (routes.FindReferred("reg.test", isForTag: true) is null).ShouldBe(expected is null);
     }
 
     [Fact]

@@ -149,6 +149,20 @@ public sealed class AgentDaemonSetTests
         Container(pod)["volumeMounts"]!.AsArray().Select(mount => mount!["mountPath"]!.GetValue<string>()).ShouldContain("/srv/run");
     }
 
+    /// <summary>An older agent rejects flags that it does not know.</summary>
+    [Fact]
+    public void Options_for_upstream_registries_become_flags_only_if_they_are_set()
+    {
+        var upstream = new UpstreamSpec { SilenceTimeout = "5s", NodeCredentials = ["ecr.test"], ReportPulls = ["harbor.test/team"] };
+        var usual = Arguments(Pod(Render("kubeadm")));
+
+        var set = Arguments(Pod(Render("kubeadm", new RegistryMirrorSpec { PrivateImages = PrivateImages.Verified, Upstream = upstream })));
+
+        set.Except(usual).ShouldBe(
+            ["--private-images=Verified", "--silence-timeout=5s", "--node-credentials=ecr.test", "--report-pulls=harbor.test/team"],
+            ignoreOrder: true);
+    }
+
     [Fact]
     public void Priority_pull_secrets_labels_and_annotations_are_the_users_and_what_is_the_operators_stays()
     {

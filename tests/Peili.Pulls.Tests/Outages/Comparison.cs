@@ -30,15 +30,22 @@ internal sealed class Comparison
 
     private Comparison(OutageCluster nodes, Situation situation, int index)
     {
-        (_nodes, _situation, _expected) = (nodes, situation, Expectation.Of(situation, nodes.Policy));
+        _nodes = nodes;
+        _situation = situation;
+        _expected = Expectation.Of(situation, nodes.Policy!.Value);
         (_holder, _node, _control) = (nodes.Holders[index % 2], nodes.WithAgent(situation.Release), nodes.Control(situation.Release));
         _registry = nodes.Internet.Add(situation.Behavior);
-        _mirror = situation.Mirror == Mirror.None ? null : nodes.Internet.Add(new Behavior { Route = situation.Behavior.Route });
+        var login = situation.Mirror == Mirror.Refusing ? Authentication.Basic : Authentication.None;
+        var mirror = new Behavior { Route = situation.Behavior.Route, Authentication = login };
+        _mirror = situation.Mirror == Mirror.None ? null : nodes.Internet.Add(mirror);
     }
+
+    private static TimeSpan Patience => OutageCluster.Patience;
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    private bool IsSlow => _situation.Behavior is { DelayMilliseconds: > 0 } or { Route: Route.DeadIPv6 or Route.NoClusterDns };
+    private bool IsSlow => _situation.AnswersSlowly
+        || _situation.Behavior is { DelayMilliseconds: > 0 } or { Route: Route.DeadIPv6 or Route.NoClusterDns };
 
     /// <summary>Returns the ID that the CRI reports for an image.</summary>
     public static string IdOf(BuiltImage image) => image.Platforms.Single(built => built.Platform == ImageRecipe.OwnPlatform).Config.Digest;
@@ -58,7 +65,7 @@ internal sealed class Comparison
                     TestContext.Current.SendDiagnosticMessage($"violation {violations.Count} {next.Item.Origin}");
                 }
             });
-        var outcomes = string.Join(" ", situations.CountBy(situation => Expectation.Of(situation, nodes.Policy)));
+        var outcomes = string.Join(" ", situations.CountBy(situation => Expectation.Of(situation, nodes.Policy!.Value)));
         TestContext.Current.SendDiagnosticMessage($"{situations.Count} situations {outcomes}: {violations.Count} violations");
         Assert.True(violations.IsEmpty, $"{violations.Count} of {situations.Count} situations:\n\n{string.Join("\n\n", violations)}");
     }
@@ -107,6 +114,15 @@ internal sealed class Comparison
         if (_situation.IsHeld)
         {
             await HoldAsync(image);
+            await WaitForGrantAsync(image, _situation.Access == Access.Public ? "Everybody" : "Credentials");
+        }
+
+        _registry.IsOwnerRevoked = _situation.Access == Access.PrivateWithRevokedSecret;
+        if (_registry.IsOwnerRevoked && _situation.IsHeld)
+        {
+            var pull = await InTurnAsync(() => _holder.Containerd.PullAsync(image.ByTag, FakeRegistry.Owner, Patience, Cancelled), IsSlow);
+            pull.Succeeded.ShouldBeFalse("the holder's pull with the revoked password");
+            await WaitForGrantAsync(image, "None");
         }
 
         var moved = _situation.Change == Change.TagMoved ? await _nodes.BuildAsync(_situation.HasIndex) : null;
@@ -132,9 +148,13 @@ internal sealed class Comparison
             _registry.Block(repository);
         }
 
+        _registry.ManifestDelay = _situation.AnswersSlowly ? OutageCluster.SilenceTimeout * 1.2 : TimeSpan.Zero;
         _registry.Fault = _situation.Fault;
         return image;
     }
+
+    private Task WaitForGrantAsync(PushedImage image, string grant) =>
+        _nodes.Policy == Policy.VerifyPrivateImages ? OutageCluster.WaitForGrantAsync(_node, image, grant) : Task.CompletedTask;
 
     private async Task PlayHistoryAsync()
     {
@@ -198,13 +218,6 @@ internal sealed class Comparison
             return $"the test predicted the control wrongly: {control.Error ?? "it succeeded"}";
         }
 
-        // A healthy registry is probed once in 5 s at most, so the agent can miss the beginning of an outage.
-        if (!pull.Succeeded && _expected == Outcome.HeldImage && _situation.History != History.None)
-        {
-            await Task.Delay(Backoff, Cancelled);
-            pull = await PullAsync(_node, reference, null);
-        }
-
         var wanted = _expected == Outcome.SameAsControl ? control.ImageId : IdOf(image.Image);
         var wrong = !pull.Succeeded ? (mustSucceed ? $"the pull failed: {pull.Error}" : null)
             : _expected == Outcome.Failure ? "the pull succeeded"
@@ -220,7 +233,8 @@ internal sealed class Comparison
     {
         var credentials = _situation.Access switch
         {
-            Access.PrivateWithSecret => FakeRegistry.Owner,
+            Access.PrivateWithSecret or Access.PrivateWithRevokedSecret => FakeRegistry.Owner,
+            Access.PrivateWithOtherAccount => FakeRegistry.Stranger,
             Access.PrivateWithWrongSecret => new NetworkCredential(FakeRegistry.Owner.UserName, "wrong"),
             _ => null,
         };
@@ -263,6 +277,9 @@ internal sealed class Comparison
         var most = !_situation.IsHeld || _situation is { Change: Change.TagMoved, ByDigest: false } ? CountManifestDownloads(_control)
             : _situation.Behavior.Head == HeadAnswer.Complete ? 0
             : 1;
+
+        // So does its grant.
+        most += _situation.Behavior.Head is HeadAnswer.NoLength or HeadAnswer.NotAllowed ? 1 : 0;
         var downloads = CountManifestDownloads(_node);
         return downloads > most ? $"a healthy pull cost {downloads} GETs of manifests, and {most} are enough" : null;
     }

@@ -8,12 +8,16 @@ namespace Peili.Pulls.Tests.Outages;
 /// </summary>
 public sealed class DrawnOutageTests(OutageCluster nodes) : OutageTest(nodes)
 {
-    [Fact]
-    public async Task Node_with_an_agent_matches_the_control_or_the_table()
+    [Theory]
+    [InlineData(Policy.Default, 0, 45)]
+    [InlineData(Policy.VerifyPrivateImages, 45, 85)]
+    [InlineData(Policy.RefusePrivateImages, 85, 100)]
+    public async Task Node_with_an_agent_matches_the_control_or_the_table(Policy policy, int fromPercent, int toPercent)
     {
-        await Nodes.PrepareAsync();
+        await Nodes.PrepareAsync(policy);
         var seed = Read("PEILI_FUZZ_SEED")?[0] ?? 1;
-        var numbers = Read("PEILI_OUTAGE_SITUATION") ?? Enumerable.Range(0, Read("PEILI_OUTAGE_ROUNDS")?[0] ?? 30);
+        var rounds = Read("PEILI_OUTAGE_ROUNDS")?[0] ?? 30;
+        var numbers = Read("PEILI_OUTAGE_SITUATION") ?? Enumerable.Range(0, rounds * toPercent / 100).Skip(rounds * fromPercent / 100);
 
         await Comparison.RunAllAsync(Nodes, [.. numbers.Select(number => Situations.Draw(seed, number))]);
     }

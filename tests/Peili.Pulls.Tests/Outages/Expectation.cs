@@ -8,6 +8,7 @@ public enum Policy
 {
     Default,
     RefusePrivateImages,
+    VerifyPrivateImages,
     NeverResolveTags,
     AlwaysResolveTags,
 }
@@ -52,17 +53,23 @@ internal static class Expectation
             return situation is { Change: Change.TagMoved, ByDigest: false } ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
         }
 
-        return policy == Policy.RefusePrivateImages || (policy == Policy.NeverResolveTags && !situation.ByDigest) ? Outcome.Failure
-            : IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage
-            : Outcome.HeldImage;
+        if (policy == Policy.RefusePrivateImages || (policy == Policy.NeverResolveTags && !situation.ByDigest)
+            || (policy == Policy.VerifyPrivateImages && !HasAccess(situation)))
+        {
+            return Outcome.Failure;
+        }
+
+        return IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
     }
+
+    private static bool HasAccess(Situation situation) => situation.Access is Access.Public or Access.PrivateWithSecret;
 
     private static bool MirrorHasImage(Situation situation) => situation is { Access: Access.Public }
         and ({ Mirror: Mirror.Stale } or { Mirror: Mirror.Current, Change: Change.None or Change.TagMoved });
 
     /// <summary>True if the registry answers 401, 403 or 404 before the pull reaches the fault.</summary>
     private static bool IsRefused(Situation situation) =>
-        situation is { Access: Access.PrivateWithoutSecret or Access.PrivateWithWrongSecret } or { Change: Change.Blocked }
+        !HasAccess(situation) || situation.Change == Change.Blocked
             ? situation.Fault is null or { Step: > Step.Token }
             : situation is { Change: Change.Deleted, Fault: null or { Step: > Step.Manifest } };
 
@@ -73,9 +80,6 @@ internal static class Expectation
 
     private static bool IsHiddenFromAgent(Situation situation) => situation switch
     {
-        // Only a request with the pull's credentials reaches the fault, and the agent never has them.
-        { Access: Access.PrivateWithSecret, Fault.Step: > Step.Token } => true,
-
         // Only a GET of the manifest reaches the fault. A probe must not send one, because rate limits count it.
         { Fault.Step: Step.ManifestDownload } or { Fault.Step: Step.StoredManifest, Behavior.Head: HeadAnswer.NotAllowed } => true,
 

@@ -14,6 +14,11 @@ public sealed class OutageCluster : IAsyncLifetime
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    /// <summary>Shorter than the default, because many situations wait for it.</summary>
+    public static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(3);
+
+    private static readonly string[] s_silence = ["--silence-timeout", $"{SilenceTimeout.Seconds}s"];
+
     private readonly Dictionary<ContainerdRelease, (ClusterNode WithAgent, ClusterNode Control)> _pairs = [];
     private Cluster? _cluster;
     private FakeInternet? _internet;
@@ -30,8 +35,8 @@ public sealed class OutageCluster : IAsyncLifetime
 
     public IReadOnlyList<ClusterNode> Holders { get; private set; } = [];
 
-    /// <summary>The settings of the agents, except those of the holders.</summary>
-    public Policy Policy { get; private set; }
+    /// <summary>The settings of the agents, except those of the holders; null after <see cref="RestartAsync"/>.</summary>
+    public Policy? Policy { get; private set; } = Outages.Policy.Default;
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
@@ -62,6 +67,7 @@ public sealed class OutageCluster : IAsyncLifetime
             Program = await WritePodScriptAsync(),
             Security = new SecurityFiles(Path.Combine(Cluster.Directory, "security"), authority),
             Environment = Internet.TrustEnvironment,
+            ExtraArguments = s_silence,
             Seeds = [.. Holders.Select(holder => $"{holder.Agent.AdvertisedEndpoint}")],
         };
         await StartAgentsAsync(Holders.Concat(Releases.Select(WithAgent)), _options);
@@ -74,7 +80,7 @@ public sealed class OutageCluster : IAsyncLifetime
     }
 
     /// <summary>Skips the test if the cluster cannot run. Restarts the agents if they have another policy.</summary>
-    public async Task PrepareAsync(Policy policy = Policy.Default)
+    public async Task PrepareAsync(Policy policy = Outages.Policy.Default)
     {
         Assert.SkipWhen(WhyNot is not null, WhyNot ?? string.Empty);
         if (policy == Policy)
@@ -84,15 +90,29 @@ public sealed class OutageCluster : IAsyncLifetime
 
         string[] arguments = policy switch
         {
-            Policy.RefusePrivateImages => ["--private-images", "Refuse"],
-            Policy.NeverResolveTags => ["--resolve-tags", "Never"],
-            Policy.AlwaysResolveTags => ["--resolve-tags", "Always"],
+            Outages.Policy.RefusePrivateImages => ["--private-images", "Refuse"],
+            Outages.Policy.VerifyPrivateImages => ["--private-images", "Verified"],
+            Outages.Policy.NeverResolveTags => ["--resolve-tags", "Never"],
+            Outages.Policy.AlwaysResolveTags => ["--resolve-tags", "Always"],
             _ => [],
         };
-        await Task.WhenAll(Releases.Select(release => WithAgent(release).Agent.StopAsync(Cancelled)));
-        await StartAgentsAsync(Releases.Select(WithAgent), _options with { ExtraArguments = arguments });
+        await RestartAsync([.. s_silence, .. arguments]);
         Policy = policy;
     }
+
+    /// <summary>Restarts the agents, except those of the holders, with these arguments alone.</summary>
+    public async Task RestartAsync(params string[] arguments)
+    {
+        Policy = null;
+        await Task.WhenAll(Releases.Select(release => WithAgent(release).Agent.StopAsync(Cancelled)));
+        await StartAgentsAsync(Releases.Select(WithAgent), _options with { ExtraArguments = arguments });
+    }
+
+    /// <summary>Waits until a node with <c>Verified</c> reports that "Everybody", "Credentials" or "None" has a grant.</summary>
+    public static Task WaitForGrantAsync(ClusterNode node, PushedImage image, string grant) => EventuallyAsync(
+        async () => (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled))
+            .GetProperty("images")[0].GetProperty("grant").GetString() == grant,
+        () => $"{node.Name} finds the grant {grant} for {image.ByTag}");
 
     /// <summary>Adds a node whose containerd has no CRI plugin, and starts its agent.</summary>
     public async Task<ClusterNode> AddWithoutCriAsync(ContainerdRelease release)

@@ -9,38 +9,22 @@ namespace Peili.Pulls.Tests.Outages;
 /// <summary>The cost of probes, counted at the registry and in containerd.</summary>
 public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
 {
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public Task Healthy_registry_gets_one_probe_in_five_seconds_and_none_while_idle() => OnEachReleaseAsync(async node =>
+    public Task Healthy_pull_waits_for_two_probes_at_most_and_an_idle_node_sends_none() => OnEachReleaseAsync(async node =>
     {
         var registry = Nodes.Internet.Add(new Behavior());
-        var images = new List<PushedImage>();
-        for (var index = 0; index < 6; index++)
-        {
-            images.Add(await Nodes.PushHeldAsync(registry, $"team/app{index}", node));
-        }
+        var image = registry.Push("team/app", await Nodes.BuildAsync(withIndex: true));
+        await OutageCluster.HoldAsync(Nodes.Holders[0], image, node);
 
-        var started = Stopwatch.GetTimestamp();
-        await Task.WhenAll(images.Take(3).Select(image => ShouldPullAsync(node, registry, image)));
-        foreach (var image in images.Skip(3))
-        {
-            await ShouldPullAsync(node, registry, image);
-            (await PullAsync(node, $"{registry.Name}/{image.Repository}:missing")).Succeeded.ShouldBeFalse();
-        }
+        await ShouldPullAsync(node, registry, image);
+        await Task.Delay(TimeSpan.FromSeconds(5), Cancelled);
 
-        var most = 1 + (int)(Stopwatch.GetElapsedTime(started) / ProbeInterval);
-
-        // The last probe may outlast the last pull.
-        await Task.Delay(TimeSpan.FromSeconds(2), Cancelled);
-        var requests = RequestsOf(node, registry).Length;
-        await Task.Delay(ProbeInterval * 1.5, Cancelled);
-
-        // containerd 1.7 and 2 ask for a missing tag twice: through /upstream, and directly.
-        var headsOfPulls = images.Count + (3 * (node.Containerd.Release == ContainerdRelease.V1_6 ? 1 : 2));
-        CountProbes(node, registry, headsOfPulls).ShouldBeInRange(1, most, OutageCluster.Describe(node, registry));
-        RequestsOf(node, registry).Length.ShouldBe(requests, OutageCluster.Describe(node, registry));
+        // The pull's own HEAD, its two probes, and perhaps the check whether the repository is public.
+        var requests = RequestsOf(node, registry).Where(request => request.IsForManifest).ToArray();
+        requests.Length.ShouldBeInRange(3, 4, OutageCluster.Describe(node, registry));
+        requests.ShouldAllBe(request => request.Method == "HEAD");
     });
 
     /// <summary>From 2.1 on, all pulls share three download slots. Three downloads that hang take them all.</summary>
@@ -127,7 +111,6 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         await ShouldPullAsync(node, registry, moved);
     });
 
-    /// <summary>containerd 1.6 has no redirect to the registry, so there the anonymous probe decides.</summary>
     [Fact]
     public Task Pull_with_credentials_is_not_affected_by_the_limit_for_anonymous_clients() => OnEachReleaseAsync(async node =>
     {
@@ -137,10 +120,8 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         registry.LimitsAnonymousClients = true;
 
         await ShouldPullAsync(node, registry, old);
-        var pull = await node.Containerd.PullAsync(old.ByTag, FakeRegistry.Owner, OutageCluster.Patience, Cancelled);
-
-        var expected = node.Containerd.Release == ContainerdRelease.V1_6 ? old : moved;
-        pull.ImageId.ShouldBe(Comparison.IdOf(expected.Image), OutageCluster.Describe(node, registry));
+        await ShouldPullAsync(node, registry, moved, FakeRegistry.Owner);
+        (await PullAsync(node, old.ByTag, new(FakeRegistry.Owner.UserName, "wrong"))).Succeeded.ShouldBeFalse();
     });
 
     /// <summary>containerd drops the header when it follows the probe's redirect.</summary>
@@ -192,13 +173,13 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         [.. registry.Requests.Where(request => request.Client.Equals(node.Machine.Address))];
 
     /// <summary>
-    /// Counts the probes of a registry without tokens: the requests beyond the HEADs of the pulls themselves. One probe may consist of
+    /// Counts the probes of a registry without tokens, while no pull reaches it. One probe may consist of
     /// several kinds of requests, by containerd and by the agent, so the most frequent kind counts.
     /// </summary>
-    private static int CountProbes(ClusterNode node, FakeRegistry registry, int headsOfPulls = 0) => RequestsOf(node, registry)
+    private static int CountProbes(ClusterNode node, FakeRegistry registry) => RequestsOf(node, registry)
         .Where(request => request is { IsFromContainerd: false } or { Method: "HEAD" })
         .CountBy(request => (request.IsFromContainerd, request.IsForManifest, IsBase: request.Path == "/v2/"))
-        .Select(kind => kind.Value - (kind.Key.IsFromContainerd && kind.Key.IsForManifest ? headsOfPulls : 0)).DefaultIfEmpty().Max();
+        .Select(kind => kind.Value).DefaultIfEmpty().Max();
 
     private static async Task<string[]> ListLeftoversAsync(ClusterNode node)
     {

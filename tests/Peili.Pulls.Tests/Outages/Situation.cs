@@ -11,6 +11,10 @@ public enum Access
     PrivateWithSecret,
     PrivateWithoutSecret,
     PrivateWithWrongSecret,
+
+    /// <summary>The holder pulled with it. Then the registry revoked it, and refused one more pull of the holder.</summary>
+    PrivateWithRevokedSecret,
+    PrivateWithOtherAccount,
 }
 
 /// <summary>The change at the registry after the holder's pull.</summary>
@@ -33,6 +37,9 @@ public enum Mirror
     /// <summary>It has the image from before the <see cref="Change"/>.</summary>
     Stale,
     Empty,
+
+    /// <summary>It is empty, and answers 401 to all but its own account.</summary>
+    Refusing,
 
     /// <summary>It fails with <see cref="Situation.MirrorFailure"/>.</summary>
     Broken,
@@ -75,6 +82,9 @@ public sealed record Situation
     public bool IsHeld { get; init; } = true;
 
     public Change Change { get; init; }
+
+    /// <summary>True if each answer about a manifest takes longer than the agents' silence timeout.</summary>
+    public bool AnswersSlowly { get; init; }
 
     public bool ByDigest { get; init; }
 

@@ -22,17 +22,19 @@ internal sealed class Situations
     {
         var behavior = DrawBehavior();
         var mirror = Mostly(Mirror.None, 70);
+        var fault = Chance(60) ? DrawFault(behavior) : null;
         return new Situation
         {
             Release = Any<ContainerdRelease>(),
             Behavior = behavior,
-            Fault = Chance(60) ? DrawFault(behavior) : null,
+            Fault = fault,
+            AnswersSlowly = fault is null && Chance(15),
             Mirror = mirror,
 
             // A silent mirror costs containerd 10 to 30 s for each blob, and a page with 200 ends the pull before the registry is asked.
             MirrorFailure = mirror != Mirror.Broken ? null : AnyOf(Enum.GetValues<Failure>().Where(failure =>
                 failure is not (Failure.Page200 or Failure.RedirectToPage) && !new Fault(Step.Registry, failure).IsSilent)),
-            Access = behavior.Authentication == Authentication.None ? Access.Public : Mostly(Access.Public, 55),
+            Access = behavior.Authentication == Authentication.None ? Access.Public : Mostly(Access.Public, 35),
             IsHeld = Chance(80),
             Change = Chance(30) ? Change.TagMoved : Mostly(Change.None, 70),
             ByDigest = Chance(30),

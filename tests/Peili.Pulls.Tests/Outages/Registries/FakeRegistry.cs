@@ -29,6 +29,7 @@ public sealed partial class FakeRegistry
     private readonly string _tokens;
     private readonly string _cdn;
     private volatile Fault? _fault;
+    private int _failedLogins;
 
     internal FakeRegistry(string id, Behavior behavior)
     {
@@ -45,6 +46,9 @@ public sealed partial class FakeRegistry
     }
 
     public static NetworkCredential Owner { get; } = new("owner", "open sesame");
+
+    /// <summary>A valid account without access to private repositories.</summary>
+    public static NetworkCredential Stranger { get; } = new("stranger", "another password");
 
     /// <summary>The prefix of all its host names.</summary>
     public string Id { get; }
@@ -65,6 +69,18 @@ public sealed partial class FakeRegistry
 
     /// <summary>An additional delay of answers about manifests.</summary>
     public TimeSpan ManifestDelay { get; set; }
+
+    /// <summary>An additional delay of every answer, as behind a dead name server.</summary>
+    public TimeSpan Delay { get; set; }
+
+    /// <summary>True if the password of <see cref="Owner"/> is no longer valid.</summary>
+    public bool IsOwnerRevoked { get; set; }
+
+    /// <summary>A manifest that gets 412, as a vulnerable one does at Harbor.</summary>
+    public string? VulnerableManifest { get; set; }
+
+    /// <summary>The number of requests with a wrong password.</summary>
+    public int FailedLogins => Volatile.Read(ref _failedLogins);
 
     /// <summary>True if clients without credentials have used up their pulls, as at Docker Hub.</summary>
     public bool LimitsAnonymousClients { get; set; }
@@ -125,7 +141,7 @@ public sealed partial class FakeRegistry
             request.Headers.ToDictionary(header => header.Key, header => header.Value.ToString(), StringComparer.OrdinalIgnoreCase));
         _requests.Enqueue(seen);
         context.Response.OnStarting(() => Task.FromResult(seen.Status = context.Response.StatusCode));
-        await Task.Delay(Behavior.DelayMilliseconds, context.RequestAborted);
+        await Task.Delay(TimeSpan.FromMilliseconds(Behavior.DelayMilliseconds) + Delay, context.RequestAborted);
         await RouteAsync(context, seen.Host, seen.Path);
     }
 
@@ -170,8 +186,10 @@ public sealed partial class FakeRegistry
         }
     }
 
-    private static bool IsOwner(string authorization) =>
-        authorization == $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Owner.UserName}:{Owner.Password}"))}";
+    private static bool IsOf(NetworkCredential account, string authorization) =>
+        authorization == $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{account.UserName}:{account.Password}"))}";
+
+    private bool IsOwner(string authorization) => !IsOwnerRevoked && IsOf(Owner, authorization);
 
     private string UrlOf(string host) => $"{(Behavior.Transport == Transport.PlainHttp ? "http" : "https")}://{host}";
 
@@ -252,12 +270,20 @@ public sealed partial class FakeRegistry
     {
         var request = context.Request;
         var form = request.HasFormContentType ? await request.ReadFormAsync(context.RequestAborted) : null;
-        var isOwner = form is null ? IsOwner(request.Headers.Authorization.ToString()) : form["password"] == Owner.Password;
+        var authorization = request.Headers.Authorization.ToString();
+        var isOwner = form is null ? IsOwner(authorization) : form["password"] == Owner.Password && !IsOwnerRevoked;
+        var isStranger = form is null ? IsOf(Stranger, authorization) : form["password"] == Stranger.Password;
+        if (!isOwner && !isStranger && (form is not null || request.Headers.Authorization.Count > 0))
+        {
+            Interlocked.Increment(ref _failedLogins);
+            await SendErrorAsync(context, 401, "UNAUTHORIZED");
+            return;
+        }
+
         var repositories = (form?["scope"] ?? request.Query["scope"]).SelectMany(scope => scope!.Split(' '))
             .Select(scope => scope.Split(':')).Where(parts => parts.Length == 3).Select(parts => parts[1]);
         var token = isOwner ? "owner" : "anonymous";
-        await (!isOwner && (form is not null || request.Headers.Authorization.Count > 0) ? SendErrorAsync(context, 401, "UNAUTHORIZED")
-            : !isOwner && Behavior.Denial == Denial.NoToken && repositories.Any(NeedsOwner) ? SendErrorAsync(context, 403, "DENIED")
+        await (!isOwner && Behavior.Denial == Denial.NoToken && repositories.Any(NeedsOwner) ? SendErrorAsync(context, 403, "DENIED")
             : SendAsync(context, 200, "application/json", $$"""{"token":"{{token}}","access_token":"{{token}}","expires_in":300}"""));
     }
 
@@ -273,6 +299,10 @@ public sealed partial class FakeRegistry
         else if (found is not var (manifest, path))
         {
             await SendErrorAsync(context, 404, "MANIFEST_UNKNOWN");
+        }
+        else if (manifest.Digest == VulnerableManifest)
+        {
+            await SendErrorAsync(context, 412, "PROJECTPOLICYVIOLATION");
         }
         else if ((FaultAt(Step.StoredManifest) ?? (isHead ? null : FaultAt(Step.ManifestDownload))) is { } fault)
         {

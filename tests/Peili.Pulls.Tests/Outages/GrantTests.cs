@@ -1,0 +1,84 @@
+using System.Security.Cryptography;
+using System.Text;
+using Peili.LocalCluster;
+using Peili.LocalCluster.Containerd;
+using Peili.Pulls.Tests.Outages.Registries;
+
+namespace Peili.Pulls.Tests.Outages;
+
+/// <summary>With <c>Verified</c>, a pull gets from the nodes what the registry last gave to its credentials.</summary>
+public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
+{
+    private const string Private = $"{FakeRegistry.PrivatePrefix}app";
+
+    private static readonly Fault s_down = new(Step.Registry, Failure.ConnectionRefused);
+
+    [Fact]
+    public Task Only_the_right_secret_gets_a_private_image_and_everybody_a_public_one() => CompareAsync(
+        Enum.GetValues<Access>().Select((access, index) =>
+            new Situation { Behavior = Behavior.DockerHub, Fault = s_down, Access = access, ByDigest = index % 2 == 1 }),
+        Policy.VerifyPrivateImages);
+
+    [Fact]
+    public async Task Grant_outlives_its_maker_and_a_restart_and_opens_no_other_repository()
+    {
+        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        var (maker, asker) = (Nodes.WithAgent(ContainerdRelease.V1_7), Nodes.WithAgent(ContainerdRelease.V2_1));
+        var holder = Nodes.Holders[0];
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var open = await Nodes.PushHeldAsync(registry, "team/app", asker);
+        var image = registry.Push(Private, await Nodes.BuildAsync());
+        await OutageCluster.HoldAsync(maker, image, holder);
+        await OutageCluster.WaitForGrantAsync(asker, image, "Credentials");
+        await OutageCluster.WaitForGrantAsync(asker, open, "Everybody");
+        registry.Fault = s_down;
+
+        // The registry is down, so this holder can only inherit the grant.
+        await OutageCluster.HoldAsync(holder, image, asker);
+        await OutageCluster.EventuallyAsync(() => Task.FromResult(Stores(holder, registry, Private)), () => "the holder stores the grant");
+        Stores(asker, registry, Private).ShouldBeFalse();
+        await Task.WhenAll(maker.Agent.StopAsync(Cancelled), holder.Agent.StopAsync(Cancelled));
+        try
+        {
+            await holder.Agent.StartAsync(holder.Agent.Options, Cancelled);
+            await OutageCluster.WaitAnnouncedAsync(holder, [.. image.Image.Blobs.Select(blob => blob.Digest), image.ByTag], asker);
+            await OutageCluster.WaitForGrantAsync(asker, image, "Credentials");
+
+            (await PullAsync(asker, image.ByTag)).Succeeded.ShouldBeFalse();
+            (await PullAsync(asker, $"{registry.Name}/{open.Repository}@{image.Image.Root.Digest}")).Succeeded.ShouldBeFalse();
+            await ShouldPullAsync(asker, registry, image, FakeRegistry.Owner);
+        }
+        finally
+        {
+            registry.Fault = null;
+            await maker.Agent.StartAsync(maker.Agent.Options, Cancelled);
+            await Nodes.Cluster.WaitJoinedAsync(Cancelled);
+        }
+    }
+
+    [Fact]
+    public async Task Public_image_from_before_the_agent_gets_its_grant_and_a_deletion_removes_none()
+    {
+        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        var (holder, asker) = (Nodes.Holders[0], Nodes.WithAgent(ContainerdRelease.V2_1));
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var deleted = await Nodes.PushHeldAsync(registry, Private, asker);
+        await OutageCluster.WaitForGrantAsync(asker, deleted, "Credentials");
+        registry.Delete(Private);
+        (await PullAsync(asker, deleted.ByTag, FakeRegistry.Owner)).Error.ShouldNotBeNull().ShouldContain("not found");
+
+        // An image that gets its name by ctr has passed no agent.
+        var source = await Nodes.PushHeldAsync(registry, "team/source", asker);
+        var named = registry.Push("team/old", source.Image);
+        (await holder.Containerd.RunCtrAsync(["images", "tag", source.ByTag, named.ByTag], Cancelled)).OutputOrThrow("ctr images tag");
+
+        await OutageCluster.WaitForGrantAsync(asker, named, "Everybody");
+        await OutageCluster.WaitForGrantAsync(asker, deleted, "Credentials");
+    }
+
+    private static bool Stores(ClusterNode node, FakeRegistry registry, string repository)
+    {
+        var name = SHA256.HashData(Encoding.UTF8.GetBytes($"{registry.Name}/{repository}"));
+        return File.Exists(Path.Combine(node.Agent.StatePath, "grants", Convert.ToHexStringLower(name)));
+    }
+}
