@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Peili.LocalCluster;
 
-/// <summary>Checks a condition until it holds. Pauses grow with the wait, because checks take processor time from what is awaited.</summary>
+/// <summary>
+/// Checks a condition until it holds. Pauses grow with the wait, because checks take processor time from what is awaited.
+/// </summary>
 /// <param name="timeout">When to give up.</param>
 /// <param name="maxPause">The longest pause between two checks.</param>
 public sealed class Poll(TimeSpan timeout, TimeSpan maxPause)

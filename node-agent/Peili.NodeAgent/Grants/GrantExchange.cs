@@ -39,7 +39,8 @@ internal sealed partial class GrantExchange(
         using var deadline = new CancellationTokenSource(s_timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var body = list.ToByteArray();
-        foreach (var reply in await Task.WhenAll(holders.Select(peer => client.PostAsync(peer.Address, Path, body, MaxLength, either.Token))))
+        var replies = holders.Select(peer => client.PostAsync(peer.Address, Path, body, MaxLength, either.Token));
+        foreach (var reply in await Task.WhenAll(replies))
         {
             if (Parse(reply) is { } theirs && theirs.Repository == list.Repository)
             {

@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Grants;
 /// Keeps the grants of the repositories that this node holds current without any pull: it announces the repositories, fetches their
 /// lists, and has each checked once a day. So a public image gets its grant also if it was here before the agent.
 /// </summary>
-internal sealed class GrantKeeper(
+internal sealed partial class GrantKeeper(
     AgentOptions options,
     ImageStoreWatcher watcher,
     RegistryPolicy policy,
@@ -18,15 +18,22 @@ internal sealed class GrantKeeper(
     GrantStore store,
     GrantExchange exchange,
     GrantRecorder recorder,
-    TimeProvider time)
+    GrantStatistics statistics,
+    TimeProvider time,
+    ILogger<GrantKeeper> logger)
 {
-    /// <summary>The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
+    /// <summary>
+    /// The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.
+    /// </summary>
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(20);
 
     /// <summary>The interval at which a list is compared with those of other holders, in case a change has missed this node.</summary>
     private static readonly TimeSpan s_syncInterval = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMinutes(5);
+    /// <summary>A check that meets an outage is repeated with backoff. Imported images may name a registry that never answers.</summary>
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromHours(6);
+
     private static readonly TimeSpan s_probePause = TimeSpan.FromSeconds(1);
 
     /// <summary>Follows containerd's images until <paramref name="cancellationToken"/> fires.</summary>
@@ -55,18 +62,34 @@ internal sealed class GrantKeeper(
     /// <summary>Checks the repositories that are due until <paramref name="cancellationToken"/> fires.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {
-        var nextAt = new Dictionary<string, DateTimeOffset>(StringComparer.Ordinal);
+        var schedule = new Dictionary<string, Due>(StringComparer.Ordinal);
         while (true)
         {
-            await Task.Delay(Interval, time, cancellationToken);
+            await Task.Delay(s_interval, time, cancellationToken);
             var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
             var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
-            nextAt = nextAt.Where(entry => held.Contains(entry.Key) && entry.Value > time.GetUtcNow()).ToDictionary(StringComparer.Ordinal);
-            foreach (var repository in held.Where(repository => !nextAt.ContainsKey(repository)).ToList())
+            schedule = schedule.Where(entry => held.Contains(entry.Key)).ToDictionary(StringComparer.Ordinal);
+            foreach (var repository in held.Where(repository => !(schedule.GetValueOrDefault(repository)?.At > time.GetUtcNow())))
             {
-                var isCurrent = await CheckAsync(repository, failing, cancellationToken);
-                nextAt[repository] = time.GetUtcNow() + (isCurrent ? s_syncInterval : s_retryInterval);
+                var retry = schedule.GetValueOrDefault(repository)?.Retry ?? s_firstRetry;
+                schedule[repository] = await TryCheckAsync(repository, failing, cancellationToken)
+                    ? new Due(time.GetUtcNow() + s_syncInterval, s_firstRetry)
+                    : new Due(time.GetUtcNow() + retry, 2 * retry < s_maxRetry ? 2 * retry : s_maxRetry);
             }
+        }
+    }
+
+    /// <summary>A defect in one check must not stop the agent, which mirrors without grants too.</summary>
+    private async Task<bool> TryCheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await CheckAsync(repository, failing, cancellationToken);
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogUnexpected(exception, repository);
+            return false;
         }
     }
 
@@ -74,7 +97,7 @@ internal sealed class GrantKeeper(
     private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
-        if (!list.NeedsCheck(time.GetUtcNow()) || HostsTarget.IsReleased(options.StatePath))
+        if (!list.NeedsCheck(time.GetUtcNow()) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
         {
             return true;
         }
@@ -109,4 +132,12 @@ internal sealed class GrantKeeper(
             }
         }
     }
+
+    [LoggerMessage(EventId = 525, Level = LogLevel.Error, Message = "The check of {Repository} failed unexpectedly")]
+    private partial void LogUnexpected(Exception exception, string repository);
+
+    /// <summary>The next check of a repository.</summary>
+    /// <param name="At">Its time.</param>
+    /// <param name="Retry">The wait after it, if it meets an outage.</param>
+    private sealed record Due(DateTimeOffset At, TimeSpan Retry);
 }

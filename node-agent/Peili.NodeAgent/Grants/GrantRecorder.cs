@@ -6,7 +6,9 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Grants;
 
-/// <summary>Turns a registry's answers into grants, and tells the other holders. Its probes do not count for the registry's health.</summary>
+/// <summary>
+/// Turns a registry's answers into grants, and tells the other holders. Its probes do not count for the registry's health.
+/// </summary>
 internal sealed partial class GrantRecorder(
     GrantStore store,
     GrantExchange exchange,
@@ -104,7 +106,9 @@ internal sealed partial class GrantRecorder(
         }
     }
 
-    /// <summary>Asks without any credentials, not even the node's. Returns null if another node has just found the repository public.</summary>
+    /// <summary>
+    /// Asks without any credentials, not even the node's. Returns null if another node has just found the repository public.
+    /// </summary>
     public async Task<HostAnswer?> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
@@ -166,6 +170,6 @@ internal sealed partial class GrantRecorder(
     private bool IsYoungerThan(Grant? grant, TimeSpan age) =>
         grant is not null && time.GetUtcNow().ToUnixTimeMilliseconds() - grant.ChangedAt < age.TotalMilliseconds;
 
-    [LoggerMessage(EventId = 522, Level = LogLevel.Information, Message = "The registry of {Repository} refuses {Who}. Their grant is removed")]
+    [LoggerMessage(EventId = 522, Level = LogLevel.Information, Message = "{Repository} now refuses {Who}. Their grant is removed")]
     private partial void LogRevoked(string repository, string who);
 }

@@ -7,7 +7,9 @@ using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Grants;
 
-/// <summary>What <c>privateImages: Verified</c> refuses, or would refuse. It has names and counts, and never a grant. Thread-safe.</summary>
+/// <summary>
+/// What <c>privateImages: Verified</c> refuses, or would refuse. It has names and counts, and never a grant. Thread-safe.
+/// </summary>
 internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
 {
     private const int MaxNames = 10;

@@ -7,7 +7,8 @@ namespace Peili.NodeAgent.Grants;
 /// With <c>Verified</c>, keeps an agent before 0.4.0 from resolving a private image through this node. In an outage such an agent
 /// would give the image to every pod.
 /// </summary>
-internal sealed partial class OldAgentGuard(AgentOptions options, GrantStore store, GrantStatistics statistics, ILogger<OldAgentGuard> logger)
+internal sealed partial class OldAgentGuard(
+    AgentOptions options, GrantStore store, GrantStatistics statistics, ILogger<OldAgentGuard> logger)
 {
     /// <summary>Only every so many refusals are logged.</summary>
     private const int LogInterval = 100;
@@ -19,7 +20,8 @@ internal sealed partial class OldAgentGuard(AgentOptions options, GrantStore sto
     {
         var content = request.Content;
         var resolves = request.Kind == RequestKind.Tag || (request.Kind == RequestKind.Manifest && request.IsHead);
-        if (options.PrivateImages != PrivateImages.Verified || !resolves || request.Http.Request.Headers.ContainsKey(NameHeaders.ChecksGrants))
+        var checksGrants = request.Http.Request.Headers.ContainsKey(NameHeaders.ChecksGrants);
+        if (options.PrivateImages != PrivateImages.Verified || !resolves || checksGrants)
         {
             return null;
         }

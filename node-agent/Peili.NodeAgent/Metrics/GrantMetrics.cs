@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Peili.AgentApi;
 using Peili.NodeAgent.Grants;
 
 namespace Peili.NodeAgent.Metrics;
@@ -24,9 +25,8 @@ internal static class GrantMetrics
 
     private static Measurement<long>[] CountRepositories(GrantStatistics statistics)
     {
-        return statistics.Read() is { } counts
-            ? [Of("everybody", counts.Everybody), Of("credentials", counts.Credentials), Of("none", counts.None)]
-            : [];
+        var counts = statistics.Read() ?? new GrantCounts();
+        return [Of("everybody", counts.Everybody), Of("credentials", counts.Credentials), Of("none", counts.None)];
 
         static Measurement<long> Of(string grant, uint count) => new(count, new KeyValuePair<string, object?>("grant", grant));
     }

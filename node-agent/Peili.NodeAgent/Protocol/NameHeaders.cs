@@ -6,6 +6,8 @@ internal static class NameHeaders
     /// <summary>In a request for a manifest: the sender checks who may have an image.</summary>
     public const string ChecksGrants = "Peili-Checks-Grants";
 
-    /// <summary>In the response: <c>true</c> if the holder has the manifest from the repository of the request, else <c>false</c>.</summary>
+    /// <summary>
+    /// In the response: <c>true</c> if the holder has the manifest from the repository of the request, else <c>false</c>.
+    /// </summary>
     public const string HasName = "Peili-Has-Name";
 }

@@ -124,7 +124,9 @@ internal sealed class CredentialChallenge(AgentOptions options, TimeProvider tim
         http.Response.Headers.Connection = "close";
     }
 
-    /// <summary>The credentials travel in the clear, so they must not leave the node. A client with the password has no room for a token.</summary>
+    /// <summary>
+    /// The credentials travel in the clear, so they must not leave the node. A client with the password has no room for a token.
+    /// </summary>
     private bool CanChallenge(HttpContext http) => options.UsesGrants
         && RegistryAccess.IsContainerd(http.Request)
         && !http.Request.Headers.Authorization.ToString().StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)

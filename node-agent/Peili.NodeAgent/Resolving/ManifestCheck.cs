@@ -46,7 +46,9 @@ internal sealed class ManifestCheck(
         ImageName.IsInAny(options.Upstream.ReportPulls, content.QualifiedRepository)
         && !_resolvedByNodes.Contains(content.QualifiedRepository) && !health.Read(content.Registry!).IsDownForAll;
 
-    /// <summary>Returns the registry's refusal of a download; null if there is none, or if the challenge has been set as the response.</summary>
+    /// <summary>
+    /// Returns the registry's refusal of a download; null if there is none, or if the challenge has been set as the response.
+    /// </summary>
     public async Task<HostAnswer?> FindRefusalAsync(HttpContext http, ContentRequest content, PullStage stage)
     {
         var registry = content.Registry!;

@@ -9,7 +9,8 @@ namespace Peili.NodeAgent.Resolving;
 /// Pulls of clients that name the registry in the path (<see cref="NamedRegistry"/>). containerd asks the registry itself what a tag means; these clients ask
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
-internal sealed class NamedPulls(ResolutionPolicy policy, Resolver resolver, Holdings holdings, RegistryAccess access, RegistryTags registries)
+internal sealed class NamedPulls(
+    ResolutionPolicy policy, Resolver resolver, Holdings holdings, RegistryAccess access, RegistryTags registries)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,

@@ -3,7 +3,9 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Resolving;
 
-/// <summary>Decides whether a request may cause a probe, so that no process on the node can make containerd connect where it likes.</summary>
+/// <summary>
+/// Decides whether a request may cause a probe, so that no process on the node can make containerd connect where it likes.
+/// </summary>
 internal sealed class ProbePermits(KnownRegistries known) : IDisposable
 {
     /// <summary>kubelet starts 5 pulls a second, in bursts of 10, and each needs two probes at most.</summary>

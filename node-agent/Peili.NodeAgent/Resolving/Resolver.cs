@@ -39,7 +39,8 @@ internal sealed class Resolver(
     {
         var resolution = await CollectAsync(question, credentials, stage, cancellationToken);
         manifests.OnResolution(question, byNodes: resolution.Outcome == ResolutionOutcome.Nodes);
-        if (resolution is { Answer: null, Outcome: ResolutionOutcome.Registry or ResolutionOutcome.NotHeld } && question.Registry is { } registry)
+        if (resolution is { Answer: null, Outcome: ResolutionOutcome.Registry or ResolutionOutcome.NotHeld }
+            && question.Registry is { } registry)
         {
             OnUnprobed(new ProbeRequest(registry, question.Path) { Credentials = credentials }, stage, resolution.Outcome);
         }

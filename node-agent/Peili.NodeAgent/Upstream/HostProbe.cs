@@ -16,7 +16,8 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
         {
             // The clock starts when the request leaves, so that a busy containerd is not taken for a silent host.
             await Task.WhenAny(first, attempts.Started, Task.Delay(UpstreamOptions.MaxSilenceTimeout, time, ending.Token));
-            if (!first.IsCompleted && (!attempts.Started.IsCompleted || await IsSilentAsync(request, first, attempts, onSilent, ending.Token)))
+            if (!first.IsCompleted
+                && (!attempts.Started.IsCompleted || await IsSilentAsync(request, first, attempts, onSilent, ending.Token)))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 return TimedOut(request, attempts.Started.IsCompleted ? attempts.SinceFirst : UpstreamOptions.MaxSilenceTimeout);

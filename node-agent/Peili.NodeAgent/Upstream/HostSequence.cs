@@ -50,7 +50,11 @@ internal sealed class HostSequence(UpstreamRoutes routes, IHostProbe probe, Time
         async Task AskHostAsync(int index)
         {
             var host = hosts[index];
-            var toHost = new HostRequest(host, request.Registry, request.Path) { Credentials = request.Credentials, Purpose = request.Purpose };
+            var toHost = new HostRequest(host, request.Registry, request.Path)
+            {
+                Credentials = request.Credentials,
+                Purpose = request.Purpose,
+            };
             var answer = await probe.AskAsync(toHost, index == hosts.Count - 1 ? onSilent : () => { }, ending.Token);
             answers[index] = answer with { IsFromFirstHost = index == 0, IsProof = answer.IsProof && host.CanProveAccess };
         }

@@ -36,12 +36,13 @@ internal sealed partial class RegistryHealth(
         }
 
         var state = StateOf(registry);
+        var condition = state.Condition;
         if (state.TryBeginRefresh())
         {
-            ProbeInBackground(new ProbeRequest(registry, state.Outage?.Path));
+            ProbeInBackground(new ProbeRequest(registry, condition.Outage?.Path));
         }
 
-        return state.Condition;
+        return condition;
     }
 
     /// <summary>Probes a registry without waiting for the result, unless it has just answered or must not be probed.</summary>

@@ -2,7 +2,9 @@ using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>One probe of all hosts of a registry. Equal requests share it. It outlives them, so it does not hold their credentials.</summary>
+/// <summary>
+/// One probe of all hosts of a registry. Equal requests share it. It outlives them, so it does not hold their credentials.
+/// </summary>
 /// <param name="request">The request.</param>
 /// <param name="startedAt">The start, on the clock of its <see cref="UpstreamState"/>.</param>
 internal sealed class RegistryProbe(ProbeRequest request, TimeSpan startedAt)

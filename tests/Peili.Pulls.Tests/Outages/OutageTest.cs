@@ -41,7 +41,8 @@ public abstract class OutageTest(OutageCluster nodes)
         node.Containerd.PullAsync(reference, account, OutageCluster.Patience, Cancelled);
 
     /// <summary>Pulls a tag, and checks that it yields the image.</summary>
-    protected static async Task ShouldPullAsync(ClusterNode node, FakeRegistry registry, PushedImage image, NetworkCredential? account = null)
+    protected static async Task ShouldPullAsync(
+        ClusterNode node, FakeRegistry registry, PushedImage image, NetworkCredential? account = null)
     {
         var pull = await PullAsync(node, image.ByTag, account);
         if (pull.ImageId != Comparison.IdOf(image.Image))

@@ -7,7 +7,12 @@ namespace Peili.NodeAgent.Operations.Copies;
 
 /// <summary>Applies the policies of this agent's pulls to an image, as they would apply on an empty node with the same options.</summary>
 internal sealed class OutageRules(
-    RegistryPolicy policy, ResolutionPolicy resolution, Resolver resolver, Holdings holdings, GrantReader grants, GrantStatistics statistics)
+    RegistryPolicy policy,
+    ResolutionPolicy resolution,
+    Resolver resolver,
+    Holdings holdings,
+    GrantReader grants,
+    GrantStatistics statistics)
 {
     /// <summary>Checks whether the image is mirrored.</summary>
     public PullObstacle CheckMirrored(ContentRequest request) => policy.Check(request) switch
