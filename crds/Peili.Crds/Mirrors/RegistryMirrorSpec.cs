@@ -7,7 +7,8 @@ namespace Peili.Crds;
     "self.upstreamFallback || self.resolveTags != 'Never' || (has(self.additionalMirrors) && self.additionalMirrors.size() > 0)",
     Messages.SomebodyResolves)]
 [Rule("self.privateImages != 'Refuse' || self.resolveTags != 'Always'", Messages.RegistriesAreAsked)]
-[Rule("self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')", Messages.GrantsNeeded)]
+[Rule(
+    "self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')", Messages.GrantsNeeded)]
 [Rule(
     "!has(self.registries) || self.registries.size() == 0 || !has(self.additionalMirrors) || "
     + "self.additionalMirrors.all(mirror, !has(mirror.registries) || mirror.registries.all(host, host in self.registries))",
@@ -52,7 +53,8 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>
     /// How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that they store to every pod, including private
-    /// images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls of all other images fail.
+    /// images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls of all
+    /// other images fail.
     /// Verified lets them serve an image only to credentials that its registry has accepted before, and public images to every pod.
     /// Defaults to Serve.
     /// </summary>

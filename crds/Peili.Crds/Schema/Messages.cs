@@ -26,7 +26,8 @@ internal static class Messages
     public const string RegistriesAreAsked = "must not have privateImages Refuse together with resolveTags Always: the registry could not check access";
 
     public const string GrantsNeeded =
-        "must not have privateImages Verified together with resolveTags Always or upstream.pullCredentials Ignore: no pull would get a grant";
+        "must not have privateImages Verified together with resolveTags Always or upstream.pullCredentials Ignore: "
+        + "no pull would get a grant";
 
     public const string SilenceRange = "must be between 1s and 30s";
 

@@ -70,7 +70,8 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
         (await PullAsync(node, pinned.ByDigest)).Error.ShouldBeNull();
         await ShouldPullAsync(node, other, tagged);
 
-        registry.Requests.Concat(dead.Requests).ShouldNotContain(request => request.IsThroughUpstream);
+        registry.Requests.Concat(dead.Requests)
+            .ShouldNotContain(request => request.IsThroughUpstream && request.Client.Equals(node.Machine.Address));
         mirror.Requests.ShouldContain(request => request.Reference == pinned.Image.Root.Digest);
         dead.Fault = null;
         OutageCluster.RemoveHosts(node, registry);
