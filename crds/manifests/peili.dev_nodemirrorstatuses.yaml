@@ -305,6 +305,45 @@ spec:
                     format: int64
                     minimum: 0
                     maximum: 9007199254740991
+              grants:
+                description: >-
+                  What privateImages: Verified allows on this node, updated at least once an hour. Unset if the agent makes no grants.
+                type: object
+                properties:
+                  everybody:
+                    description: >-
+                      Number of repositories that are public, or that publicImages or upstream.nodeCredentials lists.
+                    type: integer
+                    format: int32
+                    minimum: 0
+                    maximum: 2147483647
+                  credentials:
+                    description: "Number of repositories that have grants for certain credentials."
+                    type: integer
+                    format: int32
+                    minimum: 0
+                    maximum: 2147483647
+                  none:
+                    description: "Number of repositories without any grant."
+                    type: integer
+                    format: int32
+                    minimum: 0
+                    maximum: 2147483647
+                  withoutGrant:
+                    description: "Names of repositories without any grant. At most 10."
+                    type: array
+                    maxItems: 10
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 512
+                  unverifiedPulls:
+                    description: >-
+                      Number of pulls that the nodes resolved without a grant since the agent started. Verified refuses such pulls.
+                    type: integer
+                    format: int64
+                    minimum: 0
+                    maximum: 9007199254740991
               bytes:
                 description: >-
                   Bytes since the agent started, rounded. They are updated with other changes of the status, at least once an hour. Use the metrics
