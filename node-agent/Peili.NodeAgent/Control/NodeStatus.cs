@@ -72,7 +72,7 @@ internal sealed class NodeStatus(
         status.Grants = grants.Read();
         if (status.Grants?.NodeCredentials is [_, ..] registries)
         {
-            status.Check?.Findings.Add(GrantStatistics.Suggest(registries));
+            status.Check?.Findings.Add(NodeCredentialsFinding.Of(registries));
         }
 
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;

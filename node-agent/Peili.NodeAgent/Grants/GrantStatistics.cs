@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Peili.AgentApi;
-using Peili.Flavors;
-using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 
@@ -21,16 +19,6 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
     private readonly ConcurrentDictionary<string, bool> _nodeCredentials = new(StringComparer.OrdinalIgnoreCase);
     private long _unverifiedPulls;
     private long _oldAgentRefusals;
-
-    /// <summary>Returns the finding for <see cref="GrantCounts.NodeCredentials"/>.</summary>
-    public static CheckFinding Suggest(IEnumerable<string> registries) => new()
-    {
-        Reason = nameof(Finding.NodeCredentials),
-        Severity = nameof(FindingSeverity.Information),
-        Message = $"The credentials for {string.Join(", ", registries)} seem to belong to the node. They change, or containerd keeps them "
-            + "from the agent, so privateImages: Verified would refuse such pulls in an outage",
-        Remedy = "If every pod on the node may pull from there, add the registry to spec.upstream.nodeCredentials",
-    };
 
     /// <summary>Counts a pull that the nodes resolved without a grant.</summary>
     public void CountUnverifiedPull() => Interlocked.Increment(ref _unverifiedPulls);

@@ -2,7 +2,6 @@ using Peili.Containerd.Cri;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Resolving;

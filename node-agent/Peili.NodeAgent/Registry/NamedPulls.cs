@@ -1,9 +1,9 @@
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;
 
-namespace Peili.NodeAgent.Resolving;
+namespace Peili.NodeAgent.Registry;
 
 /// <summary>
 /// Pulls of clients that name the registry in the path (<see cref="NamedRegistry"/>). containerd asks the registry itself what a tag means; these clients ask

@@ -1,10 +1,10 @@
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;
 
-namespace Peili.NodeAgent.Resolving;
+namespace Peili.NodeAgent.Registry;
 
 /// <summary>
 /// The question that containerd begins a pull with: what does a name mean? Its answer also says that this pull may have the image. It is asked by HEAD, or by

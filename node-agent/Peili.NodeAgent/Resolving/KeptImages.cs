@@ -1,6 +1,6 @@
 using Peili.NodeAgent.Protocol;
 
-namespace Peili.NodeAgent.Registry;
+namespace Peili.NodeAgent.Resolving;
 
 /// <summary>
 /// Images that an ImageSet keeps although their registry has deleted them; the operator names them. The cluster serves them as in an

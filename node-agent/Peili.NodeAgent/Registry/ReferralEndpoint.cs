@@ -2,10 +2,10 @@ using Microsoft.AspNetCore.Http.Features;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;
 
-namespace Peili.NodeAgent.Resolving;
+namespace Peili.NodeAgent.Registry;
 
 /// <summary>
 /// Redirects each step of containerd's name resolution to the registry, unless the cluster has to answer. Never a download.
