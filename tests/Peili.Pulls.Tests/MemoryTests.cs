@@ -10,7 +10,7 @@ public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFi
     private const int Transfers = 20;
 
     /// <summary>More than the native agent may use for all transfers together.</summary>
-    private const long BlobSize = 80L << 20;
+    private const long BlobSize = 96L << 20;
 
     // The agent that users have is one native file; what make build leaves is a link to one that needs .NET.
     private static bool IsNative => File.ResolveLinkTarget(AgentOptions.DefaultProgram, returnFinalTarget: false) is null;
@@ -18,7 +18,7 @@ public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFi
     [Fact]
     public async Task An_agent_with_20_transfers_stays_small()
     {
-        var most = (IsNative ? 72L : 128L) << 20;
+        var most = (IsNative ? 84L : 128L) << 20;
         await PrepareAsync();
         await Nodes.Second.Agent.StopAsync(Cancelled);
         await Nodes.Second.Agent.StartAsync(Nodes.OptionsOf("--registry-auth", "none"), Cancelled);

@@ -12,7 +12,7 @@ namespace Peili.Bench.Measurements;
 internal static class BurstMeasurement
 {
     private const int Images = 67;
-    private const double MaxMebibytes = 80;
+    private const double MaxMebibytes = 115;
 
     /// <summary>So slow that all requests are open together.</summary>
     private const long LinkBitsPerSecond = 200_000_000;

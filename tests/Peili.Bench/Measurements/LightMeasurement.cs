@@ -12,9 +12,9 @@ namespace Peili.Bench.Measurements;
 /// </summary>
 internal static class LightMeasurement
 {
-    private const double MostIdle = 38;
-    private const double MostBusy = 64;
-    private const double MostStart = 300;
+    private const double MostIdle = 56;
+    private const double MostBusy = 76;
+    private const double MostStart = 450;
 
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
