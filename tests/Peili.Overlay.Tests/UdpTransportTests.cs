@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Peili.LocalCluster;
 
 namespace Peili.Overlay.Tests;
 
@@ -9,7 +9,7 @@ namespace Peili.Overlay.Tests;
 [Collection(AloneCollection.Name)]
 public sealed class UdpTransportTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly Poll s_poll = new(TimeSpan.FromSeconds(120), TimeSpan.FromMilliseconds(20));
 
     /// <summary>Whether ::1 can be bound: some containers have IPv6 sockets but no IPv6 address.</summary>
     private static readonly bool HasIPv6Loopback = CanBind(IPAddress.IPv6Loopback);
@@ -114,15 +114,8 @@ public sealed class UdpTransportTests
         }
     }
 
-    private static async Task UntilAsync(Func<ValueTask<bool>> condition)
-    {
-        var begun = Stopwatch.GetTimestamp();
-        while (!await condition())
-        {
-            Stopwatch.GetElapsedTime(begun).ShouldBeLessThan(Patience);
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
+    private static Task UntilAsync(Func<ValueTask<bool>> condition) =>
+        s_poll.UntilAsync(() => condition().AsTask(), () => "the condition holds", TestContext.Current.CancellationToken);
 
     private sealed class LocalBulk : IBulkClient
     {
