@@ -52,8 +52,8 @@ spec:
       jsonPath: ".status.restartRequired"
     - name: Pending
       type: string
-      description: "Changes that the mode Mirror would make."
-      jsonPath: ".status.pendingChanges"
+      description: "First change that the mode Mirror would make."
+      jsonPath: ".status.pendingSummary"
     - name: Reason
       type: string
       description: "Reason of the condition Ready."
@@ -160,6 +160,11 @@ spec:
                 items:
                   type: string
                   maxLength: 512
+              pendingSummary:
+                description: >-
+                  The first of pendingChanges and the number of the others, for the column PENDING.
+                type: string
+                maxLength: 600
               registries:
                 description: "State of each mirrored registry on this node. At most 256."
                 type: array

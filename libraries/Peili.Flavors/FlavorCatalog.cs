@@ -49,7 +49,7 @@ public sealed class FlavorCatalog
     /// <exception cref="FlavorException">There is none; the message lists those there are.</exception>
     public Flavor Get(string name) => Flavors.FirstOrDefault(flavor => flavor.Name == name)
         ?? throw new FlavorException(
-            $"\"{name}\" is no flavor; known are {string.Join(", ", Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal))}");
+            $"\"{name}\" is not a flavor; valid names are {string.Join(", ", Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal))}");
 
     /// <summary>The flavor of a node by its Node object.</summary>
     public Flavor Detect(NodeFacts node) => Flavors.FirstOrDefault(flavor => flavor.NodeRules.Any(rule => rule.Matches(node))) ?? Unknown;

@@ -56,7 +56,7 @@ public sealed class FlavorCatalogTests
     public void An_unknown_name_lists_the_known_ones()
     {
         var message = Should.Throw<FlavorException>(() => Catalog.Get("k8s")).Message;
-        message.ShouldStartWith("\"k8s\" is no flavor");
+        message.ShouldStartWith("\"k8s\" is not a flavor");
         Catalog.Flavors.ShouldAllBe(flavor => message.Contains(flavor.Name));
     }
 
@@ -67,5 +67,5 @@ public sealed class FlavorCatalogTests
 
     [Fact]
     public void A_catalog_without_unknown_is_refused() =>
-        Should.Throw<FlavorException>(() => FlavorCatalog.Create([Catalog.Get("kind")])).Message.ShouldContain("\"unknown\" is no flavor");
+        Should.Throw<FlavorException>(() => FlavorCatalog.Create([Catalog.Get("kind")])).Message.ShouldContain("\"unknown\" is not a flavor");
 }

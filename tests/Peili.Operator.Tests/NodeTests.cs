@@ -221,7 +221,7 @@ public sealed class NodeTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(
             async () => await ReadyAsync(scene, "a") is { Reason: "Unreachable" } ready && ready.Message.Contains("Other agents report it as dead.", StringComparison.Ordinal), "it shows");
         var reachable = (await scene.StatusAsync("a"))!.Status!.Conditions.Single(condition => condition.Type == "AgentReachable");
-        reachable.Message.ShouldContain("does not respond since");
+        reachable.Message.ShouldContain("has not responded since");
         (await scene.StatusAsync("a"))!.Status!.Agent!.Ready.ShouldBeFalse();
         a.Change(agent => agent.IsUp = true);
         await scene.NodeIsReadyAsync("a");
@@ -291,7 +291,7 @@ public sealed class NodeTests(SharedControlPlane shared)
             await EndPodAsync(scene, name, "Failed", 1);
         }
 
-        await Eventually.IsTrueAsync(async () => (await scene.ConditionAsync("Degraded", "True", reason: "RemediationFailed")).Message.Contains("a, b, c failed, the others wait", StringComparison.Ordinal), "it says so");
+        await Eventually.IsTrueAsync(async () => (await scene.ConditionAsync("Degraded", "True", reason: "RemediationFailed")).Message.Contains("a, b, c failed, so no other node", StringComparison.Ordinal), "it says so");
         await PodIsAsync(scene, "d", exists: false);
     }
 
@@ -306,7 +306,7 @@ public sealed class NodeTests(SharedControlPlane shared)
         await scene.KubectlAsync("annotate", "node", "b", "looked=again");
 
         await PodIsAsync(scene, "b", exists: true);
-        (await scene.ConditionAsync("Degraded", "True", reason: "RemediationFailed")).Message.ShouldContain("its pod does not come to an end");
+        (await scene.ConditionAsync("Degraded", "True", reason: "RemediationFailed")).Message.ShouldContain("its pod does not finish");
     }
 
     [Fact]

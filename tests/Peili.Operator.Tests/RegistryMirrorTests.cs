@@ -618,7 +618,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         await scene.NodeIsReadyAsync("b");
         lost.Change(agent => agent.IsUp = false);
         await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status!.Nodes.Ready == 2, "the lost one is counted no more");
-        (await scene.ConditionAsync("Ready", "True")).Message.ShouldContain("2 of 3 nodes mirror; not lost.");
+        (await scene.ConditionAsync("Ready", "True")).Message.ShouldContain("2 of 3 nodes mirror. Not ready: lost.");
         await SettleAsync(scene);
 
         var before = scene.Writes;

@@ -18,7 +18,7 @@ namespace Peili.Crds;
 [PrinterColumn("Peers", ".status.overlay.alive", Type = "integer", Description = "Number of agents that respond, including the node's own.")]
 [PrinterColumn("Digests", ".status.overlay.digests", Type = "integer", Description = "Number of blobs that the node offers to others.")]
 [PrinterColumn("Restart", ".status.restartRequired", Type = "boolean", Description = "Whether containerd must be restarted.")]
-[PrinterColumn("Pending", ".status.pendingChanges", Description = "Changes that the mode Mirror would make.")]
+[PrinterColumn("Pending", ".status.pendingSummary", Description = "First change that the mode Mirror would make.")]
 [PrinterColumn("Reason", """.status.conditions[?(@.type=="Ready")].reason""", Wide = true, Description = "Reason of the condition Ready.")]
 [PrinterColumn("Age", ".metadata.creationTimestamp", Type = "date", Description = "Creation time.")]
 public sealed record NodeMirrorStatus : ApiObject

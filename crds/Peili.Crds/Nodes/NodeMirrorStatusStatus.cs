@@ -42,6 +42,10 @@ public sealed record NodeMirrorStatusStatus
         init => field = [.. Bounded.List(value, 32).Select(change => Bounded.Text(change, 512))];
     } = [];
 
+    /// <summary>The first of pendingChanges and the number of the others, for the column PENDING.</summary>
+    [Length(600)]
+    public string PendingSummary { get; init => field = Bounded.Text(value, 600); } = "";
+
     /// <summary>State of each mirrored registry on this node. At most 256.</summary>
     [Items(256, Keys = ["host"])]
     public IReadOnlyList<RegistryStatus> Registries { get; init => field = Bounded.List(value, 256); } = [];

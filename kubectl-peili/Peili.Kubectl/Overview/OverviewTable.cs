@@ -76,20 +76,25 @@ internal static class OverviewTable
         ];
     }
 
-    private static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems)
+    public static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems)
     {
         if (!problems.Any(problem => problem.IsWrong))
         {
             report.Line(new Cell("Nothing is wrong.", Tint.Green));
         }
 
-        foreach (var problem in problems)
+        // Problems with the same remedy, such as the outages of several registries, share one.
+        foreach (var group in problems.GroupBy(problem => (problem.IsWrong, problem.Next)))
         {
-            report.Line(problem.IsWrong ? new Cell("wrong", Tint.Red) : "note");
-            report.Paragraph(problem.What, 2);
-            if (problem.Next.Length > 0)
+            report.Line(group.Key.IsWrong ? new Cell("wrong", Tint.Red) : "note");
+            foreach (var problem in group)
             {
-                report.Line("  What to do: ", new Cell(problem.Next, Tint.Bold));
+                report.Paragraph(problem.What, 2);
+            }
+
+            if (group.Key.Next.Length > 0)
+            {
+                report.Line("  What to do: ", new Cell(group.Key.Next, Tint.Bold));
             }
         }
     }
@@ -102,7 +107,7 @@ internal static class OverviewTable
         }
 
         var leader = @operator.Leader is { } name
-            ? $"{name} leads since {Age.Of(@operator.LeadsSince, now)}, renewed {Age.Of(@operator.Renewed, now)} ago"
+            ? $"{name} has led for {Age.Of(@operator.LeadsSince, now)}, renewed {Age.Of(@operator.Renewed, now)} ago"
             : "leader unknown";
         return new Cell($"{@operator.Ready} of {wanted} replicas ready; {leader}", @operator.Ready < wanted || (@operator.Leader is not null && !@operator.Leads(now)) ? Tint.Red : Tint.None);
     }

@@ -101,7 +101,7 @@ internal static class ProblemFinder
             true,
             $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes "
             + $"of RegistryMirror {mirror.Metadata.Name}, "
-            + $"since {Age.Of(outage.Since, now)} ago, {outage.Reason}. {outage.Message.ReplaceLineEndings(" ")}",
+            + $"for {Age.Of(outage.Since, now)} ({outage.Reason}). {outage.Message.ReplaceLineEndings(" ")}",
             "docs/operations.md, PeiliUpstreamDown");
 
     private static IEnumerable<Problem> OfImageSets(IReadOnlyList<ImageSet> sets) => sets

@@ -21,6 +21,7 @@ internal static class PullsTable
         if (rows.Count > 0)
         {
             report.Table([headings, .. rows]);
+            report.Line("bytes count only downloads of the pull: not layers that the node already had, or that an ImageSet had staged");
         }
         else if (list.Nodes.Any(node => node.Error is null))
         {

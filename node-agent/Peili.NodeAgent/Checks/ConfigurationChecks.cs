@@ -88,7 +88,7 @@ internal static class ConfigurationChecks
         var cause = $"containerd {release} treats it as the name of a single directory";
         var link = new ConfigPathLink(node.Host, list, node.HostsDirectory);
         return (node.LinkFault ?? (node.Flavor.HostsAreReadOnly ? "the files are read-only" : link.FindObstacle())) is { } fault
-            ? (FindingSeverity.Error, $"{cause}, so it reads no hosts.toml. A link of that name is no remedy here: {fault}")
+            ? (FindingSeverity.Error, $"{cause}, so it reads no hosts.toml. A link with that name would not help: {fault}")
             : (FindingSeverity.Information, link.Exists
                 ? $"{cause}, which is a link to {node.HostsDirectory}"
                 : $"{cause}. The agent creates it as a link to {node.HostsDirectory}, which needs no restart");
@@ -133,7 +133,7 @@ internal static class ConfigurationChecks
         else if (images.HostsDirectories.Count == 0 && configuration.Release.Major < 2 && images.ConfigsWithTls is [var config, ..])
         {
             yield return Error(
-                Finding.LegacyTls, $"registry.configs.\"{config.Value}\".tls is set, beside which config_path would keep the CRI plugin from loading: move that setting first", config.Source);
+                Finding.LegacyTls, $"registry.configs.\"{config.Value}\".tls is set. With config_path too, the CRI plugin would not load: move that setting first", config.Source);
         }
     }
 

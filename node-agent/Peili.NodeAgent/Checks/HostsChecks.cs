@@ -56,7 +56,7 @@ internal static class HostsChecks
         node.StatePath is not { } statePath || !configuration.Images.ReadsHosts(configuration.Release) ? []
             : new HostsDirectory(node.HostsDirectory, statePath, node.Host).FindOutdated(configuration.Images.HostsDirectories, configuration.Release).Select(found => new NodeFinding(
                 Finding.HostsFileInvalid, FindingSeverity.Warning, $"mirrors or certificates for {found.Registry} were added after peili-agent wrote this file, and containerd does not use them", found.File,
-                "Run `peili-agent configure` again, with the same options. An agent that runs does it within seconds."));
+                "Run `peili-agent configure` again, with the same options. A running agent does that by itself."));
 
     /// <summary>In a pod only what is mounted shows the host's files: certs.d and what is beside it.</summary>
     private static bool IsSeen(NodeUnderCheck node, string file) =>

@@ -96,7 +96,7 @@ internal static class NodeCheck
     private static NodeFinding WithDropIn(NodeUnderCheck node, EffectiveConfiguration configuration, NodeFinding finding) =>
         finding is { Reason: Finding.ConfigPathList, Severity: not FindingSeverity.Information }
         && node.Flavor.MergedDropIns is not null && configuration.Images.ConfigPath.Source is { } source
-            ? finding with { Remedy = $"Name one folder in {source}, which counts over every other file; {node.Flavor.Restart}.", Snippet = $"config_path = \"{(node.WritesHosts ? node.HostsDirectory : configuration.Images.HostsDirectories[0])}\"" }
+            ? finding with { Remedy = $"Set a single directory in {source}, which overrides all other files; {node.Flavor.Restart}.", Snippet = $"config_path = \"{(node.WritesHosts ? node.HostsDirectory : configuration.Images.HostsDirectories[0])}\"" }
             : finding;
 
     private static List<NodeFinding> Sorted(IEnumerable<NodeFinding> findings) => [.. findings.OrderBy(finding => finding.Severity)];

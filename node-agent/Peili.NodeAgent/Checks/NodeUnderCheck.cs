@@ -46,7 +46,7 @@ internal sealed record NodeUnderCheck
 
     /// <summary>Why it is not known what containerd reads, with the place that shows it; null if it is.</summary>
     public (string Reason, string Evidence)? HiddenConfiguration => NamedConfigFile is not null ? null
-        : Startup is { IsWrapped: true, Unit: { } unit } ? ($"{unit} starts containerd by another program, which does not show its configuration file: name it with --containerd-config", unit)
+        : Startup is { IsWrapped: true, Unit: { } unit } ? ($"{unit} starts containerd through another program, so its configuration file is unknown: set --containerd-config", unit)
         : (Startup is { IsConfigFileNamed: true } || Moved is not null) && !File.Exists(Host.At(ConfigFile))
             ? ("containerd was started with this configuration file, which the agent cannot read", ConfigFile)
         : null;

@@ -39,7 +39,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
             if (flavor == flavors.Unknown)
             {
                 throw new UsageException(
-                    "--hosts-dir must be given, or --flavor: this host's files show no flavor. It is the folder that containerd's config_path names, such as /etc/containerd/certs.d");
+                    "--hosts-dir or --flavor is required, because no flavor was detected. --hosts-dir is containerd's config_path, such as /etc/containerd/certs.d");
             }
 
             Console.WriteLine($"flavor {flavor.Name}, by this host's files");
@@ -50,7 +50,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
             var message = $"{flavor.Title} removes what others write into its hosts files. {owned.Text}\n{owned.SnippetFor(0)}".TrimEnd();
             if (folder is null)
             {
-                throw new InvalidDataException($"{message}\nNothing was written; --hosts-dir writes all the same.");
+                throw new InvalidDataException($"{message}\nNothing was written. To write anyway, set --hosts-dir.");
             }
 
             Console.Error.WriteLine($"peili-agent: {message}");
@@ -63,7 +63,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
 
         if (flavor.Name != K0s)
         {
-            return new HostsPlace(flavor.Paths.Hosts ?? throw new UsageException($"--hosts-dir must be given: {flavor.Title} has no certs.d ({flavor.Why})"), null);
+            return new HostsPlace(flavor.Paths.Hosts ?? throw new UsageException($"--hosts-dir is required: {flavor.Title} has no certs.d ({flavor.Why})"), null);
         }
 
         var dropIn = new K0sDropIn(root, parsed.GetRequiredValue(CommonOptions.StatePath));

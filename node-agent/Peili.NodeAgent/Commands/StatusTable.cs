@@ -38,7 +38,7 @@ internal static class StatusTable
             .. containerd.KeptLayerBytes > 0
                 ? One("kept layers", $"{ByteCount.Format(containerd.KeptLayerBytes)} that containerd would discard")
                 : [],
-            ("overlay", $"{overlay.Address}{(overlay.Zone.Length > 0 ? $", zone {overlay.Zone}" : string.Empty)}, {(overlay.Sealed ? "sealed" : "INSECURE")}, {overlay.Announced} blobs and tags announced"),
+            ("overlay", $"{overlay.Address}{(overlay.Zone.Length > 0 ? $", zone {overlay.Zone}" : string.Empty)}, {(overlay.Sealed ? "encrypted" : "INSECURE")}, {overlay.Announced} blobs and tags announced"),
             .. overlay.NameTakenBy is { } twin ? One("", new Cell($"NAME TAKEN: the agent at {twin} has the same name; change the --node-name of one of them", Tint.Red)) : [],
             ("members", Members(overlay.Members)),
             .. (status.Upstreams ?? []).Where(registry => isWide || !registry.IsUp).Select(registry => ("upstream", Upstream(registry))),
@@ -47,7 +47,7 @@ internal static class StatusTable
             .. overlay.Dropped.Count > 0 ? One("dropped", Counts(overlay.Dropped) + " datagrams") : [],
             .. overlay.Refused.Count > 0 ? One("refused", Counts(overlay.Refused) + " peers") : [],
             .. isWide ? One("mirrored", status.LastMirrored is { } last ? $"last at {Time(last)}" : "nothing yet") : [],
-            .. isWide ? One("lookups", $"{overlay.Lookups}, {overlay.LookupsHedged} asked a second node; {overlay.Deaths} members taken for dead; {ByteCount.Format(overlay.BytesSent)} of gossip sent") : [],
+            .. isWide ? One("lookups", $"{overlay.Lookups}, {overlay.LookupsHedged} asked a second node; {overlay.Deaths} members marked as dead; {ByteCount.Format(overlay.BytesSent)} of gossip sent") : [],
             .. isWide ? One("cold starts", $"{status.Relay.Origins} blobs fetched from upstream for others, {status.Relay.Children} nodes streaming from here") : [],
         ];
     }

@@ -40,7 +40,7 @@ internal sealed class ConfigurationFile
     {
         if (_values.Keys.FirstOrDefault(key => !known.Contains(key)) is { } unknown)
         {
-            throw new UsageException($"--config {_path}: \"{unknown}\" is no option of peili-agent");
+            throw new UsageException($"--config {_path}: \"{unknown}\" is not an option of peili-agent");
         }
     }
 

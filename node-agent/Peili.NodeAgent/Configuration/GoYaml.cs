@@ -60,7 +60,7 @@ internal sealed class GoYaml(string name)
             // Of several, the first counts: so it is put in last.
             foreach (var merged in value.IsSequence ? value.Items.Reverse() : [value])
             {
-                foreach (var entry in merged.IsMapping ? Mapping(merged) : throw Wrong(merged, "<< must name a mapping, or several"))
+                foreach (var entry in merged.IsMapping ? Mapping(merged) : throw Wrong(merged, "<< must refer to one or more mappings"))
                 {
                     yield return entry;
                 }

@@ -31,7 +31,7 @@ internal static class MirrorYaml
         }
 
         return mirror.Url.Length == 0 ? throw yaml.Wrong(node, "url is missing: the mirror's http:// or https:// URL")
-            : mirror is { ClientKey: not null, ClientCert: null } ? throw yaml.Wrong(node, "client-key is of no use without client-cert")
+            : mirror is { ClientKey: not null, ClientCert: null } ? throw yaml.Wrong(node, "client-key requires client-cert")
             : mirror;
     }
 
@@ -56,7 +56,7 @@ internal static class MirrorYaml
 
         return certificates.Count > 0
             ? certificates.ExportCertificatePems() + "\n"
-            : throw yaml.Wrong(node, "ca-pem has no certificate: it must be PEM text, -----BEGIN CERTIFICATE----- and so on");
+            : throw yaml.Wrong(node, "ca-pem has no certificate: it must be PEM text that begins with -----BEGIN CERTIFICATE-----");
     }
 
     private static string Registry(YamlFile yaml, YamlNode node) =>
@@ -70,7 +70,7 @@ internal static class MirrorYaml
             var text = yaml.Scalar(value);
             headers[name] = name.Length > 0 && name.All(IsTokenCharacter) && !text.Any(char.IsControl)
                 ? text
-                : throw yaml.Wrong(value, $"\"{name}\" is no HTTP header, or its value has a control character");
+                : throw yaml.Wrong(value, $"\"{name}\" is not a valid header name, or its value has a control character");
         }
 
         return headers;

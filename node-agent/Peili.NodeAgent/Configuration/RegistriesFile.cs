@@ -94,7 +94,7 @@ internal sealed record RegistriesFile(IReadOnlyList<HostEntry> Hosts, IReadOnlyD
         HostEntry Strip(string name, HostEntry host)
         {
             string[] missing = [.. FilesOf(host).Where(isMissing)];
-            reasons.AddRange(missing.Where(told.Add).Select(file => $"{file} of {name} is not there, and is left out, for containerd would fail every pull that needs it; in a container, give --host-root"));
+            reasons.AddRange(missing.Where(told.Add).Select(file => $"{file} of {name} does not exist. It is left out, because pulls that need it would fail. In a container, set --host-root"));
             var hasClient = !missing.Contains(host.ClientCertificate) && !missing.Contains(host.ClientKey);
             return missing.Length == 0 ? host : host with
             {

@@ -47,7 +47,7 @@ internal sealed class RegistryConfigs(GoYaml yaml, List<string> warnings)
 
             if (auth is not null)
             {
-                warnings.Add($"{yaml.PlaceOf(auth)}: auth of {host} has no place in hosts.toml: k3s gives it to containerd itself, and elsewhere pods need an imagePullSecret");
+                warnings.Add($"{yaml.PlaceOf(auth)}: auth of {host} is not written to hosts.toml: k3s passes it to containerd itself, and elsewhere pods need an imagePullSecret");
             }
 
             if ((tls ?? (auth is null ? null : new RegistryTls(null, null, null, false))) is { } said)

@@ -46,7 +46,7 @@ internal sealed partial record RegistryMirrorYaml(IReadOnlyList<RegistryEndpoint
         {
             if (shown != endpoint)
             {
-                warnings.Add($"{yaml.PlaceOf(node)}: containerd does not send the user and password in the URL of {shown}: they are left out; auth under configs counts");
+                warnings.Add($"{yaml.PlaceOf(node)}: containerd does not send the user and password in the URL of {shown}, so they are left out. Set auth under configs instead");
             }
 
             return url;

@@ -50,7 +50,7 @@ internal sealed class YamlFile(string name)
             var text = Scalar(key);
             if (!known.IsEmpty && !known.Contains(text))
             {
-                throw Wrong(key, $"\"{text}\" is not known here; known are {string.Join(", ", known.ToArray())}");
+                throw Wrong(key, $"\"{text}\" is an unknown key; valid keys are {string.Join(", ", known.ToArray())}");
             }
 
             entries.Add((text, value));

@@ -62,6 +62,6 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
     }
 
     [LoggerMessage(EventId = 411, Level = LogLevel.Warning, Message =
-        "Manifest {Digest} of {Length} bytes at {Peer} is larger than any registry allows (4 MiB)")]
+        "Manifest {Digest} of {Length} bytes at {Peer} exceeds the limit of 4 MiB")]
     private partial void LogTooLarge(Digest digest, long length, Peer peer);
 }

@@ -24,7 +24,7 @@ internal static class OverlayMetrics
         meter.CreateObservableCounter("peili.overlay.datagrams.dropped", () => Count(overlay, Dropped), "{datagram}", "Datagrams dropped, by reason.");
         Add(meter, overlay, "peili.overlay.lookups", "{lookup}", "Lookups of the nodes that hold a digest or a tag.", counters => counters.Lookups);
         Add(meter, overlay, "peili.overlay.lookups.hedged", "{lookup}", "Lookups sent to a second tracker, because the first was late.", counters => counters.LookupsHedged);
-        Add(meter, overlay, "peili.overlay.lookups.direct", "{lookup}", "Lookups sent directly to members, because no tracker was sure.", counters => counters.LookupsAskedDirectly);
+        Add(meter, overlay, "peili.overlay.lookups.direct", "{lookup}", "Lookups sent directly to members, because no tracker had a definite answer.", counters => counters.LookupsAskedDirectly);
         Add(meter, overlay, "peili.overlay.announcements.lost", "{announcement}", "Announcements that a tracker never acknowledged.", counters => counters.AnnouncementsGivenUp);
         Add(meter, overlay, "peili.overlay.suspicions", "{suspicion}", "Times that this node suspected a member to be dead.", counters => counters.Suspicions);
         Add(meter, overlay, "peili.overlay.deaths", "{death}", "Members marked as dead on this node.", counters => counters.Deaths);

@@ -341,7 +341,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     [LoggerMessage(EventId = 1303, Level = LogLevel.Error, Message = "Cannot remove the bootstrap address from {Path}: {Reason}")]
     private partial void LogBootstrapStays(string path, string reason);
 
-    [LoggerMessage(EventId = 121, Level = LogLevel.Error, Message = "Cannot keep containerd's hosts in {Directory}: {Reason}")]
+    [LoggerMessage(EventId = 121, Level = LogLevel.Error, Message = "Cannot update containerd's hosts files in {Directory}: {Reason}")]
     private partial void LogFailed(string directory, string reason);
 
     [LoggerMessage(EventId = 124, Level = LogLevel.Error, Message = "{Reason}")]

@@ -72,7 +72,7 @@ internal sealed class PeerClient : IDisposable
             }
 
             answer.Dispose();
-            return PeerAnswer.Of(peer, PeerOutcome.Failed, "its answer to a tag named no digest");
+            return PeerAnswer.Of(peer, PeerOutcome.Failed, "its response for a tag has no digest");
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

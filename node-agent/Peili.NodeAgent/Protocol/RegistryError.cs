@@ -16,7 +16,7 @@ internal sealed record RegistryError(HttpStatusCode Status, string Code, string 
 
     /// <summary>401, for clients that name no <c>?ns=</c> and therefore are not containerd.</summary>
     public static RegistryError Unauthorized() =>
-        new(HttpStatusCode.Unauthorized, "UNAUTHORIZED", "this mirror asks for the node's registry secret as the password, with any user name");
+        new(HttpStatusCode.Unauthorized, "UNAUTHORIZED", "this mirror requires the node's registry secret as the password, with any user name");
 
     public static RegistryError PageInvalid(string number) =>
         new(HttpStatusCode.BadRequest, "PAGINATION_NUMBER_INVALID", $"n \"{Quote(number)}\" must be a number of tags");
@@ -43,7 +43,7 @@ internal sealed record RegistryError(HttpStatusCode Status, string Code, string 
         HttpStatusCode.BadRequest, "NAME_INVALID", $"ns \"{Quote(registry)}\" must be a registry's host or host:port");
 
     public static RegistryError NamespaceMissing() => new(
-        HttpStatusCode.NotFound, "MANIFEST_UNKNOWN", "a tag is known only with its registry: put it in front of the name, as in docker.io/library/redis, or ask by digest");
+        HttpStatusCode.NotFound, "MANIFEST_UNKNOWN", "a tag needs its registry: put it in front of the name, as in docker.io/library/redis, or pull by digest");
 
     public static RegistryError RegistryRefused(string registry) => new(
         HttpStatusCode.NotFound, "NAME_UNKNOWN", $"registry {registry} is not mirrored by this agent (--registry)");

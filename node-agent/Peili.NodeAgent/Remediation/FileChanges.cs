@@ -48,7 +48,7 @@ internal sealed class FileChanges(HostRoot host, string statePath, IReadOnlyList
         var now = File.Exists(real) ? File.ReadAllBytes(real) : null;
         if (!(now ?? []).AsSpan().SequenceEqual(edit.Before ?? []) || now is null != edit.Before is null)
         {
-            throw new IOException($"{edit.Path} was changed by somebody else meanwhile");
+            throw new IOException($"{edit.Path} was changed by another program in the meantime");
         }
 
         if (edit.Before is { } before)

@@ -159,7 +159,7 @@ internal sealed class Remediator(HostRoot host, Flavor flavor, Planner planner, 
         {
             if (await RestartAndWaitAsync(systemd, unit, started) is { } problem)
             {
-                progress.WriteLine(wasWell ? $"containerd does not start after the rollback: {problem}" : $"the problem from before remains: {problem}");
+                progress.WriteLine(wasWell ? $"containerd does not start after the rollback: {problem}" : $"the earlier problem remains: {problem}");
             }
         }
         catch (Exception exception) when (exception is IOException or TimeoutException or DBusErrorReplyException or InvalidDataException)

@@ -42,7 +42,7 @@ internal sealed class Handshakes(Func<IPAddress, bool>? isMember = null)
             _oldestFirst.Add(connection);
         }
 
-        ended?.Abort(new ConnectionAbortedException("It did not finish its handshake, and others wait to begin theirs."));
+        ended?.Abort(new ConnectionAbortedException("The TLS handshake is unfinished, and other clients are waiting."));
         return true;
     }
 

@@ -59,11 +59,11 @@ internal sealed class ProvenConnections
             if (!ReferenceEquals(proof.Judge, judge) && Refuse(judge, proof) is { } reason)
             {
                 _refusals.Report(reason, connection.RemoteEndPoint?.ToString() ?? "a peer");
-                connection.Abort(new ConnectionAbortedException("Its certificate does not count any more."));
+                connection.Abort(new ConnectionAbortedException("The peer's certificate is no longer trusted."));
             }
             else if (_time.GetElapsedTime(proof.Since) >= LongestLife)
             {
-                connection.Abort(new ConnectionAbortedException("No connection lives longer than an hour."));
+                connection.Abort(new ConnectionAbortedException("The connection has reached its maximum age of one hour."));
             }
 
             proof.Judge = judge;

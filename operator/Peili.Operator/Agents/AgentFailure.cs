@@ -18,7 +18,7 @@ internal static class AgentFailure
                 : $"the operator's pod has no route to {agent}",
         HttpRequestException { InnerException: AuthenticationException } =>
             $"the TLS handshake with {agent} fails: another program has the port (see spec.ports.peer), "
-            + "or the agent's certificate is expired or of another CA (see Secret peili-agent)",
+            + "or the agent's certificate has expired or is from another CA (see Secret peili-agent)",
         _ => $"{agent} closes the connection: the agent is stopping, or rejects the operator's certificate because its clock is wrong "
             + "or it has not loaded the current Secret peili-agent",
     };

@@ -97,7 +97,7 @@ internal sealed partial class AgentPoller(
 
             report = reply.NodeName == node
                 ? report with { Reply = reply, Images = HeldImage.Extract(reply) }
-                : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} says that it is {reply.NodeName}'s" };
+                : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} belongs to another node, {reply.NodeName}" };
         }
         catch (AgentUnreachableException exception)
         {

@@ -11,7 +11,7 @@ internal sealed partial class FailureLog(ReconcileFailures failures, ILogger<Fai
         LogFollowed(exception.Message, delay.TotalSeconds);
         if (exception is ApiException { IsRefused: true })
         {
-            failures.Record("objects that its role does not let it watch", null, exception);
+            failures.Record("objects that its role may not watch", null, exception);
         }
     }
 

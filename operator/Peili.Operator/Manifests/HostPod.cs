@@ -52,6 +52,6 @@ internal static class HostPod
         pod.Status?.ContainerStatuses?.Select(container => container.State?.Terminated).FirstOrDefault(ended => ended is not null) is { } terminated
             ? $"exit status {terminated.ExitCode}: {terminated.Message?.Trim()}"
             : pod.Status is { Phase: "Failed" } ended ? ended.Message ?? "its pod failed."
-            : pod.Status is { Phase: "Succeeded" } ? "it ended well, and the agent does not find the node compatible."
-            : $"its pod does not come to an end ({pod.Trouble ?? pod.Status?.Phase ?? "not seen by the node"}).";
+            : pod.Status is { Phase: "Succeeded" } ? "its pod succeeded, but the agent still finds the node incompatible."
+            : $"its pod does not finish ({pod.Trouble ?? pod.Status?.Phase ?? "kubelet has not reported it"}).";
 }

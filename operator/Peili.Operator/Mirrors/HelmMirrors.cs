@@ -50,7 +50,7 @@ internal sealed class HelmMirrors(ApiClient client, string inNamespace, string n
             if (wanted.TryGetPropertyValue(mirror.Name!, out var spec))
             {
                 await WriteAsync(mirror, spec ?? new JsonObject(), isRollback, cancellationToken);
-                await output.WriteLineAsync($"RegistryMirror {mirror.Name} has the spec of the values");
+                await output.WriteLineAsync($"RegistryMirror {mirror.Name} matches the chart's values");
             }
             else
             {

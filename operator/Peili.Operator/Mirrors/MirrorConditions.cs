@@ -77,7 +77,7 @@ internal static class MirrorConditions
 
         var notReady = able.Where(node => !IsReady(node.Status)).Select(node => node.Node.Name).ToArray();
         return notReady.Length > 0
-            ? Make(Ready, "True", "RolledOut", $"{able.Length - notReady.Length} of {able.Length} nodes mirror; not {Names.Of(notReady)}. Run kubectl describe nodemirrorstatus for the reasons.")
+            ? Make(Ready, "True", "RolledOut", $"{able.Length - notReady.Length} of {able.Length} nodes mirror. Not ready: {Names.Of(notReady)}. Run kubectl describe nodemirrorstatus for the reasons.")
             : Make(Ready, "True", "Mirroring", $"All {able.Length} nodes mirror.");
 
         // Rejected writes and failing reconciles are why nodes do not mirror.
@@ -156,7 +156,7 @@ internal static class MirrorConditions
                 Degraded,
                 "True",
                 "RemediationFailed",
-                $"Remediation of node {Names.Of(all)} failed{(remediation.IsStopped ? ", the others wait" : "")}: {remediation.Why} Fix the problem, then delete the pod {seen.Namespace}/{Remediation.PodNameOf(failed)}.");
+                $"Remediation of node {Names.Of(all)} failed{(remediation.IsStopped ? ", so no other node is remediated" : "")}: {remediation.Why} Fix the problem, then delete the pod {seen.Namespace}/{Remediation.PodNameOf(failed)}.");
         }
 
         var broken = seen.Pods.Where(pod => !pod.IsReady && pod.Trouble is not null).ToArray();

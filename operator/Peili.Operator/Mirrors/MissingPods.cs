@@ -41,7 +41,7 @@ internal sealed class MissingPods(ApiClient client, ClusterCache cache, Operator
         }
         catch (ApiException exception) when (exception.IsRefused)
         {
-            return $"they are not created, and the events that say why may not be read ({exception.Message})";
+            return $"they are not created, and the operator cannot read the events with the reason ({exception.Message})";
         }
     }
 

@@ -54,12 +54,12 @@ internal static class NodeConditions
             hasAnswered ? Lost : "NotStarted",
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"The agent does not respond since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} ({report.Error}). {HowPeersSeeIt(seen.Member)}{PodTrouble(seen)}"));
+                $"The agent has not responded since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} ({report.Error}). {HowPeersSeeIt(seen.Member)}{PodTrouble(seen)}"));
     }
 
     private static string HowPeersSeeIt(Member? member) => member?.State switch
     {
-        null => "Other agents do not know it.",
+        null => "No other agent has seen it.",
         "Alive" => "Other agents reach it: check for a firewall between the operator and the node's peer port.",
         var state => $"Other agents report it as {state.ToLowerInvariant()}.",
     };

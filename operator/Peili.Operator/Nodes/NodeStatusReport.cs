@@ -17,6 +17,7 @@ internal static class NodeStatusReport
         var reply = seen.Report?.Reply;
         var verdict = VerdictOf(seen, reply, before);
         var findings = reply?.Check is { } check ? [.. check.Findings.Select(FindingOf)] : verdict == Verdict.Unsupported ? Unsupported(seen.Assignment.Flavor) : before?.Findings ?? [];
+        var pending = reply is null ? before?.PendingChanges ?? [] : [.. reply.PendingChanges];
         return new NodeMirrorStatusStatus
         {
             Mirror = seen.Assignment.Mirror ?? "",
@@ -25,7 +26,8 @@ internal static class NodeStatusReport
             Verdict = verdict,
             Findings = findings,
             RestartRequired = verdict is Verdict.Unknown or Verdict.Unsupported ? null : findings.Any(RequiresRestart),
-            PendingChanges = reply is null ? before?.PendingChanges ?? [] : [.. reply.PendingChanges],
+            PendingChanges = pending,
+            PendingSummary = Summarize(pending),
             KeptLayerBytes = reply is null ? before?.KeptLayerBytes ?? 0 : Rounded(reply.KeptLayerBytes),
             Registries = reply is null ? before?.Registries ?? [] : [.. reply.Registries.Select(RegistryOf)],
             Upstreams = seen.Report is { IsReachable: true } ? [.. reply!.Upstreams.Select(UpstreamOf)] : [],
@@ -59,6 +61,13 @@ internal static class NodeStatusReport
         Since = DateTimeOffset.FromUnixTimeSeconds(registry.Since / 1000),
         Reason = registry.Reason,
         Message = registry.Message,
+    };
+
+    private static string Summarize(IReadOnlyList<string> changes) => changes switch
+    {
+        [] => "",
+        [var only] => only,
+        [var first, ..] => $"{first} (and {changes.Count - 1} more)",
     };
 
     private static Verdict VerdictOf(NodeObservation seen, StatusReply? reply, NodeMirrorStatusStatus? before) =>

@@ -44,6 +44,7 @@ internal static class FullStatus
         Bytes = new ByteCounters { FromPeers = 1234567, FromRelay = 0, ToPeers = 999, FromLocal = 1L << 60, FromUpstream = 5 },
         RestartRequired = true,
         PendingChanges = ["a"],
+        PendingSummary = "a",
         KeptLayerBytes = 1L << 40,
         LastMirroredAt = s_time,
         Conditions = [ConditionOf("Ready"), ConditionOf("AgentReachable"), ConditionOf("PeersReachable"), ConditionOf("ContainerdCompatible")],

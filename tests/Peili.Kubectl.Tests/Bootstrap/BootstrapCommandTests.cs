@@ -10,7 +10,7 @@ public sealed class BootstrapCommandTests
     [Theory]
     [InlineData("Talos", 2, "can resolve tags")]
     [InlineData("cri-o", 2, "CRI-O pulls the images")]
-    [InlineData("k9s", 64, "known are aks, ")]
+    [InlineData("k9s", 64, "valid names are aks, ")]
     public async Task A_flavor_without_a_script_is_refused_with_the_reason(string flavor, int status, string reason)
     {
         var result = await Command.RunAsync(

@@ -43,7 +43,7 @@ public sealed class PluginTests : IClassFixture<Scene>
     {
         var status = await RunAsync("peili", "status");
         status.ExitCode.ShouldBe(1, status.Error);
-        status.Output.ShouldContain("2 of 2 replicas ready; peili-operator-7c9 leads since");
+        status.Output.ShouldContain("2 of 2 replicas ready; peili-operator-7c9 has led for");
         status.Output.ShouldContain("2 of 2 pods ready");
         status.Output.ShouldContain("5 GiB from other nodes");
         status.Output.ShouldMatch(@"default +False +3 +1 +1 +\d+s +Degraded");

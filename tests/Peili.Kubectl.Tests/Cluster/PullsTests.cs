@@ -37,6 +37,7 @@ public sealed class PullsTests : IClassFixture<Scene>
         var one = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--node", "node-a");
 
         all.Output.ShouldMatch(@"node-a +docker.io/library/redis:7 +\w+ +4\.5s +30 MiB +20 MiB +10 MiB +1\.5s +0\.8s +PeerFailed: 2");
+        all.Output.ShouldContain("not layers that the node already had, or that an ImageSet had staged");
         all.Output.ShouldContain("node node-b: kubectl port-forward to pod agent-b ended");
         (all.ExitCode, one.ExitCode).ShouldBe((3, 0));
     }

@@ -88,7 +88,7 @@ public sealed class ProblemFinderTests
 
         Find(s_operator, [mirror]).ShouldHaveSingleItem().ShouldBe(new Problem(
             true,
-            "Registry docker.io is down for 2 of 3 nodes of RegistryMirror default, since 20m ago, RateLimited. a: 429",
+            "Registry docker.io is down for 2 of 3 nodes of RegistryMirror default, for 20m (RateLimited). a: 429",
             "docs/operations.md, PeiliUpstreamDown"));
     }
 

@@ -128,7 +128,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--flavor=nope", "--flavor: \"nope\" is no flavor; known are aks, cri-dockerd")]
+    [InlineData("--flavor=nope", "--flavor: \"nope\" is not a flavor; valid names are aks, cri-dockerd")]
     [InlineData("--host-root=/nowhere", "--host-root: /nowhere is no folder")]
     [InlineData("--containerd-version=new", "--containerd-version must be a version such as 1.7.24, not \"new\"")]
     [InlineData("--output=xml", "--output must be one of table, wide, json, yaml, not \"xml\"")]

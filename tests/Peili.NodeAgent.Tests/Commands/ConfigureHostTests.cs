@@ -367,7 +367,7 @@ public sealed class ConfigureHostTests : IDisposable
 
         status.ShouldBe(1);
         output.ShouldBe("wrote /certs.d/docker.io/hosts.toml\nwrote /certs.d/mirror.example/hosts.toml\n", customMessage: errors);
-        errors.ShouldContain("/missing.pem of old.example is not there");
+        errors.ShouldContain("/missing.pem of old.example does not exist");
         Read("/certs.d/docker.io/hosts.toml").ShouldContain("[host.\"https://mirror.example/v2\"]\n  capabilities = [\"pull\", \"resolve\"]\n  ca = [\"/ca.pem\"]\n[host.\"https://other.example/v2\"]\n");
     }
 

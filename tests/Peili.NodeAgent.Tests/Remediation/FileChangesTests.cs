@@ -72,7 +72,7 @@ public sealed class FileChangesTests : IDisposable
         Directory.CreateDirectory(Path.GetDirectoryName(_host.At(Second))!);
         File.WriteAllText(_host.At(Second), "theirs");
 
-        Should.Throw<IOException>(() => changes.Apply(Noon)).Message.ShouldContain($"{Second} was changed by somebody else");
+        Should.Throw<IOException>(() => changes.Apply(Noon)).Message.ShouldContain($"{Second} was changed by another program");
 
         (Read(First), Read(Second)).ShouldBe(("old", "theirs"));
     }

@@ -159,7 +159,7 @@ public sealed class PlannerTests : IDisposable
         var plan = Plan("2.1.4", list);
 
         plan.Edits.ShouldBeEmpty();
-        plan.Refusal.ShouldNotBeNull().ShouldStartWith($"/etc/docker/certs.d/{first} counts for registry.corp now");
+        plan.Refusal.ShouldNotBeNull().ShouldStartWith($"/etc/docker/certs.d/{first} applies to registry.corp now");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class AgentFailureTests
     [Theory]
     [InlineData("nothing", "nothing listens on 127.0.0.1:")]
     [InlineData("plain HTTP", "another program has the port")]
-    [InlineData("another CA", "of another CA (see Secret peili-agent)")]
+    [InlineData("another CA", "from another CA (see Secret peili-agent)")]
     [InlineData("a rejection", "rejects the operator's certificate")]
     public async Task The_cause_is_named(string listener, string cause)
     {

@@ -108,7 +108,7 @@ public sealed class MirrorConditionsTests
         dead.Node = dead.Node with { Spec = new NodeSpec { Taints = [new Taint { Key = "node.kubernetes.io/unreachable", Effect = "NoExecute" }] } };
         var seen = Seen() with { DaemonSets = [SetOf("kubeadm", 3, 2)], Nodes = [NodeOf("a", isReady: true), NodeOf("b", isReady: true), dead] };
         Of(seen).ShouldStartWith("Ready=True/RolledOut");
-        MessageOf(seen, "Ready").ShouldStartWith("2 of 3 nodes mirror; not dead.");
+        MessageOf(seen, "Ready").ShouldStartWith("2 of 3 nodes mirror. Not ready: dead.");
         Of(seen with { Nodes = [NodeOf("a", isReady: true), NodeOf("b", isReady: true), NodeOf("dead", isReady: false)] }).ShouldStartWith("Ready=False/RollingOut");
     }
 

@@ -91,7 +91,7 @@ public sealed class NodeConditionsTests
     [Theory]
     [InlineData("Alive", "check for a firewall")]
     [InlineData("Dead", "report it as dead")]
-    [InlineData(null, "do not know it")]
+    [InlineData(null, "No other agent has seen it")]
     public void An_unreachable_one_says_how_its_peers_see_it(string? state, string expected)
     {
         var report = Report(_ => { }) with { UnreachableSince = s_now, Error = "refused" };
@@ -109,6 +109,17 @@ public sealed class NodeConditionsTests
         (reachable.Reason, reachable.LastTransitionTime).ShouldBe(("Unreachable", s_now.AddMinutes(1)));
         reachable.Message.ShouldContain("since 2026-11-21T12:01:00Z");
         anew.Conditions.ShouldBe(lost.Conditions);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("write a", "write a")]
+    [InlineData("write a (and 2 more)", "write a", "write b", "write c")]
+    public void Pending_changes_are_summarized_for_their_column(string summary, params string[] changes)
+    {
+        var seen = Seen(Report(reply => reply.PendingChanges.AddRange(changes)));
+
+        NodeStatusReport.Of(seen, null, s_now).PendingSummary.ShouldBe(summary);
     }
 
     [Fact]
