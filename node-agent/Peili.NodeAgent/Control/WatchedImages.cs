@@ -3,7 +3,7 @@ using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;
 
