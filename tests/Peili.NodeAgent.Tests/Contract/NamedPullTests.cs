@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Tests.Support;
 
