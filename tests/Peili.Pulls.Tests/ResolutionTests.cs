@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
+using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Security;
 
@@ -133,8 +134,7 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.First, image.Image, Cancelled);
         var before = secured.Requests.Count;
         (await Nodes.Second.Containerd.PullAsync(image.ByDigest, s_credentials, Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
-        var asked = secured.Requests.Skip(before).Where(request => request.Status != 401 && request.Path != "/v2/").ToArray();
-        asked.ShouldHaveSingleItem().Method.ShouldBe("HEAD", string.Join('\n', asked.AsEnumerable()));
+        ShouldBeHeadAndProbes(secured, before, Nodes.Second);
 
         var wrong = new NetworkCredential(RegistryFront.User, "wrong");
         await ShouldFailAsWithoutAgentAsync(
@@ -158,13 +158,13 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
             var without = await PullRefusedAsync(Nodes.Third, front, reference);
             var with = await PullRefusedAsync(Nodes.Second, front, reference);
 
-            // containerd asks through the agent's redirect and by itself. The agent asks once for a manifest, and once when containerd looks for it among the blobs.
-            with.Length.ShouldBeLessThanOrEqualTo((2 * without.Length) + 2, string.Join('\n', with.AsEnumerable()));
+            // containerd asks through the agent's redirect and by itself. A probe comes first, and again after a slow redirect.
+            with.Length.ShouldBeLessThanOrEqualTo(4 * without.Length, string.Join('\n', with.AsEnumerable()));
         }
     }
 
     [Fact]
-    public async Task With_upstream_on_a_pull_by_digest_costs_it_one_question_and_one_probe()
+    public async Task With_upstream_on_a_pull_by_digest_costs_it_only_a_few_HEAD_requests()
     {
         await PrepareAsync();
         await using var front = await StartFrontAsync();
@@ -174,7 +174,7 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
 
         await PullAsync(Nodes.Second, image.ByDigest);
 
-        ShouldBeOneHeadAndProbe([.. front.Requests.Skip(before).Where(request => request.Path != "/v2/")]);
+        ShouldBeHeadAndProbes(front, before, Nodes.Second);
     }
 
     [Theory]
@@ -269,8 +269,16 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
             var without = await Nodes.Third.Containerd.PullAsync(reference, credentials, Patience, Cancelled);
             var with = await Nodes.Second.Containerd.PullAsync(reference, credentials, Patience, Cancelled);
 
-            Normalize(with.Error).ShouldBe(Normalize(without.Error), reference);
             with.Error.ShouldNotBeNull(reference);
+
+            // A redirect would cost another failed login, so containerd 2 gets the refusal from the agent.
+            if (credentials?.Password == "wrong" && Nodes.Second.Containerd.Release == ContainerdRelease.V2_1)
+            {
+                with.Error.ShouldMatch("401 Unauthorized|pull access denied.*refused these credentials");
+                continue;
+            }
+
+            Normalize(with.Error).ShouldBe(Normalize(without.Error), reference);
         }
     }
 
@@ -279,13 +287,15 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
     {
         var before = front.Requests.Count;
         (await node.Containerd.PullAsync(reference, Patience, Cancelled)).Succeeded.ShouldBeFalse(reference);
-        return [.. front.Requests.Skip(before).Where(request => request.Path != "/v2/")];
+        return [.. front.Requests.Skip(before).Where(request => request.Path != "/v2/" && request.Client.Equals(node.Machine.Address))];
     }
 
-    /// <summary>There is no probe if the agent has sent one in the last five seconds.</summary>
-    private static void ShouldBeOneHeadAndProbe(FrontRequest[] asked)
+    /// <summary>The pull's own request, its two probes, and perhaps one for a grant.</summary>
+    private static void ShouldBeHeadAndProbes(RegistryFront front, int before, ClusterNode node)
     {
-        asked.Length.ShouldBeInRange(1, 2, string.Join('\n', asked.AsEnumerable()));
+        var asked = front.Requests.Skip(before)
+            .Where(request => request.Client.Equals(node.Machine.Address) && request.Status != 401 && request.Path != "/v2/").ToArray();
+        asked.Length.ShouldBeInRange(2, 4, string.Join('\n', asked.AsEnumerable()));
         asked.ShouldAllBe(request => request.Method == "HEAD");
     }
 
