@@ -886,7 +886,8 @@ spec:
                   releasePercent:
                     description: >-
                       Usage of containerd's file system in percent above which kept layers are released, the least recently served first. Keep
-                      it below the kubelet's imageGCHighThresholdPercent. Between 1 and 100. Defaults to 70.
+                      it below the kubelet's imageGCHighThresholdPercent. At 70, the layers of running pods and ImageSets stay up to between 84.5
+                      and 88 percent; any other value applies to all layers. Between 1 and 100. Defaults to 70.
                     type: integer
                     format: int32
                     minimum: 1

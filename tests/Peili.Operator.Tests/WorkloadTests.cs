@@ -32,6 +32,50 @@ public sealed class WorkloadTests(SharedControlPlane shared)
         }
         finally
         {
+            await scene.KubectlAsync("delete", $"{Kinds},pods", "--all-namespaces", "-l", "test=workloads");
+            await scene.KubectlAsync("delete", "-k", s_role, "--ignore-not-found");
+        }
+    }
+
+    [Fact]
+    public async Task Without_the_right_to_read_pods_a_set_copies_what_ready_workloads_run_and_says_what_it_misses()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await using var kubelets = new SimulatedKubelets(scene.Client, scene.Agents);
+        await scene.ApplyAsync("default");
+        var holder = await scene.AddNodeAsync("a");
+        await scene.AddNodeAsync("b");
+        foreach (var image in new[] { "cart:1", "borrowed:1" })
+        {
+            kubelets.Registry[image] = '1';
+            holder.Change(agent => agent.Images[image] = '1');
+        }
+
+        const string Set = """
+            {"apiVersion": "peili.dev/v1alpha1", "kind": "ImageSet", "metadata": {"name": "test"},
+             "spec": {"workloads": {"matchLabels": {"test": "workloads"}}}}
+            """;
+        const string Ready = """{"status": {"observedGeneration": 1, "replicas": 1, "updatedReplicas": 1, "readyReplicas": 1}}""";
+        const string WithoutPods = """[{"op": "remove", "path": "/rules/0"}]""";
+        try
+        {
+            await scene.KubectlAsync("apply", "-k", s_role);
+            await scene.KubectlAsync("patch", "clusterrole", "peili-workload-reader", "--type=json", "-p", WithoutPods);
+            await scene.FeedKubectlAsync(Workload("Deployment", "cart", "cart:1").ToJsonString(), "create", "-f", "-");
+            await scene.FeedKubectlAsync(Workload("Deployment", "borrower", "borrowed:1").ToJsonString(), "create", "-f", "-");
+            await scene.KubectlAsync("patch", "-n", "default", "deployment/cart", "--subresource=status", "--type=merge", "-p", Ready);
+            await scene.FeedKubectlAsync(Set, "create", "-f", "-");
+
+            var blind = await StatusAsync(scene, status => status.Images.Any(image => image is { Name: "cart:1", Nodes: 2 }));
+            (Of(blind, "Ready")!.Status, Of(blind, "Degraded")!.Reason).ShouldBe(("True", "PodsForbidden"));
+            blind.Images.Single(image => image.Name == "borrowed:1").Reason.ShouldBe("AwaitingPod");
+
+            await scene.KubectlAsync("apply", "-k", s_role);
+            var seeing = await StatusAsync(scene, status => Of(status, "Degraded")?.Status == "False");
+            seeing.Images.ShouldContain(image => image.Name == "cart:1" && image.Nodes == 2);
+        }
+        finally
+        {
             await scene.KubectlAsync("delete", Kinds, "--all-namespaces", "-l", "test=workloads");
             await scene.KubectlAsync("delete", "-k", s_role, "--ignore-not-found");
         }
@@ -89,6 +133,7 @@ public sealed class WorkloadTests(SharedControlPlane shared)
         kubelets.Registry["logs:1"] = '1';
         scene.Time.Stop();
         agents[0].Change(agent => agent.Images["logs:1"] = '1');
+        await RunPodAsync(scene, "logs:1");
         await StatusAsync(scene, status => status.Nodes.Pulling == 2);
         await StagesAsync(agents[1..], $"logs:1@sha256:{new string('1', 64)}");
 
@@ -112,6 +157,7 @@ public sealed class WorkloadTests(SharedControlPlane shared)
         await scene.KubectlAsync("set", "image", "-n", "default", "daemonset/logs", "main=logs:2");
         await scene.KubectlAsync("delete", "-n", "default", "deployment/cart", "cronjob/report", "statefulset/database");
         agents[0].Change(agent => agent.Images["logs:2"] = '2');
+        await RunPodAsync(scene, "logs:2");
 
         var denied = await StatusAsync(scene, status => Of(status, "Degraded") is { Reason: "PullDenied" } && status.ImageCount == 2);
         denied.Images.Select(image => image.Name).ShouldBe(["logs:1", "logs:2"], "no controller has rolled the DaemonSet out");
@@ -124,6 +170,23 @@ public sealed class WorkloadTests(SharedControlPlane shared)
 
         await scene.KubectlAsync("delete", "imageset", "test");
         await StagesAsync(agents);
+    }
+
+    /// <summary>Replaces the pod of the DaemonSet by one that runs an image.</summary>
+    private static async Task RunPodAsync(OperatorScene scene, string image)
+    {
+        var uid = await scene.KubectlAsync("get", "-n", "default", "daemonset/logs", "-o", "jsonpath={.metadata.uid}");
+        var pod = $$"""
+            {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "logs", "namespace": "default", "labels": {"test": "workloads"},
+              "ownerReferences": [{"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "logs", "uid": "{{uid}}", "controller": true}]},
+             "spec": {"containers": [{"name": "main", "image": "{{image}}"}]} }
+            """;
+        var status = $$"""
+            {"status": {"containerStatuses": [{"name": "main", "image": "{{image}}", "imageID": "id", "ready": true, "restartCount": 0}]} }
+            """;
+        await scene.KubectlAsync("delete", "-n", "default", "pod/logs", "--ignore-not-found");
+        await scene.FeedKubectlAsync(pod, "create", "--validate=false", "-f", "-");
+        await scene.KubectlAsync("patch", "-n", "default", "pod/logs", "--subresource=status", "--type=merge", "-p", status);
     }
 
     private static JsonObject Workload(string kind, string name, string image, string inNamespace = "default") => JsonNode.Parse($$$"""

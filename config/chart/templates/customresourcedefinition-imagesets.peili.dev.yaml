@@ -109,7 +109,7 @@ spec:
                       must be an image reference as in a pod, such as docker.io/library/redis:7 or one with @sha256:...
               workloads:
                 description: >-
-                  Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+                  Workloads whose images belong to the set, in addition to images. An image is added as soon as one of their pods has run it.
                   Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
                 type: object
                 properties:
@@ -359,6 +359,12 @@ spec:
                           self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                         message: >-
                           must be the name of an object: lower-case letters, digits, dashes and dots, with a letter or digit first and last
+              allowUnverified:
+                description: >-
+                  Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
+                  images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+                type: boolean
+                default: false
               resources:
                 description: >-
                   Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have
@@ -442,6 +448,7 @@ spec:
                 must not have copies together with startupWait: with copies, a new node does not need the images
             default:
               copies: 0
+              allowUnverified: false
               parallelism: 50
               movedTags: Follow
               checkInterval: "1h"
@@ -460,8 +467,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause.
-                  Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
+                  later do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the
+                  cause. Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -556,6 +563,15 @@ spec:
                     format: int32
                     minimum: 0
                     maximum: 2147483647
+              pullSecrets:
+                description: >-
+                  Secrets that the set has pulled with. If one leaves the spec, registries must accept the set again. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+                  maxLength: 253
               images:
                 description: "State of each image. At most 1000."
                 type: array
@@ -595,13 +611,13 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     checkedAt:
-                      description: "Time at which the tag was last checked in its registry."
+                      description: "Time at which the image was last checked in its registry."
                       type: string
                       format: date-time
                       maxLength: 64
                     pulledAt:
                       description: >-
-                        Time at which the image of a workload was first pulled with the credentials of the set.
+                        Time at which the registry first accepted the credentials of the set. Until then, only the registry can permit a pull.
                       type: string
                       format: date-time
                       maxLength: 64
@@ -614,7 +630,7 @@ spec:
                     reason:
                       description: >-
                         Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
-                        (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
+                        (no pod has run it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
                       type: string
                       maxLength: 64
                     message:
@@ -735,7 +751,7 @@ spec:
                     ^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$
               workloads:
                 description: >-
-                  Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+                  Workloads whose images belong to the set, in addition to images. An image is added as soon as one of their pods has run it.
                   Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
                 type: object
                 properties:
@@ -929,6 +945,12 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+              allowUnverified:
+                description: >-
+                  Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
+                  images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+                type: boolean
+                default: false
               resources:
                 description: >-
                   Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have
@@ -998,6 +1020,7 @@ spec:
                 default: "0s"
             default:
               copies: 0
+              allowUnverified: false
               parallelism: 50
               movedTags: Follow
               checkInterval: "1h"
@@ -1016,8 +1039,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause.
-                  Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
+                  later do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the
+                  cause. Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -1112,6 +1135,15 @@ spec:
                     format: int32
                     minimum: 0
                     maximum: 2147483647
+              pullSecrets:
+                description: >-
+                  Secrets that the set has pulled with. If one leaves the spec, registries must accept the set again. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+                  maxLength: 253
               images:
                 description: "State of each image. At most 1000."
                 type: array
@@ -1151,13 +1183,13 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     checkedAt:
-                      description: "Time at which the tag was last checked in its registry."
+                      description: "Time at which the image was last checked in its registry."
                       type: string
                       format: date-time
                       maxLength: 64
                     pulledAt:
                       description: >-
-                        Time at which the image of a workload was first pulled with the credentials of the set.
+                        Time at which the registry first accepted the credentials of the set. Until then, only the registry can permit a pull.
                       type: string
                       format: date-time
                       maxLength: 64
@@ -1170,7 +1202,7 @@ spec:
                     reason:
                       description: >-
                         Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
-                        (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
+                        (no pod has run it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
                       type: string
                       maxLength: 64
                     message:

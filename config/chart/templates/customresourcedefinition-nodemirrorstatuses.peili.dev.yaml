@@ -376,8 +376,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the node. Ready: the node mirrors images. AgentReachable: the operator reaches the agent. PeersReachable: the
-                  agent reaches other agents, and they reach it. ContainerdCompatible: the configuration of containerd allows mirroring. At most
-                  16.
+                  agent reaches other agents, and they reach it. ContainerdCompatible: the configuration of containerd allows mirroring. LayersKept:
+                  present, and false, while the disk is too full to keep the layers that containerd discards. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -789,8 +789,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the node. Ready: the node mirrors images. AgentReachable: the operator reaches the agent. PeersReachable: the
-                  agent reaches other agents, and they reach it. ContainerdCompatible: the configuration of containerd allows mirroring. At most
-                  16.
+                  agent reaches other agents, and they reach it. ContainerdCompatible: the configuration of containerd allows mirroring. LayersKept:
+                  present, and false, while the disk is too full to keep the layers that containerd discards. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map

@@ -21,7 +21,7 @@ public sealed record ImageSetSpec
     public IReadOnlyList<string> Images { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+    /// Workloads whose images belong to the set, in addition to images. An image is added as soon as one of their pods has run it.
     /// Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
     /// </summary>
     public WorkloadSelector? Workloads { get; init; }
@@ -48,6 +48,12 @@ public sealed record ImageSetSpec
     /// <summary>Secrets in the operator's namespace for pulling the images. At most 16.</summary>
     [Items(16, Keys = ["name"])]
     public IReadOnlyList<LocalObjectReference> ImagePullSecrets { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
+    /// images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+    /// </summary>
+    public bool AllowUnverified { get; init; }
 
     /// <summary>
     /// Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have

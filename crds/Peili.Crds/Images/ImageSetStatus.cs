@@ -12,8 +12,8 @@ public sealed record ImageSetStatus
 
     /// <summary>
     /// Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image later
-    /// do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause. Stalled: the
-    /// spec is invalid, or has neither images nor workloads. At most 16.
+    /// do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the cause.
+    /// Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];
@@ -28,6 +28,11 @@ public sealed record ImageSetStatus
 
     /// <summary>Number of nodes by state.</summary>
     public ImageSetNodes Nodes { get; init => field = value ?? new ImageSetNodes(); } = new();
+
+    /// <summary>Secrets that the set has pulled with. If one leaves the spec, registries must accept the set again. At most 16.</summary>
+    [Items(16)]
+    [Length(253)]
+    public IReadOnlyList<string> PullSecrets { get; init => field = Bounded.List(value, 16); } = [];
 
     /// <summary>State of each image. At most 1000.</summary>
     [Items(ImageSetSpec.MaxImages, Keys = ["name"])]

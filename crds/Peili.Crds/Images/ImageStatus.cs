@@ -25,10 +25,12 @@ public sealed record ImageStatus
     [Range(0, int.MaxValue)]
     public int Nodes { get; init; }
 
-    /// <summary>Time at which the tag was last checked in its registry.</summary>
+    /// <summary>Time at which the image was last checked in its registry.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
 
-    /// <summary>Time at which the image of a workload was first pulled with the credentials of the set.</summary>
+    /// <summary>
+    /// Time at which the registry first accepted the credentials of the set. Until then, only the registry can permit a pull.
+    /// </summary>
     public DateTimeOffset? PulledAt { get; init; }
 
     /// <summary>Time at which the image was first missing in its registry. Nodes keep the image and pull it from each other.</summary>
@@ -36,7 +38,7 @@ public sealed record ImageStatus
 
     /// <summary>
     /// Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
-    /// (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
+    /// (no pod has run it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
     /// </summary>
     [Length(64)]
     public string Reason { get; init => field = Bounded.Text(value, 64); } = "";

@@ -17,7 +17,8 @@ public sealed record KeepLayersSpec
 
     /// <summary>
     /// Usage of containerd's file system in percent above which kept layers are released, the least recently served first. Keep it below
-    /// the kubelet's imageGCHighThresholdPercent. Between 1 and 100. Defaults to 70.
+    /// the kubelet's imageGCHighThresholdPercent. At 70, the layers of running pods and ImageSets stay up to between 84.5 and 88 percent;
+    /// any other value applies to all layers. Between 1 and 100. Defaults to 70.
     /// </summary>
     [Range(1, 100)]
     public int ReleasePercent { get; init => field = value == 0 ? DefaultReleasePercent : value; } = DefaultReleasePercent;

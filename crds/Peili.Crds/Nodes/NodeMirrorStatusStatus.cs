@@ -77,7 +77,8 @@ public sealed record NodeMirrorStatusStatus
 
     /// <summary>
     /// Conditions of the node. Ready: the node mirrors images. AgentReachable: the operator reaches the agent. PeersReachable: the agent reaches other agents, and they reach it.
-    /// ContainerdCompatible: the configuration of containerd allows mirroring. At most 16.
+    /// ContainerdCompatible: the configuration of containerd allows mirroring. LayersKept: present, and false, while the disk is too
+    /// full to keep the layers that containerd discards. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];

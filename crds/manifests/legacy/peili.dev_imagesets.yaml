@@ -95,7 +95,7 @@ spec:
                     ^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$
               workloads:
                 description: >-
-                  Workloads whose images belong to the set, in addition to images. An image is added as soon as a pod has pulled it on some node.
+                  Workloads whose images belong to the set, in addition to images. An image is added as soon as one of their pods has run it.
                   Requires the ClusterRole peili-workload-reader for the operator. If unset, no workload is selected.
                 type: object
                 properties:
@@ -289,6 +289,12 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$"
+              allowUnverified:
+                description: >-
+                  Whether the set copies images from other nodes although their registry has never accepted its credentials, for example imported
+                  images. Every pod may then be able to use a private image on these nodes. Defaults to false.
+                type: boolean
+                default: false
               resources:
                 description: >-
                   Resource requests and limits of each container of the pods that pull; there is one container per image. If unset, the pods have
@@ -358,6 +364,7 @@ spec:
                 default: "0s"
             default:
               copies: 0
+              allowUnverified: false
               parallelism: 50
               movedTags: Follow
               checkInterval: "1h"
@@ -376,8 +383,8 @@ spec:
               conditions:
                 description: >-
                   Conditions of the ImageSet. Ready: at least nine of ten nodes got every image of this spec; nodes that join or lose an image
-                  later do not change it. Degraded: a pull fails, layers are missing, or workloads cannot be read; the message has the cause.
-                  Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
+                  later do not change it. Degraded: a pull fails, copies or layers are missing, or workloads cannot be read; the message has the
+                  cause. Stalled: the spec is invalid, or has neither images nor workloads. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map
@@ -472,6 +479,15 @@ spec:
                     format: int32
                     minimum: 0
                     maximum: 2147483647
+              pullSecrets:
+                description: >-
+                  Secrets that the set has pulled with. If one leaves the spec, registries must accept the set again. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+                  maxLength: 253
               images:
                 description: "State of each image. At most 1000."
                 type: array
@@ -511,13 +527,13 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                     checkedAt:
-                      description: "Time at which the tag was last checked in its registry."
+                      description: "Time at which the image was last checked in its registry."
                       type: string
                       format: date-time
                       maxLength: 64
                     pulledAt:
                       description: >-
-                        Time at which the image of a workload was first pulled with the credentials of the set.
+                        Time at which the registry first accepted the credentials of the set. Until then, only the registry can permit a pull.
                       type: string
                       format: date-time
                       maxLength: 64
@@ -530,7 +546,7 @@ spec:
                     reason:
                       description: >-
                         Reason for missing copies in CamelCase, such as ErrImagePull or LayersMissing. The image of a workload can also have AwaitingPod
-                        (no pod has pulled it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
+                        (no pod has run it yet) or PullDenied (the credentials of the set cannot pull it). Empty if there is none.
                       type: string
                       maxLength: 64
                     message:

@@ -16,7 +16,7 @@ internal static class ProblemFinder
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
     {
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now),
-            .. OfImageSets(sets), .. OfNodes(nodes)];
+            .. OfImageSets(sets), .. OfNodes(nodes), .. OfFullDisks(nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
@@ -104,9 +104,33 @@ internal static class ProblemFinder
             + $"since {Age.Of(outage.Since, now)} ago, {outage.Reason}. {outage.Message.ReplaceLineEndings(" ")}",
             "docs/operations.md, PeiliUpstreamDown");
 
-    private static IEnumerable<Problem> OfImageSets(IReadOnlyList<ImageSet> sets) => sets
-        .Select(set => (set.Metadata.Name, Degraded: Of(set.Status?.Conditions ?? [], "Degraded"))).Where(set => set.Degraded is { Status: "True" })
-        .Select(set => new Problem(true, $"ImageSet {set.Name}, {set.Degraded!.Reason}: {set.Degraded.Message}", $"kubectl describe imageset {set.Name}"));
+    private static IEnumerable<Problem> OfImageSets(IReadOnlyList<ImageSet> sets)
+    {
+        foreach (var set in sets)
+        {
+            var conditions = set.Status?.Conditions ?? [];
+            var degraded = conditions.Where(condition => condition is { Type: "Degraded", Status: "True" });
+            var notReady = conditions.Where(condition => condition is { Type: "Ready", Status: "False" });
+            foreach (var condition in degraded.Concat(notReady).DistinctBy(condition => condition.Reason, StringComparer.Ordinal))
+            {
+                yield return new(
+                    condition.Reason != "Pulling",
+                    $"ImageSet {set.Metadata.Name}, {condition.Reason}: {condition.Message}",
+                    $"kubectl describe imageset {set.Metadata.Name}");
+            }
+        }
+    }
+
+    private static IEnumerable<Problem> OfFullDisks(IReadOnlyList<NodeMirrorStatus> nodes)
+    {
+        var full = nodes.Select(node => (node.Metadata.Name, Condition: Of(node.Status?.Conditions ?? [], "LayersKept")))
+            .Where(node => node.Condition is { Status: "False" }).OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
+        if (full is [var (first, condition), ..])
+        {
+            var others = full.Count > 1 ? $" and {full.Count - 1} more" : "";
+            yield return new(true, $"Node {first}{others}, {condition!.Reason}: {condition.Message}", $"kubectl describe node {first}");
+        }
+    }
 
     private static IEnumerable<Problem> OfNodes(IReadOnlyList<NodeMirrorStatus> nodes)
     {

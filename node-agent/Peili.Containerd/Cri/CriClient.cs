@@ -27,6 +27,14 @@ public sealed class CriClient : IDisposable
         return status.Info.TryGetValue("config", out var json) ? RunningSettings.FromStatus(json) : null;
     }
 
+    /// <summary>Returns the images of all containers, running or not. containerd has an image of each of these names.</summary>
+    public async Task<IReadOnlyList<string>> ListContainerImagesAsync(CancellationToken cancellationToken = default)
+    {
+        var response = await new RuntimeService.RuntimeServiceClient(_channel.Calls)
+            .ListContainersAsync(new ListContainersRequest(), SocketChannel.Within(s_statusTimeout, cancellationToken));
+        return [.. response.Containers.Select(container => container.ImageRef).Distinct(StringComparer.Ordinal)];
+    }
+
     /// <summary>Returns the host's directory of the default snapshotter; empty if containerd reports none.</summary>
     public async Task<string> GetImageFileSystemAsync(CancellationToken cancellationToken = default)
     {

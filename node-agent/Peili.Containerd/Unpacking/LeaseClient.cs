@@ -20,6 +20,20 @@ public sealed class LeaseClient(ContainerdClient client)
             new Lease(lease.Id, lease.CreatedAt?.ToDateTimeOffset() ?? default, lease.Labels.ContainsKey(ExpiryLabel)))];
     }
 
+    /// <summary>Returns true if a lease holds a blob or a snapshot; false if it holds only unfinished writes, or is gone.</summary>
+    public async Task<bool> HoldsContentAsync(string id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var response = await _leases.ListResourcesAsync(new LeaseRequest { Id = id }, client.SlowCall(lease: null, cancellationToken));
+            return response.Resources.Any(resource => resource.Type != "ingests");
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Creates a lease, unless it exists. The first garbage collection after its expiry deletes it.</summary>
     public async Task CreateAsync(string id, DateTimeOffset expiry, CancellationToken cancellationToken)
     {

@@ -103,7 +103,7 @@ internal static class ConfigurationChecks
 
             // No warning: remediation would then have containerd keep every layer on that disk.
             { IsLayerDiskFull: true } => (FindingSeverity.Information,
-                "the agent keeps no layers now, because the disk is above --keep-layers-release-percent. Free disk space to share images"),
+                "the agent keeps no layers now, because the disk is too full. Free disk space to share images"),
             _ => (FindingSeverity.Information, "the agent keeps the layers of new pulls within its disk budget, which needs no restart"),
         };
         return new NodeFinding(Finding.LayersDiscarded, severity, $"discard_unpacked_layers is true, and {effect}", Evidence(source));

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Staging;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Control;
 
@@ -16,6 +17,7 @@ internal sealed partial class ControlEndpoint(
     NodeStatus status,
     WatchedImages images,
     ImageStager stager,
+    RegistryOnlyImages registryOnly,
     ClusterOverlay overlay,
     LayerKeeper layers,
     TimeProvider time,
@@ -68,9 +70,15 @@ internal sealed partial class ControlEndpoint(
         AgentMethods.SetNode => SetNode(SetNodeRequest.Parser.ParseFrom(body)),
         AgentMethods.Acquire => Acquire(),
         AgentMethods.Watch => images.Watch(WatchRequest.Parser.ParseFrom(body)),
-        AgentMethods.Stage => stager.Stage(StageRequest.Parser.ParseFrom(body)),
+        AgentMethods.Stage => Stage(StageRequest.Parser.ParseFrom(body)),
         _ => await ReleaseAsync(),
     };
+
+    private StageReply Stage(StageRequest request)
+    {
+        registryOnly.Set(request.RegistryOnly.Select(ImageName.SpellOut));
+        return stager.Stage(request);
+    }
 
     private MembersReply Members(MembersRequest request)
     {

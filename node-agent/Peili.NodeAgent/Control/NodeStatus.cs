@@ -32,6 +32,7 @@ internal sealed class NodeStatus(
     WatchedImages images,
     ImageStager stager,
     KeptLayers layers,
+    LayerKeeper keeper,
     RegistryHealth health,
     TimeProvider time,
     CredentialsSource? credentials = null,
@@ -108,8 +109,9 @@ internal sealed class NodeStatus(
 
         var state = hosts?.State ?? new HostsState(HostsStep.Pending, null);
         status.PendingChanges.AddRange(state.Pending.Take(MostPending));
-        if (options is { Inspect: true, Layers.IsOn: true }
-            && checker.Report?.Findings.Any(finding => finding.Reason == Finding.LayersDiscarded) == true)
+        var discards = checker.Report?.Findings.Any(finding => finding.Reason == Finding.LayersDiscarded) == true;
+        status.LayerDiskFull = discards && options.Layers.IsOn && keeper.IsDiskFull;
+        if (options is { Inspect: true, Layers.IsOn: true } && discards)
         {
             status.PendingChanges.Add("label manifests to keep their layers");
         }

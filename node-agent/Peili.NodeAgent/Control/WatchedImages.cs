@@ -8,7 +8,7 @@ using Peili.NodeAgent.Registry;
 namespace Peili.NodeAgent.Control;
 
 /// <summary>Reports in the status whether images that the operator names are on this node, so that it notices at once when one comes or goes.</summary>
-internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, LayerFiller filler)
+internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, LayerFiller filler, NotFoundReports notFound)
 {
     private const int DigestLength = 32;
 
@@ -41,6 +41,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
         }
 
         status.Watched = request.Version;
+        status.NotFound.AddRange(notFound.Select(request.Images));
         status.WatchedDigests = seen.Digests;
         status.WatchedSizes.AddRange(seen.Sizes);
         status.WatchedLayers.AddRange(seen.Layers.Select(image => image.State ?? filler.StateOf(image.Name)));

@@ -155,6 +155,7 @@ internal static class AgentHost
         services.AddSingleton<CopiesEndpoint>();
         services.AddSingleton<OperationsEndpoint>();
         services.AddSingleton<KeptLayers>();
+        services.AddSingleton<LayersInUse>();
         services.AddSingleton<LayerKeeper>();
         services.AddSingleton<PulledManifests>();
         services.AddSingleton<PeerBlobs>();
@@ -166,6 +167,7 @@ internal static class AgentHost
         services.AddSingleton<ImageStager>();
         services.AddSingleton<LinkProbe>();
         services.AddSingleton<NodeChecker>();
+        services.AddSingleton<NotFoundReports>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<NodeStatus>();
         services.AddSingleton<ControlEndpoint>();

@@ -8,6 +8,12 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
     /// <summary>The kubelet counts reserved blocks as used. By its count, usage may exceed the limit by this many percent.</summary>
     private const int ReservedPercent = 10;
 
+    /// <summary>By default kubelet deletes unused images at 85 %, and evicts pods if that does not bring the usage below.</summary>
+    private const double UncollectableLimit = 0.845;
+
+    /// <summary>At 90 % kubelet evicts pods, also where it has no threshold for the file system of images.</summary>
+    private const double InUseLimit = 0.88;
+
     /// <summary>Reads the file system that a directory is on.</summary>
     /// <exception cref="IOException">The directory does not exist.</exception>
     public static DiskSpace Read(string directory)
@@ -18,8 +24,26 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
     }
 
     /// <summary>Returns the most bytes that kept layers may take, given that they take <paramref name="kept"/> now.</summary>
-    public long Allowance(LayerOptions options, long kept) =>
-        Math.Clamp(kept + Room(options), 0, (Used + Available) / 100 * options.MaxPercent);
+    public long Allowance(LayerOptions options, long kept) => WithinBudget(options, kept + Room(options));
+
+    /// <summary>The same for layers in use, given that kubelet could free <paramref name="collectable"/> bytes.</summary>
+    public long AllowanceInUse(LayerOptions options, long kept, long collectable) =>
+        WithinBudget(options, kept + RoomInUse(options, collectable));
+
+    /// <summary>
+    /// Returns the bytes that may be written before layers in use are released. They may stay above kubelet's threshold for garbage
+    /// collection if that can free enough. Otherwise it would never run before the last of them is gone.
+    /// </summary>
+    public long RoomInUse(LayerOptions options, long collectable)
+    {
+        if (options.ReleasePercent != LayerOptions.DefaultReleasePercent)
+        {
+            return Room(options);
+        }
+
+        var limit = Math.Min(Total * InUseLimit, (Total * UncollectableLimit) + collectable);
+        return (long)limit - (Total - Available);
+    }
 
     /// <summary>Returns the bytes that may be written before kept layers are released; negative above that level.</summary>
     public long Room(LayerOptions options)
@@ -30,4 +54,6 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
         var roomForKubelet = (Total / 100 * (options.ReleasePercent + ReservedPercent)) - (Total - Available);
         return Math.Min(room, roomForKubelet);
     }
+
+    private long WithinBudget(LayerOptions options, long bytes) => Math.Clamp(bytes, 0, (Used + Available) / 100 * options.MaxPercent);
 }

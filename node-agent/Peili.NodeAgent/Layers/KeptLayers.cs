@@ -117,16 +117,21 @@ internal sealed class KeptLayers
     }
 
     /// <summary>Selects the labels to remove so that the rest fits: the least recently served first, preferred layers last.</summary>
+    /// <param name="allowance">The bytes that may stay.</param>
+    /// <param name="preferred">The layers that go last.</param>
+    /// <param name="exempt">The layers that stay even if the rest does not fit.</param>
     /// <returns>The layers by manifest.</returns>
-    public Dictionary<Digest, List<Digest>> SelectExcess(long allowance, IReadOnlySet<Digest> preferred)
+    public Dictionary<Digest, List<Digest>> SelectExcess(
+        long allowance, IReadOnlySet<Digest> preferred, IReadOnlySet<Digest>? exempt = null)
     {
         var labels = new Dictionary<Digest, List<Digest>>();
         lock (_lock)
         {
             var excess = _bytes - allowance;
             var candidates = _order.Where(layer => !preferred.Contains(layer.Digest))
-                .Concat(_order.Where(layer => preferred.Contains(layer.Digest)));
-            foreach (var layer in candidates.Where(layer => layer.Size > 0).TakeWhile(_ => excess > 0))
+                .Concat(_order.Where(layer => preferred.Contains(layer.Digest)))
+                .Where(layer => layer.Size > 0 && exempt?.Contains(layer.Digest) != true);
+            foreach (var layer in candidates.TakeWhile(_ => excess > 0))
             {
                 excess -= layer.Size;
                 foreach (var manifest in layer.Manifests)

@@ -16,6 +16,7 @@ internal sealed partial class LayerKeeper(
     ImageStoreWatcher watcher,
     RegistryPolicy policy,
     KeptLayers kept,
+    LayersInUse inUse,
     TimeProvider time,
     ILogger<LayerKeeper> logger) : IDisposable
 {
@@ -28,6 +29,8 @@ internal sealed partial class LayerKeeper(
     private readonly SemaphoreSlim _gate = new(1);
     private volatile IReadOnlySet<Digest> _preferred = new HashSet<Digest>();
     private volatile string? _fault;
+    private volatile bool _hasReleasedInUse;
+    private bool _isDiscarding;
     private bool _isCollectionDue;
 
     private enum Goal
@@ -48,8 +51,9 @@ internal sealed partial class LayerKeeper(
     /// <summary>The error of the last attempt; null if it succeeded, or if containerd was only unavailable.</summary>
     public string? Fault => _fault;
 
-    /// <summary>True if the file system is so full that no layer is kept.</summary>
-    public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root) && ReadAllowance() == 0;
+    /// <summary>True if the file system is so full that no layer is kept, or that layers in use are being released.</summary>
+    public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root)
+        && (ReadAllowance() == 0 || (_hasReleasedInUse && IsAtLimit(ReadDisk())));
 
     private bool IsOn => options.Layers.IsOn && MayWrite;
 
@@ -78,7 +82,7 @@ internal sealed partial class LayerKeeper(
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
         SyncAsync(manifest, Goal.Keep, cancellationToken);
 
-    /// <summary>Sets the layers of ImageSets, which are released last.</summary>
+    /// <summary>Sets the layers of ImageSets, which count as in use and are released last.</summary>
     public void Prefer(IReadOnlySet<Digest> layers) => _preferred = layers;
 
     /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
@@ -129,6 +133,7 @@ internal sealed partial class LayerKeeper(
 
         // Until a pull ends, the names of its manifest do not show whether the image is shared.
         var isOn = IsOn;
+        _isDiscarding |= isOn && changes.Discarding.Count > 0;
         var due = changes.Discarding.Where(found => IsWanted(found.Key)
             ? kept.CountLabels(found.Key) != found.Value
             : found.Value > 0 && (!isOn || snapshot.ImagesOf(found.Key).Count > 0));
@@ -192,23 +197,23 @@ internal sealed partial class LayerKeeper(
 
     private async Task EnforceBudgetAsync(CancellationToken cancellationToken)
     {
-        if (kept.Bytes > 0 && ReadAllowance() is var allowance && kept.Bytes > allowance)
+        if (_isDiscarding || kept.Bytes > 0)
         {
-            var before = kept.Bytes;
-            _isCollectionDue = true;
-            foreach (var (manifest, layers) in kept.SelectExcess(allowance, _preferred))
+            var disk = ReadDisk();
+            var bytes = kept.Bytes;
+            var allowance = disk.Allowance(options.Layers, bytes);
+            if (bytes > allowance || disk.Room(options.Layers) < 0)
             {
-                await LockedAsync(
-                    async () =>
-                    {
-                        await _labels.UpdateAsync(manifest, [], layers, cancellationToken);
-                        layers.ForEach(layer => kept.RemoveLabel(manifest, layer));
-                    },
-                    cancellationToken);
+                await inUse.RefreshAsync(_preferred, cancellationToken);
+                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), _preferred), cancellationToken);
             }
 
-            _fault = null;
-            LogReleased(before - kept.Bytes, allowance);
+            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes);
+            _hasReleasedInUse = IsAtLimit(disk) && (_hasReleasedInUse || kept.Bytes > allowanceInUse);
+            if (kept.Bytes > allowanceInUse)
+            {
+                await ReleaseAsync(allowanceInUse, exempt: null, cancellationToken);
+            }
         }
 
         if (_isCollectionDue)
@@ -218,7 +223,34 @@ internal sealed partial class LayerKeeper(
         }
     }
 
-    private long ReadAllowance() => DiskSpace.Read(watcher.ContentStore!.Root).Allowance(options.Layers, kept.Bytes);
+    private async Task ReleaseAsync(long allowance, IReadOnlySet<Digest>? exempt, CancellationToken cancellationToken)
+    {
+        var before = kept.Bytes;
+        foreach (var (manifest, layers) in kept.SelectExcess(allowance, _preferred, exempt))
+        {
+            _isCollectionDue = true;
+            await LockedAsync(
+                async () =>
+                {
+                    await _labels.UpdateAsync(manifest, [], layers, cancellationToken);
+                    layers.ForEach(layer => kept.RemoveLabel(manifest, layer));
+                },
+                cancellationToken);
+        }
+
+        if (kept.Bytes < before)
+        {
+            _fault = null;
+            LogReleased(before - kept.Bytes, allowance);
+        }
+    }
+
+    private DiskSpace ReadDisk() => DiskSpace.Read(watcher.ContentStore!.Root);
+
+    /// <summary>The allowance for new layers: they are about to be used.</summary>
+    private long ReadAllowance() => ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes);
+
+    private bool IsAtLimit(DiskSpace disk) => disk.RoomInUse(options.Layers, inUse.CollectableBytes) < disk.Total / 100;
 
     private void RecordSizes(IEnumerable<Digest> blobs)
     {

@@ -11,8 +11,8 @@ internal sealed class KeptImages
     private volatile HashSet<string> _names = [];
     private volatile HashSet<string> _watched = [];
 
-    /// <summary>Raised with an image of an ImageSet that the registry did not have for a pull.</summary>
-    public event Action<string>? NotFound;
+    /// <summary>Called with an image of an ImageSet that the registry did not have for a pull.</summary>
+    public Action<string>? NotFound { get; set; }
 
     /// <summary>Replaces the images. Names are containerd's.</summary>
     /// <param name="names">The images that are kept.</param>

@@ -29,10 +29,25 @@ internal sealed class RunningPulls(ContainerdClient containerd, ImageStoreWatche
     /// <summary>Completes when no pull runs.</summary>
     public async Task WaitForNoneAsync(CancellationToken cancellationToken)
     {
-        while (IsAnyRunning(await _leases.ListAsync(cancellationToken), ListIngests, time.GetUtcNow()))
+        while (IsAnyRunning(await ListBusyLeasesAsync(cancellationToken), ListIngests, time.GetUtcNow()))
         {
             await Task.Delay(s_poll, time, cancellationToken);
         }
+    }
+
+    /// <summary>A pull without a manifest only waits for its registry. The agent's probes never get further than that.</summary>
+    private async Task<List<Lease>> ListBusyLeasesAsync(CancellationToken cancellationToken)
+    {
+        var busy = new List<Lease>();
+        foreach (var lease in await _leases.ListAsync(cancellationToken))
+        {
+            if (lease is { Expires: true, IsForStaging: false } && await _leases.HoldsContentAsync(lease.Id, cancellationToken))
+            {
+                busy.Add(lease);
+            }
+        }
+
+        return busy;
     }
 
     private IEnumerable<Ingest> ListIngests() =>

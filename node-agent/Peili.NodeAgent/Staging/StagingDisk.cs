@@ -17,7 +17,7 @@ internal sealed class StagingDisk(AgentOptions options, ImageStoreWatcher watche
     public static long EstimateSnapshot(ImageLayer layer) => layer.Blob.Size * (layer.IsCompressed ? Expansion : 1);
 
     /// <summary>Measures the snapshots' file system too, if the agent sees it. Usually it is that of the content store.</summary>
-    public void Include(CriSnapshotter snapshotter) => _snapshots = snapshotter.Directory;
+    public void Include(CriSnapshotter snapshotter) => _snapshots = Path.Combine(snapshotter.Directory, "snapshots");
 
     /// <summary>Returns the bytes that staging may still write; negative if it has to release some.</summary>
     /// <exception cref="IOException">The file system cannot be measured.</exception>

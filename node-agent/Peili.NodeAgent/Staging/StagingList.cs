@@ -52,6 +52,7 @@ internal sealed class StagingList
         return new StagingStatus
         {
             Version = _version,
+            SupportsRegistryOnly = true,
             States = ByteString.CopyFrom(Array.ConvertAll(results, result => (byte)result.State)),
             Failures = { failures.Select(result => DescribeFailure(result.Index, result.Item.Message)) },
         };

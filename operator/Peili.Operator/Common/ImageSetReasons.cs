@@ -41,7 +41,7 @@ internal static class ImageSetReasons
     /// <remarks>Correct the field that the message names.</remarks>
     public const string InvalidSpec = nameof(InvalidSpec);
 
-    /// <summary><c>Degraded</c> is false: no pull fails.</summary>
+    /// <summary><c>Degraded</c> is false: no pull fails, and no copy is overdue.</summary>
     public const string AsExpected = nameof(AsExpected);
 
     /// <summary>The operator may not read workloads.</summary>
@@ -52,7 +52,23 @@ internal static class ImageSetReasons
     /// <remarks>The message has the error.</remarks>
     public const string WorkloadsUnreadable = nameof(WorkloadsUnreadable);
 
-    /// <summary>No pod has pulled this image of a workload yet, so the set does not pull it either.</summary>
+    /// <summary>The operator may not read pods, so the set does not see the images that admission adds or renames.</summary>
+    /// <remarks>Apply the <see href="images.md#images-of-workloads">optional role</see> of this release.</remarks>
+    public const string PodsForbidden = nameof(PodsForbidden);
+
+    /// <summary>A Secret that the set has pulled with is gone. The set makes no copies during an outage.</summary>
+    /// <remarks>Create it again, or remove it from <c>spec.imagePullSecrets</c>.</remarks>
+    public const string SecretMissing = nameof(SecretMissing);
+
+    /// <summary>Nodes keep losing the image, usually to kubelet's garbage collection, and the set waits before it pulls again.</summary>
+    /// <remarks>Free disk space on these nodes. A change of the set's spec ends the wait.</remarks>
+    public const string ImageRemoved = nameof(ImageRemoved);
+
+    /// <summary>Copies are on nodes whose agent does not respond. After five minutes other nodes get them.</summary>
+    /// <remarks>Check these nodes and their agents.</remarks>
+    public const string CopiesUnreachable = nameof(CopiesUnreachable);
+
+    /// <summary>No pod of a selected workload has run this image yet, so the set does not pull it.</summary>
     public const string AwaitingPod = nameof(AwaitingPod);
 
     /// <summary>The credentials of the set cannot pull this image of a workload.</summary>
@@ -100,7 +116,7 @@ internal static class ImageSetReasons
     public const string OtherDigest = nameof(OtherDigest);
 
     /// <summary>Nodes have the image without some of its layers, and no other node has these. Another pull would not fetch them.</summary>
-    /// <remarks>Run the <c>ctr</c> command in the message on one node, or add a new node.</remarks>
+    /// <remarks>Run the <c>ctr</c> command in the message on one node.</remarks>
     public const string LayersMissing = nameof(LayersMissing);
 
     /// <summary>containerd discards the image's layers, and the agent may not keep them.</summary>

@@ -32,6 +32,10 @@ internal static class NodeReasons
     /// <remarks>Check the node and the agent's pod. If other agents reach it, open TCP 29951 for the operator.</remarks>
     public const string Unreachable = nameof(Unreachable);
 
+    /// <summary><c>LayersKept</c> is false: containerd discards layers, and the disk is too full to keep those in use.</summary>
+    /// <remarks>Free disk space. See the <see href="flavors/README.md#nodes-that-discard-layers">limits</see>.</remarks>
+    public const string DiskFull = nameof(DiskFull);
+
     /// <summary><c>PeersReachable</c> is true: other agents respond to this one.</summary>
     public const string Connected = nameof(Connected);
 

@@ -135,6 +135,10 @@ internal static class OperatorHost
         services.AddSingleton<NodeAssignments>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<StageRequests>();
+        services.AddSingleton<RegistryOnlyPulls>();
+        services.AddSingleton<PullPodAdmission>();
+        services.AddSingleton<PullPodCreator>();
+        services.AddSingleton<PodCache>();
         services.AddSingleton<WorkloadCache>();
         services.AddSingleton<StartupImages>();
         services.AddSingleton<ImageSetController>();

@@ -17,6 +17,12 @@ internal interface INodeImages
     /// <summary>Whether the agent of a node responds.</summary>
     bool IsReachable(string node);
 
+    /// <summary>Whether the agent of a node has not responded for longer than a restart takes.</summary>
+    bool IsSilent(string node);
+
+    /// <summary>Whether a pull on any node has lately got the registry's "not found" for an image.</summary>
+    bool WasNotFound(string image);
+
     /// <summary>The time of a node's last report.</summary>
     DateTimeOffset SeenAt(string node);
 

@@ -19,7 +19,8 @@ internal sealed class ImageSetController(
     ClusterCache cache,
     ClusterWriter writer,
     ApiClient client,
-    AppliedObjects applied,
+    PullPodCreator creator,
+    RegistryOnlyPulls registryOnly,
     WatchedImages watched,
     StageRequests staging,
     WorkloadCache workloads,
@@ -38,9 +39,11 @@ internal sealed class ImageSetController(
     /// <summary>Without an event, backoffs end and checks become due at most this late.</summary>
     private static readonly TimeSpan s_resync = TimeSpan.FromSeconds(5);
 
+    /// <summary>Between the pods of different sets on a node. By default kubelet allows five pulls a second.</summary>
+    private static readonly TimeSpan s_pausePerImage = TimeSpan.FromSeconds(0.5);
+
     private readonly Dictionary<string, PullHistory> _histories = new(StringComparer.Ordinal);
     private readonly WrittenStatuses _written = new();
-    private bool _hasImageVolumes = true;
 
     /// <summary>Called when the agents have reported a change.</summary>
     public Action NodesChanged { get; set; } = static () => { };
@@ -85,6 +88,7 @@ internal sealed class ImageSetController(
             NodesChanged();
         }
 
+        registryOnly.Expire((set, node) => cache.Pods.Items.ContainsKey(new NamespacedName(options.Namespace, PullPod.NameOf(set, node))));
         await staging.SendAsync(cancellationToken);
         var program = new NamespacedName(options.Namespace, PullPod.ProgramName);
         if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program))
@@ -121,11 +125,7 @@ internal sealed class ImageSetController(
             await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
         }
 
-        foreach (var (node, images) in actions.Create)
-        {
-            await CreatePodAsync(set, node, images, actions.History, cancellationToken);
-        }
-
+        await creator.CreateAsync(set, actions.Create.Select(pod => pod.Node), actions.History, cancellationToken);
         var isStaging = actions.History.Staged.Values.Any(images => images.Any(image => !image.IsOver));
         return isStaging || actions.History.Pods.Count > 0 || actions.Create.Count > 0 ? Period : s_resync;
     }
@@ -143,13 +143,20 @@ internal sealed class ImageSetController(
             Staging = staging,
             StartupTaint = options.StartupTaint,
             WorkloadProblem = problem,
+            WorkloadWarning = selectedWorkloads.Warning,
+            RunSince = selectedWorkloads.FindRunImages(),
+            PacedNodes = FindPacedNodes(set),
             Pods = [.. cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) == set.Key.Name)],
             Unavailable = [.. selected[false].Select(node => (node.Node.Name, node.WhyNot!))],
-            MissingSecrets = string.Concat(set.Spec.ImagePullSecrets
-                .Where(secret => !cache.Secrets.Items.ContainsKey(new NamespacedName(options.Namespace, secret.Name)))
-                .Select(secret => $"; there is no Secret {secret.Name} in namespace {options.Namespace}")),
+            Secrets = new SetSecrets(
+                set, name => cache.Secrets.Items.GetValueOrDefault(new NamespacedName(options.Namespace, name))?.Metadata.ResourceVersion),
         };
     }
+
+    private HashSet<string> FindPacedNodes(ImageSet set) => _histories.Where(other => other.Key != set.Key.Name)
+        .SelectMany(other => other.Value.Pods)
+        .Where(pod => time.GetUtcNow() - pod.Value.CreatedAt < s_pausePerImage * pod.Value.Images.Count)
+        .Select(pod => pod.Key).ToHashSet(StringComparer.Ordinal);
 
     private async Task<SetObservation> ReadAdmissionsAsync(SetObservation seen, PullHistory history, CancellationToken cancellationToken)
     {
@@ -163,38 +170,6 @@ internal sealed class ImageSetController(
         }
 
         return seen with { Admissions = admissions };
-    }
-
-    private async Task CreatePodAsync(
-        ImageSet set, Node node, IReadOnlyList<string> images, PullHistory history, CancellationToken cancellationToken)
-    {
-        var agent = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!))?.Spec.Agent ?? new AgentSpec();
-        var mounter = !_hasImageVolumes || !ImageVolumes.Has(node) ? null : agent.Image.Length > 0 ? agent.Image : options.AgentImage;
-        var pod = PullPod.Render(set, node, images, options.Namespace, agent, mounter);
-        var variants = set.Spec.Resources is { } resources ? [PodResources.With(pod, resources)] : PodResources.Variants(pod, agent);
-        try
-        {
-            await applied.KeepAsync(Kinds.ConfigMap, PullPod.RenderProgram(options.Namespace), cache.ConfigMaps, cancellationToken);
-            await writer.ApplyFirstAdmittedAsync(HostPod.Kind, variants, cancellationToken, NoMirror);
-        }
-        catch (ApiException exception) when (exception.IsRefused)
-        {
-            if (mounter is not null && exception.Message.Contains("spec.volumes", StringComparison.Ordinal))
-            {
-                // The feature gate ImageVolume is off.
-                _hasImageVolumes = false;
-            }
-            else
-            {
-                foreach (var image in images)
-                {
-                    history.Fail(node, new PullResult(image, IsPulled: false, PullResult.PodRefused, exception.Message), time.GetUtcNow());
-                    history.BackOff(node, image, time.GetUtcNow());
-                }
-            }
-
-            history.Pods.Remove(node.Name);
-        }
     }
 
     private async Task KeepStatusAsync(ImageSet set, ImageSetStatus status, CancellationToken cancellationToken)

@@ -19,8 +19,7 @@ internal static class MissingLayers
         {
             // A pull would not help: containerd fetches no layer whose snapshot exists.
             return (NoSource, $"Layers are missing on {Names.Of(lacking)}, and no other node delivers them. Run on one of these nodes: "
-                + $"ctr --namespace k8s.io content fetch {FullName(seen, image, lacking[0])} (add --user for a private registry). "
-                + "Or add a new node, which pulls every layer.");
+                + $"ctr --namespace k8s.io content fetch {FullName(seen, image, lacking[0])} (add --user for a private registry).");
         }
 
         return NodesIn(LayerState.NotKept) is [_, ..] full

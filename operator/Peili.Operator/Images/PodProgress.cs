@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace Peili.Operator.Images;
 
 /// <summary>What the operator remembers about the pull pod of a set on one node.</summary>
@@ -6,6 +8,12 @@ namespace Peili.Operator.Images;
 /// <param name="Checks">Those that the node had at the set's digest. Only their pulls prove that a tag has moved.</param>
 internal sealed record PodProgress(DateTimeOffset CreatedAt, IReadOnlyList<string> Images, IReadOnlyList<string> Checks)
 {
+    /// <summary>The images that the node's agent leaves to their registry. Their results are the registry's own answers.</summary>
+    public IReadOnlyList<string> Verifies { get; init; } = [];
+
+    /// <summary>The references of images that are pulled by digest instead, so that the node's tag stays where it is.</summary>
+    public IReadOnlyDictionary<string, string> ByDigest { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>Null until the informer has the pod.</summary>
     public string? Uid { get; init; }
 

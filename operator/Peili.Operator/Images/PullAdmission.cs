@@ -19,7 +19,8 @@ internal static class PullAdmission
         where pod.Metadata.DeletionTimestamp is null && history.ProgressOf(pod) is not ({ IsAdmissionRead: true } or { IsFinished: true })
         let results = seen.ResultsOf(pod)
         where results.All(result => result.IsSettled)
-        let pulled = results.Where(result => result.IsPulled).Select(result => result.Image).ToArray()
+        let pulled = results.Where(result => result.IsPulled && !KeepsItsImage(seen, node, seen.PositionOf(result.Image)))
+            .Select(result => result.Image).ToArray()
         where pulled.Select(seen.PositionOf).Any(image => seen.Images[image].AdmittedAs.Length > 0 || seen.DigestOn(node, image) is null)
         select (pod, pulled);
 
@@ -43,4 +44,8 @@ internal static class PullAdmission
 
         return seen with { Images = images };
     }
+
+    /// <summary>Such a node may have pulled by digest, which says nothing about the name that other pods get.</summary>
+    private static bool KeepsItsImage(SetObservation seen, string node, int image) =>
+        !seen.MayMove(image) && seen.DigestOn(node, image) is not null;
 }

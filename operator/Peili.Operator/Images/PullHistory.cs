@@ -29,16 +29,16 @@ internal sealed class PullHistory
     private readonly Dictionary<(string Node, string Image), PullFailure> _failures = [];
     private readonly Dictionary<(string Platform, string Image), Streak> _streaks = [];
     private readonly Dictionary<(string Node, string Image), Delivery> _deliveries = [];
-    private readonly (string? Uid, long? Generation) _spec;
+    private readonly (string? Uid, long? Generation, string Secrets) _spec;
 
     public PullHistory()
     {
     }
 
-    /// <summary>Copies what still applies: nothing about another spec, or about nodes, pods and images that are gone.</summary>
+    /// <summary>Copies what still applies: nothing about another spec or other Secrets, or about what is gone.</summary>
     public PullHistory(PullHistory before, SetObservation seen)
     {
-        _spec = (seen.Set.Metadata.Uid, seen.Set.Metadata.Generation);
+        _spec = (seen.Set.Metadata.Uid, seen.Set.Metadata.Generation, seen.Secrets.Version);
         Pods = before.Pods.Where(pod => pod.Value.Uid is null && seen.Now - pod.Value.CreatedAt <= s_informTime)
             .ToDictionary(StringComparer.Ordinal);
         foreach (var pod in seen.Pods)
@@ -46,6 +46,12 @@ internal sealed class PullHistory
             Pods[PullPod.NodeOf(pod)] = (before.ProgressOf(pod) ?? new PodProgress(seen.Now, [], [])) with { Uid = pod.Metadata.Uid };
         }
 
+        foreach (var node in seen.Secrets.WasAnyRemoved ? Pods.Keys.ToArray() : [])
+        {
+            Pods[node] = Pods[node] with { Verifies = [] };
+        }
+
+        Doubts = new RegistryDoubts(before._spec == _spec ? before.Doubts : new RegistryDoubts(), seen);
         Staged = new(before.Staged, StringComparer.Ordinal);
         Since = before._spec == _spec ? before.Since : seen.Now;
         if (before._spec != _spec)
@@ -80,6 +86,8 @@ internal sealed class PullHistory
 
     /// <summary>The images that each node was asked to stage, and has not pulled yet.</summary>
     public Dictionary<string, IReadOnlyList<StagedImage>> Staged { get; } = new(StringComparer.Ordinal);
+
+    public RegistryDoubts Doubts { get; } = new();
 
     public IReadOnlyDictionary<(string Node, string Image), PullFailure> Failures => _failures;
 
@@ -173,8 +181,17 @@ internal sealed class PullHistory
 
     /// <summary>Whether the backoff for an image that a node has lost is over. The first loss is repaired at once.</summary>
     public bool IsRepairDue(Node node, string image, DateTimeOffset now) =>
-        _deliveries.GetValueOrDefault((node.Name, image)) is not { Count: > 1, LostAt: { } lostAt } delivery
-        || lostAt + Backoff(delivery.Count - 2, s_lossPeriod) <= now;
+        !(RepairTimeOf(_deliveries.GetValueOrDefault((node.Name, image))) > now);
+
+    /// <summary>The images that nodes have lost and do not pull yet, with the end of each backoff.</summary>
+    public IEnumerable<(string Node, string Image, DateTimeOffset Until)> ListDelayedRepairs(DateTimeOffset now) =>
+        from delivery in _deliveries
+        let until = RepairTimeOf(delivery.Value)
+        where until > now
+        select (delivery.Key.Node, delivery.Key.Image, until.Value);
+
+    private static DateTimeOffset? RepairTimeOf(Delivery? delivery) =>
+        delivery is { Count: > 1, LostAt: { } lostAt } ? lostAt + Backoff(delivery.Count - 2, s_lossPeriod) : null;
 
     private bool IsStreakOver(string platform, string image, DateTimeOffset now, bool hasTried)
     {

@@ -51,7 +51,8 @@ internal sealed class PullOutcomes
     /// <summary>Takes the digest that nodes have, unless a pull of a listed tag is to tell it.</summary>
     private void AdoptDigest(int image)
     {
-        if (_images[image].Digest.Length == 0 && (Seen.AwaitsPod(image) || !Seen.MayMove(image))
+        var mayAdopt = _images[image].Workload.Length > 0 ? Seen.RunSince.ContainsKey(_images[image].Name) : !Seen.MayMove(image);
+        if (_images[image].Digest.Length == 0 && mayAdopt
             && Seen.Watched.IsSettled(Seen.ReferenceOf(image)) && Seen.MostHeld(image) is { } digest)
         {
             _images[image] = _images[image] with { Digest = digest, CheckedAt = Seen.MayMove(image) ? Now : null };
@@ -62,10 +63,17 @@ internal sealed class PullOutcomes
     {
         // Failures are reported at once, also while other images of the pod are still being pulled.
         var results = Seen.ResultsOf(pod);
-        foreach (var result in results.Where(result => result.Reason is not null))
+        var missing = string.Concat(Seen.Secrets.Missing.Select(name => $"; there is no Secret {name} in namespace {pod.Key.Namespace}"));
+        foreach (var result in results.Where(result => result.Reason is not null && !ConfirmsDeletion(node, result)))
         {
             var reason = IsDenied(result) ? PullResult.PullDenied : result.Reason;
-            Fail(node, result with { Reason = reason, Message = $"{result.Message}{Seen.MissingSecrets}" });
+            Fail(node, result with { Reason = reason, Message = $"{result.Message}{missing}" });
+        }
+
+        // A pod of an earlier leader or of earlier credentials is given up: nodes might answer it in place of the registry.
+        if (results.Any(result => !result.IsSettled && !Seen.IsPermitted(Seen.PositionOf(result.Image)) && !IsVerified(node, result.Image)))
+        {
+            return true;
         }
 
         if (!results.All(result => result.IsSettled) || !IsReported(node, [.. results.Where(result => result.IsPulled)]))
@@ -76,10 +84,19 @@ internal sealed class PullOutcomes
         foreach (var result in results)
         {
             var image = Seen.PositionOf(result.Image);
-            if (!result.IsPulled)
+            if (result.IsPulled || result.Kind == FailureKind.Shared)
+            {
+                _history.Doubts.Resolve(result.Image, Seen.Now);
+            }
+
+            if (ConfirmsDeletion(node, result))
+            {
+                _images[image] = _images[image] with { CheckedAt = Now, PulledAt = _images[image].PulledAt ?? Now };
+            }
+            else if (!result.IsPulled)
             {
                 _history.BackOff(node, result.Image, Seen.Now);
-                KeepIfDeleted(image, result);
+                TakeRefusal(image, result);
             }
             else if (Accept(node, image) is var (reason, message))
             {
@@ -96,7 +113,15 @@ internal sealed class PullOutcomes
     /// image counts as deleted, and is served without credentials, only if the set has pulled it before.
     /// </summary>
     private bool IsDenied(PullResult result) => Seen.PositionOf(result.Image) is var image && _images[image].Workload.Length > 0
-        && (result.IsUnauthorized || (result.IsNotFound && Seen.IsUntried(image)));
+        && (result.IsUnauthorized || (result.IsNotFound && !Seen.IsPermitted(image) && _images[image].DeletedAt is null));
+
+    private bool IsVerified(Node node, string image) => _history.Pods[node.Name].Verifies.Contains(image);
+
+    /// <summary>The check of a deleted image is expected to fail. An outage changes nothing about it either.</summary>
+    private bool ConfirmsDeletion(Node node, PullResult result) =>
+        result.Reason is "ErrImagePull" or "ImagePullBackOff" && _images[Seen.PositionOf(result.Image)] is { DeletedAt: not null } image
+        && _history.Pods[node.Name].Checks.Contains(result.Image)
+        && (result.IsNotFound || (image.PulledAt is not null && !result.IsUnauthorized));
 
     private bool IsReported(Node node, PullResult[] pulled)
     {
@@ -139,6 +164,11 @@ internal sealed class PullOutcomes
             return (PullResult.PlatformMissing, $"{digest} has no image for {node.Platform}");
         }
 
+        if (_history.Pods[node.Name].ByDigest.ContainsKey(before.Name) && before.Digest.Length > 0)
+        {
+            digest = before.Digest;
+        }
+
         var isMoved = before.Digest.Length > 0 && before.Digest != digest;
         if (isMoved && Seen.MayMove(image) && !ProvesMove(node, image))
         {
@@ -152,13 +182,16 @@ internal sealed class PullOutcomes
             _history.ForgetOtherDigests(before.Name);
         }
 
+        // An older agent cannot leave a pull to the registry. Its node's success permits further pulls, but does not undo a deletion.
+        var isVerified = IsVerified(node, before.Name);
+        var isRestored = isMoved || (isVerified && Seen.Staging?.SupportsRegistryOnly(node.Name) == true);
         _history.Succeed(node, before.Name, Seen);
         _images[image] = before with
         {
             Digest = digest,
-            CheckedAt = Seen.MayMove(image) ? Now : null,
-            PulledAt = Seen.IsUntried(image) ? Now : before.PulledAt,
-            DeletedAt = isMoved ? null : before.DeletedAt,
+            CheckedAt = Seen.MayMove(image) || before.DeletedAt is not null ? Now : null,
+            PulledAt = before.PulledAt ?? (isVerified ? Now : null),
+            DeletedAt = isRestored ? null : before.DeletedAt,
             Reason = "",
             Message = "",
         };
@@ -172,14 +205,26 @@ internal sealed class PullOutcomes
     private bool ProvesMove(Node node, int image) => _history.Pods[node.Name].Checks.Contains(_images[image].Name)
         || !Seen.HoldersOf(image).Any(other => !_history.IsBroken(other, _images[image].Name));
 
-    /// <summary>If the registry has deleted what nodes hold, agents serve it to each other's kubelets from now on.</summary>
-    private void KeepIfDeleted(int position, PullResult result)
+    /// <summary>
+    /// Rejected credentials end the registry's permission. If it has deleted what nodes hold, agents serve that to each other's kubelets
+    /// from now on.
+    /// </summary>
+    private void TakeRefusal(int position, PullResult result)
     {
-        if (result.IsNotFound && !IsDenied(result) && _images[position] is { DeletedAt: null } image
-            && Seen.MostHeld(position) is { } held)
+        var image = _images[position];
+        if (result.IsUnauthorized)
         {
-            _images[position] = image = image with { DeletedAt = Now, Digest = image.Digest.Length > 0 ? image.Digest : held };
-            _events.Add((true, "DeletedAtRegistry", $"The registry no longer has {image.Name}; the nodes keep {image.Digest}"));
+            _images[position] = image with { PulledAt = null };
+        }
+        else if (result.IsNotFound && image.DeletedAt is not null)
+        {
+            _images[position] = image with { CheckedAt = Now, PulledAt = image.PulledAt ?? Now };
+        }
+        else if (result.IsNotFound && Seen.IsPermitted(position) && Seen.MostHeld(position) is { } held)
+        {
+            var digest = image.Digest.Length > 0 ? image.Digest : held;
+            _images[position] = image with { DeletedAt = Now, CheckedAt = Now, Digest = digest };
+            _events.Add((true, "DeletedAtRegistry", $"The registry no longer has {image.Name}; the nodes keep {digest}"));
         }
     }
 }

@@ -8,8 +8,11 @@ namespace Peili.Operator.Images;
 /// </summary>
 internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePlan stages)
 {
-    /// <summary>The most images of one pod, and of one round of staging on a node.</summary>
+    /// <summary>The most images of one round of staging on a node.</summary>
     public const int MaxImagesAtOnce = 32;
+
+    /// <summary>By default kubelet allows a burst of ten pulls for the whole node. Some are left for other pods.</summary>
+    public const int MaxImagesOfPod = 8;
 
     /// <summary>After this time a first pull no longer keeps another node from trying.</summary>
     private static readonly TimeSpan s_firstPullPatience = TimeSpan.FromMinutes(5);
@@ -38,12 +41,17 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
             from node in seen.Nodes
             where work.Contains(node.Name)
             let isStaging = work[node.Name].All(choice => choice.IsStaging)
-            let images = work[node.Name].Where(choice => choice.IsStaging == isStaging).Select(choice => choice.Image)
-                .Take(MaxImagesAtOnce).ToArray()
+            where isStaging || !seen.PacedNodes.Contains(node.Name)
+            let wanted = work[node.Name].Where(choice => choice.IsStaging == isStaging).Select(choice => choice.Image).ToArray()
+            let images = wanted.Take(isStaging ? MaxImagesAtOnce : PodSizeOf(node, wanted)).ToArray()
             orderby images.Any(image => seen.Has(node, image)) descending, isStaging
             select (node, (IReadOnlyList<int>)images, isStaging);
         return [.. nodes.Take(room)];
     }
+
+    /// <summary>Where a LimitRange gives each container a large request, a pod with one container may still fit.</summary>
+    private int PodSizeOf(Node node, int[] images) =>
+        images.Any(image => PullResult.IsOutOfResources(history.FailureOf(node, seen.Images[image].Name)?.Reason)) ? 1 : MaxImagesOfPod;
 
     private IEnumerable<(Node Node, bool IsStaging)> Choose(int image, int room)
     {
@@ -53,20 +61,28 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
             : seen.Set.Spec.Copies == 0 ? []
             : [.. seen.TargetsOf(image).SelectMany(target => ChooseCopies(image, platforms, target.Platform, target.Copies))];
 
+        // Staging needs neither the registry nor credentials, so it goes on while pulls fail.
+        List<Node> staging = needsEveryNode ? [.. _platforms.SelectMany(nodes => ChooseStaging(image, nodes).Take(room))] : [];
+
         // A check goes before the other pulls on its platform, unless it has failed more often than one of them.
         Node? checker = null;
-        if (seen.IsCheckDue(image) && FindChecker(image, platforms) is { } found
+        var isDue = seen.IsCheckDue(image) || (chosen.Count + staging.Count == 0 && NeedsPermissionAhead(image));
+        if (isDue && FindChecker(image, platforms) is { } found
             && !chosen.Exists(node => node.Platform == found.Platform && Attempts(node, image) < Attempts(found, image)))
         {
             chosen.RemoveAll(node => node.Platform == found.Platform);
             chosen.Add(checker = found);
         }
 
-        // Staging needs neither the registry nor credentials, so it goes on while pulls fail.
-        var staging = needsEveryNode ? _platforms.SelectMany(nodes => ChooseStaging(image, nodes).Take(room)) : [];
         return chosen.Concat(staging.Where(node => node.Name != checker?.Name))
             .Select(node => (node, node.Name != checker?.Name && stages.IsNeeded(node, image)));
     }
+
+    /// <summary>
+    /// An image that needs no pull now gets one all the same. When a copy is lost, its registry may no longer be able to permit that.
+    /// </summary>
+    private bool NeedsPermissionAhead(int image) => seen.NeedsPermission(image) && seen.CountsOf(image).All > 0 && !Coming(image).Any()
+        && (seen.ShortageOf(image) == 0 || !_failed.Contains(seen.Images[image].Name));
 
     private IEnumerable<Node> ChoosePulls(int image, IGrouping<string, Node> platform) => Limit(
         image,
@@ -95,9 +111,15 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
         var name = seen.Images[image].Name;
         var hasFailedCanary = _failed[name].Concat(seen.NodesWithName(image))
             .Any(node => node.Platform == platform.Key && IsFailedCanary(node, image));
+
+        // During an upgrade, nodes with an older agent wait until another node has the registry's permission.
+        var needsNewAgent = !seen.IsPermitted(image) && platform.Any(SupportsRegistryOnly);
         return platform.Where(node => IsFree(node, image) && history.IsDue(node, name, seen.Now))
+            .Where(node => !needsNewAgent || SupportsRegistryOnly(node))
             .Where(node => !hasFailedCanary || IsFailedCanary(node, image) || !seen.HasUsable(node, image));
     }
+
+    private bool SupportsRegistryOnly(Node node) => seen.Staging?.SupportsRegistryOnly(node.Name) == true;
 
     /// <summary>Takes one node of a platform while pulls keep failing there, or while the set's digest is untried there.</summary>
     private IEnumerable<Node> Limit(int image, string platform, IEnumerable<Node> able)

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
@@ -19,6 +18,7 @@ internal static class PullPod
     public const string ProgramName = "peili-pull";
 
     private const string Program = "exit";
+    private const string ContainerPrefix = "image-";
 
     /// <summary>Time in which a kubelet that lives takes notice of a pod.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
@@ -34,8 +34,11 @@ internal static class PullPod
     /// <summary>The name of the pod of a set on a node.</summary>
     public static string NameOf(string set, string node) => $"peili-pull-{set}-{HashOf(node)}";
 
-    /// <summary>The name of the container, and of the volume, for an image.</summary>
-    public static string ContainerOf(string image) => $"image-{HashOf(image)}";
+    /// <summary>The name of the container for an image.</summary>
+    public static string ContainerOf(string image) => $"{ContainerPrefix}{HashOf(image)}";
+
+    /// <summary>Whether <see cref="ContainerOf"/> has made a name.</summary>
+    public static bool IsContainerOfImage(string name) => name.StartsWith(ContainerPrefix, StringComparison.Ordinal);
 
     /// <summary>Maps the names of containers to their images.</summary>
     public static Dictionary<string, string> ContainersOf(IEnumerable<string> images) =>
@@ -44,14 +47,16 @@ internal static class PullPod
     /// <summary>The name of a pod's node.</summary>
     public static string NodeOf(Pod pod) => pod.Spec?.NodeName ?? "";
 
-    /// <summary>Renders a pod. It goes with its ImageSet.</summary>
+    /// <summary>
+    /// Renders a pod. It goes with its ImageSet. The images are those of containers: admission policies do not see image volumes, and
+    /// kubelet pulls them all at once.
+    /// </summary>
     /// <param name="set">The ImageSet.</param>
     /// <param name="node">The node.</param>
-    /// <param name="images">The images to pull.</param>
+    /// <param name="pulls">The images to pull, and how.</param>
     /// <param name="inNamespace">The operator's namespace.</param>
-    /// <param name="agent">Settings of the node's agent pod: its labels and annotations, which rules of the cluster may require, and its pull secrets.</param>
-    /// <param name="mounter">The image of the node's agent, which is there: its containers mount the images as volumes. Null for containers of the images themselves.</param>
-    public static JsonObject Render(ImageSet set, Node node, IReadOnlyList<string> images, string inNamespace, AgentSpec agent, string? mounter)
+    /// <param name="agent">Settings of the node's agent pod: its labels and annotations, which policies may require.</param>
+    public static JsonObject Render(ImageSet set, Node node, PodProgress pulls, string inNamespace, AgentSpec agent)
     {
         var pod = Manifest.Read("imagepull.yaml").Named(inNamespace, NameOf(set.Metadata.Name!, node.Name), (SetLabel, set.Metadata.Name!));
         var metadata = pod["metadata"]!;
@@ -71,37 +76,23 @@ internal static class PullPod
         var spec = pod["spec"]!;
         spec["nodeName"] = node.Name;
         var container = spec["containers"]![0]!;
-        spec["containers"] = new JsonArray([.. images.Select(image =>
+        spec["containers"] = new JsonArray([.. pulls.Images.Select(image =>
         {
+            var asksRegistry = ImageReferences.MayMove(set.Spec, image) || pulls.Checks.Contains(image) || pulls.Verifies.Contains(image);
             var pulled = container.DeepClone();
             pulled["name"] = ContainerOf(image);
-            pulled["image"] = mounter ?? image;
-            pulled["imagePullPolicy"] = mounter is null ? PolicyOf(image) : "IfNotPresent";
-            if (mounter is not null)
-            {
-                pulled["volumeMounts"]!.AsArray().Add((JsonNode)new JsonObject { ["name"] = ContainerOf(image), ["mountPath"] = "/peili-image", ["readOnly"] = true });
-            }
-
+            pulled["image"] = pulls.ByDigest.GetValueOrDefault(image, image);
+            pulled["imagePullPolicy"] = asksRegistry ? "Always" : "IfNotPresent";
             return pulled;
         })]);
         spec["volumes"]![0]!["configMap"]!["items"] = new JsonArray(new JsonObject { ["key"] = node.Architecture, ["path"] = Program });
-        if (mounter is not null)
-        {
-            foreach (var image in images)
-            {
-                spec["volumes"]!.AsArray().Add((JsonNode)new JsonObject { ["name"] = ContainerOf(image), ["image"] = new JsonObject { ["reference"] = image, ["pullPolicy"] = PolicyOf(image) } });
-            }
-        }
-
-        string[] secrets = [.. set.Spec.ImagePullSecrets.Concat(mounter is null ? [] : agent.ImagePullSecrets).Select(secret => secret.Name).Distinct(StringComparer.Ordinal)];
+        string[] secrets = [.. set.Spec.ImagePullSecrets.Select(secret => secret.Name)];
         if (secrets.Length > 0)
         {
             spec["imagePullSecrets"] = new JsonArray([.. secrets.Select(secret => new JsonObject { ["name"] = secret })]);
         }
 
         return pod;
-
-        string PolicyOf(string image) => ImageReferences.MayMove(set.Spec, image) ? "Always" : "IfNotPresent";
     }
 
     /// <summary>Reads the reference that a pod was admitted with for an image; empty if it is the one in the spec.</summary>
@@ -109,12 +100,11 @@ internal static class PullPod
     /// <param name="image">The reference, as in the spec.</param>
     public static string AdmittedAs(ApiObject pod, string image)
     {
-        var spec = pod.Unknown!["spec"];
         var name = ContainerOf(image);
-        var admitted = Named("volumes") is { } volume ? volume.GetProperty("image").GetProperty("reference").GetString() : Named("containers")?.GetProperty("image").GetString();
+        var admitted = pod.Unknown!["spec"].GetProperty("containers").EnumerateArray()
+            .Where(container => container.GetProperty("name").ValueEquals(name))
+            .Select(container => container.GetProperty("image").GetString()).FirstOrDefault();
         return admitted is null || admitted == image ? "" : admitted;
-
-        JsonElement? Named(string list) => spec.GetProperty(list).EnumerateArray().Select(item => (JsonElement?)item).FirstOrDefault(item => item!.Value.GetProperty("name").GetString() == name);
     }
 
     /// <summary>Reads how far the images of a pod are; images that are no longer in the set are left out.</summary>
@@ -144,6 +134,9 @@ internal static class PullPod
         // Whatever became of the program: the kubelet pulls before it creates a container.
         { Terminated: not null } or { Running: not null } or { Waiting.Reason: "CreateContainerConfigError" or "CreateContainerError" or "RunContainerError" or "CrashLoopBackOff" } =>
             new PullResult(image, IsPulled: true),
+
+        // Other pods have used up kubelet's pull rate. It tries again by itself.
+        { Waiting.Message: { } error } when error.Contains("pull QPS exceeded", StringComparison.Ordinal) => new(image, IsPulled: false),
         { Waiting: { Reason: not (null or "" or "ContainerCreating" or "PodInitializing") } waiting } => new PullResult(image, IsPulled: false, waiting.Reason, waiting.Message ?? ""),
         _ => new PullResult(image, IsPulled: false),
     };

@@ -24,6 +24,9 @@ internal sealed record PullResult(string Image, bool IsPulled, string? Reason = 
         _ => FailureKind.Node,
     };
 
+    /// <summary>Whether kubelet has refused a pod because its requests do not fit on the node.</summary>
+    public static bool IsOutOfResources(string? reason) => reason?.StartsWith("OutOf", StringComparison.Ordinal) == true;
+
     /// <summary>Whether nothing more is to be expected of this pod.</summary>
     public bool IsSettled => IsPulled || Reason is not null;
 

@@ -6,7 +6,7 @@ namespace Peili.Operator.Images;
 /// <summary>Finds the images of an ImageSet: those that it lists, and then those of its workloads.</summary>
 internal static class SetImages
 {
-    /// <summary>The reason of a workload's image that no node has had yet.</summary>
+    /// <summary>The reason of a workload's image that no pod of a selected workload has run yet.</summary>
     public const string AwaitingPod = "AwaitingPod";
 
     public const string TooManyImages = "TooManyImages";
@@ -22,7 +22,7 @@ internal static class SetImages
         var listed = set.Spec.Images.Select(name => before.GetValueOrDefault(name) switch
         {
             null => new ImageStatus { Name = name },
-            { Workload.Length: > 0 } image => image with { Workload = "", PulledAt = null, Reason = "", Message = "" },
+            { Workload.Length: > 0 } image => image with { Workload = "", Reason = "", Message = "" },
             var image => image,
         });
         var selected = set.Spec.Workloads is null ? [] : before.Values.Where(image => image.Workload.Length > 0);
@@ -32,28 +32,24 @@ internal static class SetImages
     /// <summary>Returns the images for the workloads as they are now, and the reason if some are missing.</summary>
     public static (ImageStatus[] Images, (string Reason, string Message)? Problem) Of(ImageSet set, SelectedWorkloads workloads)
     {
+        var before = Of(set);
+        var earlier = before.Where(image => image.Digest.Length > 0)
+            .ToLookup(image => image.Workload, image => image.Name, StringComparer.Ordinal);
         var users = new Dictionary<string, List<string>>(StringComparer.Ordinal);
-        var rolling = new HashSet<string>(StringComparer.Ordinal);
         foreach (var (kind, workload) in workloads.Items)
         {
             var name = $"{kind} {workload.Key}";
-            foreach (var image in workload.Images)
+            foreach (var image in ImagesOf(workload, workloads.PodImagesOf(kind, workload), earlier[name]))
             {
                 (users.GetValueOrDefault(image) ?? (users[image] = [])).Add(name);
             }
-
-            if (workload.IsRolling)
-            {
-                rolling.Add(name);
-            }
         }
 
-        // Known images go first, so that new ones do not displace them. Pods of a rollout still run the image that its template has lost.
-        var before = Of(set);
+        // Known images go first, so that new ones do not displace them.
         var known = before.Select(image => image.Workload.Length == 0 ? image
             : users.TryGetValue(image.Name, out var names)
                 ? names.Contains(image.Workload, StringComparer.Ordinal) ? image : image with { Workload = First(names) }
-            : workloads.Problem is not null || (image.Digest.Length > 0 && rolling.Contains(image.Workload)) ? image
+            : workloads.Problem is not null ? image
             : null).OfType<ImageStatus>();
         var added = users.Keys.Except(before.Select(image => image.Name), StringComparer.Ordinal).Order(StringComparer.Ordinal)
             .Select(name => new ImageStatus { Name = name, Workload = First(users[name]) });
@@ -67,5 +63,22 @@ internal static class SetImages
         return (images, workloads.Problem ?? excess);
 
         static string First(List<string> names) => names.Min(StringComparer.Ordinal)!;
+    }
+
+    /// <summary>
+    /// The images of a workload's pods, and those of its template that admission has not renamed. What it ran before stays during a
+    /// rollout, and while it has no pod: the next one will probably get the same sidecars.
+    /// </summary>
+    private static IEnumerable<string> ImagesOf(Workload workload, IReadOnlyList<PodImage> ofPods, IEnumerable<string> earlier)
+    {
+        var admitted = ofPods.Select(image => image.Reference).ToList();
+        if (workload.IsRolling || admitted.Count == 0)
+        {
+            admitted.AddRange(earlier);
+        }
+
+        var unseen = workload.Images.Where(image =>
+            !admitted.Contains(image, StringComparer.Ordinal) && !admitted.Exists(other => ImageNames.IsRewritten(image, other)));
+        return admitted.Concat(unseen);
     }
 }

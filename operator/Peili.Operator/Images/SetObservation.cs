@@ -13,6 +13,8 @@ namespace Peili.Operator.Images;
 /// <param name="Watched">What the nodes have.</param>
 internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, IReadOnlyList<ImageStatus> Images, INodeImages Watched)
 {
+    private static readonly TimeSpan s_reportTime = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, Node> _nodes = Nodes.ToDictionary(node => node.Name, StringComparer.Ordinal);
     private readonly Dictionary<(string Platform, string Reference), bool> _runsOn = [];
     private readonly Dictionary<(string Name, string Reference, string Digest, string? Platform), HolderCounts> _counts = [];
@@ -45,8 +47,20 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>The reason why images of the selected workloads are missing in <see cref="Images"/>; null if none are.</summary>
     public (string Reason, string Message)? WorkloadProblem { get; init; }
 
-    /// <summary>A remark for failed pulls, if Secrets of the spec do not exist. The kubelet pulls without them, and says nothing.</summary>
-    public string MissingSecrets { get; init; } = "";
+    /// <summary>What the set cannot see of its workloads, although it works; null if it sees all.</summary>
+    public (string Reason, string Message)? WorkloadWarning { get; init; }
+
+    /// <summary>The images that pods of the selected workloads have run, and since when that is known.</summary>
+    public IReadOnlyDictionary<string, DateTimeOffset> RunSince { get; init; } = ReadOnlyDictionary<string, DateTimeOffset>.Empty;
+
+    /// <summary>The set's pull secrets.</summary>
+    public SetSecrets Secrets { get; init; } = new(Set, _ => "");
+
+    /// <summary>The images that their registry may have deleted or restored.</summary>
+    public IReadOnlySet<string> Doubted { get; init; } = ReadOnlySet<string>.Empty;
+
+    /// <summary>The nodes on which another set has just started pulls.</summary>
+    public IReadOnlySet<string> PacedNodes { get; init; } = ReadOnlySet<string>.Empty;
 
     /// <summary>The number of nodes that are to have an image.</summary>
     public int Copies => Set.Spec.Copies == 0 ? Nodes.Count : Set.Spec.Copies;
@@ -69,13 +83,24 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     public IReadOnlyList<PullResult> ResultsOf(Pod pod) => PullPod.Read(pod, _containers.Value, Now);
 
     /// <summary>
-    /// Whether no node has had the image of a workload yet. The set does not pull it: otherwise, whoever may create a workload could
-    /// fetch any image with the credentials of the set.
+    /// Whether no pod of a selected workload has run an image yet. The set does not pull it: otherwise, whoever may create a workload
+    /// could fetch any image with the credentials of the set. After such a pod, the set waits a moment for its node's report.
     /// </summary>
-    public bool AwaitsPod(int image) => Images[image] is { Workload.Length: > 0, Digest.Length: 0 };
+    public bool AwaitsPod(int image) => Images[image] is { Workload.Length: > 0, Digest.Length: 0 }
+        && !(RunSince.TryGetValue(Images[image].Name, out var since) && Now - since > s_reportTime
+            && Watched.IsSettled(ReferenceOf(image)));
+
+    /// <summary>Whether the registry has yet to accept the credentials of the set for an image.</summary>
+    public bool NeedsPermission(int image) => Images[image].PulledAt is null && !Set.Spec.AllowUnverified;
+
+    /// <summary>
+    /// Whether nodes may answer the set's pulls in place of the registry. kubelet takes any success for the registry's permission, and
+    /// opens the image to all pods if the pull had no credentials.
+    /// </summary>
+    public bool IsPermitted(int image) => Set.Spec.AllowUnverified || (Images[image].PulledAt is not null && Secrets.Lost.Count == 0);
 
     /// <summary>Whether the credentials of the set have yet to pull the image of a workload.</summary>
-    public bool IsUntried(int image) => Images[image] is { Workload.Length: > 0, PulledAt: null };
+    public bool IsUntried(int image) => Images[image].Workload.Length > 0 && NeedsPermission(image);
 
     /// <summary>Whether readiness depends on an image.</summary>
     public bool IsRequired(int image) => !AwaitsPod(image) && Images[image].Reason != PullResult.PullDenied;
@@ -151,9 +176,12 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>Whether nodes follow an image's tag.</summary>
     public bool MayMove(int image) => ImageReferences.MayMove(Set.Spec, Images[image].Name);
 
-    /// <summary>Whether the registry is to be asked where an image's tag points.</summary>
-    public bool IsCheckDue(int image) => MayMove(image) && Images[image].Digest.Length > 0
-        && GoDuration.TryParse(Set.Spec.CheckInterval, out var interval) && !(Now - Images[image].CheckedAt < interval);
+    /// <summary>Whether the registry is to be asked where an image's tag points, or whether it has the image.</summary>
+    public bool IsCheckDue(int image) => Images[image].Digest.Length > 0
+        && (Doubted.Contains(Images[image].Name) || ((MayMove(image) || Images[image].DeletedAt is not null) && IsCheckOld(image)));
+
+    private bool IsCheckOld(int image) =>
+        GoDuration.TryParse(Set.Spec.CheckInterval, out var interval) && !(Now - Images[image].CheckedAt < interval);
 
     private HeldImage? Wanted(Node node, int image) =>
         Watched.Find(node.Name, ReferenceOf(image)) is { } held && IsUsable(node, image, held)

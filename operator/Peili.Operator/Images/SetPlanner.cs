@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Operator.Resources;
 
 namespace Peili.Operator.Images;
 
@@ -11,11 +12,16 @@ internal static class SetPlanner
     public static SetActions Plan(SetObservation seen, PullHistory before)
     {
         var history = new PullHistory(before, seen);
-        seen = PullAdmission.Apply(seen, history);
+        seen = PullAdmission.Apply(seen, history) with { Doubted = history.Doubts.Open };
+        if (seen.Secrets.WasAnyRemoved)
+        {
+            seen = seen with { Images = [.. seen.Images.Select(image => image with { PulledAt = null })] };
+        }
+
         if (LacksReports(seen, history))
         {
             // Agents are told from the status what to watch.
-            var status = seen.Set.Status ?? new ImageSetStatus();
+            var status = (seen.Set.Status ?? new ImageSetStatus()) with { PullSecrets = seen.Secrets.Used };
             return new SetActions(status with { Images = seen.Images, ObservedGeneration = status.ObservedGeneration ?? -1 }, history);
         }
 
@@ -37,7 +43,7 @@ internal static class SetPlanner
             }
             else
             {
-                history.Pods[node.Name] = new PodProgress(seen.Now, NamesOf(images), NamesOf(images.Where(image => seen.Has(node, image))));
+                history.Pods[node.Name] = NewPod(seen, node, images);
             }
         }
 
@@ -48,8 +54,24 @@ internal static class SetPlanner
             Delete = [.. standing[true]],
             Create = [.. work.Where(each => !each.IsStaging).Select(each => (each.Node, history.Pods[each.Node.Name].Images))],
         };
+    }
 
-        string[] NamesOf(IEnumerable<int> images) => [.. images.Select(image => seen.Images[image].Name)];
+    private static PodProgress NewPod(SetObservation seen, Node node, IReadOnlyList<int> images)
+    {
+        int[] checks = [.. images.Where(image => seen.Has(node, image))];
+        var deleted = checks.Where(image => seen.Images[image].DeletedAt is not null);
+        var fixedTags = checks.Except(deleted).Where(image =>
+            seen.NeedsPermission(image) && !seen.MayMove(image) && !seen.Images[image].Name.Contains('@', StringComparison.Ordinal));
+        return new PodProgress(seen.Now, NamesOf(images), NamesOf(checks))
+        {
+            Verifies = NamesOf(images.Where(image => !seen.IsPermitted(image)).Union(deleted)),
+            ByDigest = fixedTags.ToDictionary(
+                image => seen.Images[image].Name,
+                image => $"{seen.Images[image].Name}@{seen.DigestOn(node.Name, image)}",
+                StringComparer.Ordinal),
+        };
+
+        string[] NamesOf(IEnumerable<int> positions) => [.. positions.Select(image => seen.Images[image].Name)];
     }
 
     /// <summary>Workloads change all the time, so their new images hold up the others only before the first status of a spec.</summary>

@@ -45,9 +45,11 @@ internal static class SetStatusReport
             .Where(each => Matters(seen, each.Node, each.Image, each.Failure))
             .OrderByDescending(each => each.Failure.Reason == PullResult.PullDenied).ThenByDescending(each => each.Failure.At).ToList();
         var newest = failures.DistinctBy(each => each.Image).ToDictionary(each => each.Image);
+        var lost = new LostCopies(seen, history);
         var images = Shorten(seen.Images.Select((image, position) => newest.TryGetValue(position, out var last)
             ? image with { Reason = last.Failure.Reason, Message = $"{last.Node.Name}: {last.Failure.Message}" }
-            : WithoutFailure(seen, position)).Select((image, position) => image with { Nodes = seen.CountsOf(position).Copies }));
+            : WithoutFailure(seen, position, lost))
+            .Select((image, position) => image with { Nodes = seen.CountsOf(position).Copies }));
         seen = seen with { Images = images };
         var failed = failures.DistinctBy(each => each.Node.Name, StringComparer.Ordinal).Count();
         var required = Enumerable.Range(0, images.Length).Where(seen.IsRequired).ToList();
@@ -61,12 +63,13 @@ internal static class SetStatusReport
             ImageCount = images.Length,
             Size = SizeOf(seen),
             Nodes = new ImageSetNodes { Wanted = seen.Copies, Ready = ready, Pulling = pulling, Failed = failed, Unavailable = seen.Unavailable.Count },
+            PullSecrets = seen.Secrets.Used,
             Images = images,
             Conditions = Conditions(
                 seen.Set,
                 seen.Now,
                 ReadyOf(seen, ready, problem),
-                problem is var (reason, message)
+                (problem ?? WarningOf(seen)) is var (reason, message)
                     ? (Degraded, "True", reason, message)
                     : (Degraded, "False", "AsExpected", "No pull fails."),
                 images.Length == 0 && seen.Set.Spec.Workloads is null
@@ -78,14 +81,31 @@ internal static class SetStatusReport
     /// <summary>The first failure, followed by the images that the set's credentials cannot pull; null if all is well.</summary>
     private static (string Reason, string Message)? ProblemOf(SetObservation seen)
     {
-        var first = seen.WorkloadProblem ?? seen.Images
-            .Where(image => image.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied))
-            .Select(image => ((string, string)?)(image.Reason, $"{image.Name}: {image.Message}")).FirstOrDefault();
+        var first = seen.WorkloadProblem ?? seen.Images.Index()
+            .Where(image => image.Item.Reason is not ("" or SetImages.AwaitingPod or PullResult.PullDenied))
+            .Select(image => ((string, string)?)(image.Item.Reason, Describe(seen, image.Index))).FirstOrDefault();
         string[] denied = [.. seen.Images.Where(image => image.Reason == PullResult.PullDenied).Select(image => image.Name)];
         return denied.Length == 0 ? first : (
             first?.Reason ?? PullResult.PullDenied,
-            $"{first?.Message} The credentials of the set cannot pull {Names.Of(denied)}; status.images has the errors.".TrimStart());
+            $"{first?.Message} The credentials of the set cannot pull {Names.Of(denied)}; status.images has the errors.".TrimStart()
+            + " Add a Secret to spec.imagePullSecrets.");
     }
+
+    private static string Describe(SetObservation seen, int position)
+    {
+        var image = seen.Images[position];
+        var isHeldBack = image.Reason is "ErrImagePull" or "ImagePullBackOff" && !seen.IsPermitted(position) && image.Nodes > 0;
+        return isHeldBack
+            ? $"{image.Name}: {image.Message}. Nodes have the image, but the set copies it only after its registry has accepted "
+                + "spec.imagePullSecrets. For an image that every pod may use, set spec.allowUnverified."
+            : $"{image.Name}: {image.Message}";
+    }
+
+    /// <summary>What does not keep the set from being ready, but would fail it later; null if nothing would.</summary>
+    private static (string Reason, string Message)? WarningOf(SetObservation seen) => seen.Secrets.Lost.Count == 0
+        ? seen.WorkloadWarning
+        : (ImageSetReasons.SecretMissing, $"There is no Secret {Names.Of([.. seen.Secrets.Lost])} any more, so the set makes no copies "
+            + "during an outage. Create it again, or remove it from spec.imagePullSecrets.");
 
     /// <summary>A thousand whole errors would exceed the size that the API server stores.</summary>
     private static ImageStatus[] Shorten(IEnumerable<ImageStatus> images)
@@ -135,7 +155,7 @@ internal static class SetStatusReport
         var wasRolledOut = seen.Set.Status?.Conditions.Any(condition => condition is { Type: Ready, Status: "True", Reason: not NoNodes }
             && condition.ObservedGeneration == seen.Set.Metadata.Generation) == true;
         string[] awaited = [.. seen.Images.Where((_, image) => seen.AwaitsPod(image)).Select(image => image.Name)];
-        var waiting = awaited.Length == 0 ? "" : $" Left out until a pod pulls them: {Names.Of(awaited)}.";
+        var waiting = awaited.Length == 0 ? "" : $" Left out until a pod runs them: {Names.Of(awaited)}.";
         var every = Enumerable.Range(0, seen.Images.Count).All(seen.IsRequired) ? "every image" : "every image that the set can pull";
         var message = $"{ready} of {seen.Copies} nodes have {every}.{unavailable}{waiting} {problem?.Message}".TrimEnd();
         return ready == seen.Copies ? (Ready, "True", "Complete", message)
@@ -143,13 +163,13 @@ internal static class SetStatusReport
             : (Ready, "False", problem?.Reason ?? "Pulling", message);
     }
 
-    /// <summary>A failure is reported while it keeps a copy from its node, or keeps a tag from being checked.</summary>
+    /// <summary>A failure is reported while it keeps a copy from its node, or keeps an image from being checked.</summary>
     private static bool Matters(SetObservation seen, Node node, int image, PullFailure failure) =>
         failure is not { Kind: FailureKind.OtherDigest, Attempts: <= 1 }
         && ((seen.ShortageOf(image, node.Platform) > 0 && !seen.Has(node, image))
-            || (failure.Kind is FailureKind.Shared or FailureKind.Platform && seen.IsCheckDue(image)));
+            || (failure.Kind is FailureKind.Shared or FailureKind.Platform && (seen.IsCheckDue(image) || seen.NeedsPermission(image))));
 
-    private static ImageStatus WithoutFailure(SetObservation seen, int position)
+    private static ImageStatus WithoutFailure(SetObservation seen, int position, LostCopies lost)
     {
         var (image, nodes) = (seen.Images[position], seen.Copies - seen.ShortageOf(position));
         if (seen.Watched.IsLeftOut(seen.ReferenceOf(position)))
@@ -160,7 +180,7 @@ internal static class SetStatusReport
 
         if (seen.AwaitsPod(position))
         {
-            return image with { Reason = SetImages.AwaitingPod, Message = "No pod has pulled the image yet." };
+            return image with { Reason = SetImages.AwaitingPod, Message = "No pod of a selected workload has run the image yet." };
         }
 
         if (nodes < seen.Copies && MissingLayers.Find(seen, position) is var (cause, remedy))
@@ -168,8 +188,13 @@ internal static class SetStatusReport
             return image with { Reason = cause, Message = remedy };
         }
 
+        if (lost.Find(position) is var (loss, advice))
+        {
+            return image with { Reason = loss, Message = advice };
+        }
+
         // What the last leader knew stands until a pull ends.
-        return nodes >= Math.Min(seen.Copies, seen.Nodes.Count)
+        return nodes >= Math.Min(seen.Copies, seen.Nodes.Count) || LostCopies.IsReason(image.Reason)
             || MissingLayers.IsReason(image.Reason) || image.Reason is SetImages.AwaitingPod or SetImages.TooManyImages
             ? image with { Reason = "", Message = "" }
             : image;

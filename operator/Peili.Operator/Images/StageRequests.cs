@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Resources;
@@ -6,14 +7,15 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Images;
 
 /// <summary>
-/// Merges what all ImageSets stage on a node into one request, and sends it until the agent confirms it. Only the worker of the
-/// ImageSets' queue uses it.
+/// Merges what all ImageSets stage on a node, and what they leave to the registry there, into one request, and sends it until the agent
+/// confirms it. Only the worker of the ImageSets' queue uses it.
 /// </summary>
 internal sealed partial class StageRequests(
     ClusterCache cache,
     AgentReports reports,
     AgentAddresses addresses,
     AgentClient agents,
+    RegistryOnlyPulls registryOnly,
     TimeProvider time,
     ILogger<StageRequests> logger) : INodeStaging
 {
@@ -28,7 +30,7 @@ internal sealed partial class StageRequests(
     private static readonly TimeSpan s_takeover = TimeSpan.FromMinutes(10);
 
     private readonly SortedDictionary<string, IReadOnlyDictionary<string, IReadOnlyList<StagedImage>>> _sets = new(StringComparer.Ordinal);
-    private Dictionary<string, Request> _requests = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Request> _requests = new(StringComparer.Ordinal);
     private DateTimeOffset? _start;
 
     /// <summary>Replaces what a set stages, by node.</summary>
@@ -38,6 +40,11 @@ internal sealed partial class StageRequests(
 
     public bool CanStage(string node) => reports.Of(node)?.Reply?.Staging is not null;
 
+    public bool SupportsRegistryOnly(string node) => reports.Of(node)?.Reply?.Staging?.SupportsRegistryOnly == true;
+
+    /// <summary>Whether the agent of a node has accepted its current request.</summary>
+    public bool IsAccepted(string node) => _requests.GetValueOrDefault(node)?.IsAccepted == true;
+
     public StagingState? StateOf(string node, string reference) =>
         _requests.TryGetValue(node, out var request) && reports.Of(node)?.Reply?.Staging is { } status && status.Version == request.Version
             && Array.IndexOf(request.Images, reference) is >= 0 and var position && position < status.States.Length
@@ -45,32 +52,47 @@ internal sealed partial class StageRequests(
             : null;
 
     /// <summary>Calls the agents that have another list than they should, also because they have restarted.</summary>
-    public async Task SendAsync(CancellationToken cancellationToken)
+    public Task SendAsync(CancellationToken cancellationToken)
+    {
+        foreach (var gone in _requests.Keys.Where(node => !cache.Nodes.Items.ContainsKey(new NamespacedName(null, node))).ToArray())
+        {
+            _requests.Remove(gone);
+        }
+
+        return SendAsync(cache.Nodes.Items.Values, cancellationToken);
+    }
+
+    /// <summary>The same for some nodes.</summary>
+    public async Task SendAsync(IEnumerable<Node> nodes, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         var isTakingOver = now - (_start ??= now) < s_takeover;
-        var requests = new Dictionary<string, Request>(StringComparer.Ordinal);
         var due = new List<(Node Node, Request Request)>();
-        foreach (var node in cache.Nodes.Items.Values)
+        foreach (var node in nodes)
         {
             var (report, before) = (reports.Of(node.Name), _requests.GetValueOrDefault(node.Name));
             var images = ImagesFor(node.Name);
-            if (report?.Reply?.Staging is not { } status || (images.Length == 0 && before is null && (status.Version == 0 || isTakingOver)))
+            var unverified = registryOnly.On(node.Name);
+            var isEmpty = images.Length + unverified.Length == 0;
+            if (report?.Reply?.Staging is not { } status || (isEmpty && before is null && (status.Version == 0 || isTakingOver)))
             {
+                _requests.Remove(node.Name);
                 continue;
             }
 
-            var request = before?.Images.SequenceEqual(images, StringComparer.Ordinal) == true ? before : new Request(images);
-            if (report.IsReachable && status.Version != request.Version && now - request.SentAt >= s_repeat)
+            var request = before?.Lists(images, unverified) == true ? before : new Request(images, unverified);
+
+            // The report may be older than the last request, so its version does not prove that the agent has a new one.
+            if (report.IsReachable && (status.Version != request.Version || !request.IsAccepted) && now - request.SentAt >= s_repeat)
             {
-                request = request with { SentAt = now };
+                request.SentAt = now;
+                request.IsAccepted = false;
                 due.Add((node, request));
             }
 
-            requests[node.Name] = request;
+            _requests[node.Name] = request;
         }
 
-        _requests = requests;
         var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(due, options, async (call, token) => await SendAsync(call.Node, call.Request, token));
     }
@@ -86,7 +108,9 @@ internal sealed partial class StageRequests(
             if (addresses.Of(node) is { } agent)
             {
                 var message = new StageRequest { Version = request.Version, Images = { request.Images } };
+                message.RegistryOnly.AddRange(request.RegistryOnly);
                 await agents.StageAsync(agent, message, cancellationToken);
+                request.IsAccepted = true;
             }
         }
         catch (AgentUnreachableException exception)
@@ -98,10 +122,20 @@ internal sealed partial class StageRequests(
     [LoggerMessage(EventId = 240, Level = LogLevel.Information, Message = "Request to stage images on {Node} failed, retrying: {Reason}")]
     private partial void LogFailed(string node, string reason);
 
-    private sealed record Request(string[] Images)
+    private sealed class Request(string[] images, string[] registryOnly)
     {
-        public ulong Version { get; } = Images.Length == 0 ? 0 : WatchList.VersionOf(Images);
+        public string[] Images => images;
 
-        public DateTimeOffset SentAt { get; init; }
+        public string[] RegistryOnly => registryOnly;
+
+        public ulong Version { get; } =
+            images.Length + registryOnly.Length == 0 ? 0 : WatchList.VersionOf([.. images, "", .. registryOnly]);
+
+        public DateTimeOffset SentAt { get; set; }
+
+        public bool IsAccepted { get; set; }
+
+        public bool Lists(string[] otherImages, string[] otherRegistryOnly) => images.SequenceEqual(otherImages, StringComparer.Ordinal)
+            && registryOnly.SequenceEqual(otherRegistryOnly, StringComparer.Ordinal);
     }
 }

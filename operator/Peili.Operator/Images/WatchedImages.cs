@@ -24,6 +24,9 @@ internal sealed class WatchedImages(
     /// <summary>Time for which a node that does not answer counts as having what it had: agents and nodes are restarted.</summary>
     private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(5);
 
+    /// <summary>Time after which the copies of such a node are reported as unreachable.</summary>
+    private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(30);
+
     /// <summary>Time for which reports on a new image are awaited, and after which no further one is expected.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
 
@@ -35,6 +38,7 @@ internal sealed class WatchedImages(
     private readonly Dictionary<string, DateTimeOffset> _unsettled = new(StringComparer.Ordinal);
     private readonly List<WatchList> _lists = [new([])];
     private HashSet<string> _leftOut = [];
+    private HashSet<string> _notFound = [];
     private volatile Dictionary<string, List<string>> _holders = [];
     private DateTimeOffset _changedAt;
     private DateTimeOffset _reportedAt;
@@ -52,6 +56,7 @@ internal sealed class WatchedImages(
         var pause = TimeSpan.FromSeconds(nodes.Length / 100);
         var hasNews = now - _changedAt >= pause && Renew(now);
         hasNews |= Learn(nodes, now);
+        hasNews |= LearnNotFound(nodes);
         hasNews |= Settle(nodes, now - (now - _reportedAt < s_patience ? s_longestPatience : s_patience + pause));
 
         // ImageSets are planned meanwhile.
@@ -80,6 +85,10 @@ internal sealed class WatchedImages(
         IsReachable(node) && _known.TryGetValue(node, out var holdings) && holdings.List.Positions.ContainsKey(image);
 
     public bool IsReachable(string node) => reports.Of(node)?.IsReachable == true;
+
+    public bool IsSilent(string node) => time.GetUtcNow() - reports.Of(node)?.UnreachableSince > s_silence;
+
+    public bool WasNotFound(string image) => _notFound.Contains(image);
 
     public DateTimeOffset SeenAt(string node) => _known.TryGetValue(node, out var holdings) ? holdings.At : default;
 
@@ -157,6 +166,14 @@ internal sealed class WatchedImages(
         }
 
         return hasNews;
+    }
+
+    private bool LearnNotFound(Node[] nodes)
+    {
+        var before = _notFound;
+        _notFound = nodes.Select(node => reports.Of(node.Name)).Where(report => report is { IsReachable: true, Reply.NotFound.Count: > 0 })
+            .SelectMany(report => report!.Reply!.NotFound).ToHashSet(StringComparer.Ordinal);
+        return !_notFound.IsSubsetOf(before);
     }
 
     private Dictionary<string, List<string>> IndexHolders()

@@ -7,9 +7,13 @@ namespace Peili.Operator.Manifests;
 internal sealed record AgentPaths(string Socket, string Content, string Hosts, string Config, string? Units, string? MoreHosts)
 {
     private const string ContentStore = "io.containerd.content.v1.content";
+    private const string Snapshotter = "io.containerd.snapshotter.v1.overlayfs";
 
     /// <summary>The content store on nodes whose root the platform has moved. One DaemonSet serves both kinds of nodes.</summary>
     private string? AlternateContent { get; init; }
+
+    /// <summary>Staging measures the disk of the snapshots. They are beside the content store, unless that has been moved.</summary>
+    private string? Snapshots => Path.GetFileName(Content) == ContentStore ? $"{Parent(Content)}/{Snapshotter}" : null;
 
     public static AgentPaths Of(ContainerdSpec spec, Flavor flavor, Flavor unknown) => new(
         Said(spec.SocketPath) ?? flavor.Paths.Socket ?? unknown.Paths.Socket!,
@@ -34,7 +38,7 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
             return
             [
                 .. writable.Select(path => (path, false)),
-                .. new[] { Content, AlternateContent, Parent(Config), Units, MoreHosts }.OfType<string>()
+                .. new[] { Content, AlternateContent, Parent(Config), Units, MoreHosts, Snapshots }.OfType<string>()
                     .Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal)
                     .Select(path => (path, true)),
             ];

@@ -3,6 +3,7 @@ using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Nodes;
 
@@ -13,8 +14,12 @@ internal static class NodeConditions
     public const string AgentReachable = "AgentReachable";
     public const string PeersReachable = "PeersReachable";
     public const string ContainerdCompatible = "ContainerdCompatible";
+    public const string LayersKept = "LayersKept";
 
     private const string Lost = "Unreachable";
+
+    private const string DiskFullMessage = "containerd discards layers, and the disk is too full for the agent to keep them. Other nodes "
+        + "cannot get these images from here. Free disk space, or give the node a larger disk.";
 
     /// <summary>What an agent says of a registry whose hosts it has written.</summary>
     public const string Mirrored = "Mirrored";
@@ -23,8 +28,12 @@ internal static class NodeConditions
     public static IReadOnlyList<Condition> Of(NodeObservation seen, Verdict verdict, IReadOnlyList<NodeFinding> findings, IReadOnlyList<Condition>? before, DateTimeOffset now)
     {
         Condition[] parts = seen.Assignment.HasAgent ? [Agent(seen, before), Peers(seen), Containerd(verdict, findings)] : [Containerd(verdict, findings)];
-        IReadOnlyList<Condition> conditions = [.. (before ?? []).Where(condition => condition.Type == Ready || parts.Any(part => part.Type == condition.Type))];
-        foreach (var condition in parts.Append(Overall(seen, parts)))
+
+        // Such a node still pulls through its agent, so it stays ready.
+        Condition[] layers = seen.Report?.Reply?.LayerDiskFull == true ? [False(LayersKept, NodeReasons.DiskFull, DiskFullMessage)] : [];
+        IReadOnlyList<Condition> conditions =
+            [.. (before ?? []).Where(old => old.Type == Ready || parts.Concat(layers).Any(part => part.Type == old.Type))];
+        foreach (var condition in parts.Concat(layers).Append(Overall(seen, parts)))
         {
             conditions = condition.In(conditions, condition is { Type: AgentReachable, Status: "False" } ? seen.Report?.UnreachableSince ?? now : now);
         }

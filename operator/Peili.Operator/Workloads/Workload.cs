@@ -20,6 +20,10 @@ internal sealed record Workload : ApiObject
     [JsonIgnore]
     public bool IsRolling { get; init; }
 
+    /// <summary>Whether its status proves that a pod of the current template has run.</summary>
+    [JsonIgnore]
+    public bool HasRunTemplate { get; init; }
+
     /// <summary>Keeps name, labels and images. Images that no kubelet would pull are left out.</summary>
     public static Workload Trim(Workload whole)
     {
@@ -42,8 +46,15 @@ internal sealed record Workload : ApiObject
             Images = images.Select(image => image.Reference!).ToArray(),
             IsRolling = whole is { Spec.JobTemplate: null, Status: { } status } && (status.ObservedGeneration < meta.Generation
                 || status.UpdatedReplicas < status.Replicas || status.UpdatedNumberScheduled < status.CurrentNumberScheduled),
+            HasRunTemplate = whole.Status is { } observed && ProvesRun(observed, meta.Generation, whole.Spec?.JobTemplate is not null),
         };
     }
+
+    /// <summary>More pods are ready than are outdated. The status of a CronJob does not tell which template has succeeded.</summary>
+    private static bool ProvesRun(WorkloadStatus status, long? generation, bool isCronJob) => isCronJob
+        ? generation == 1 && status.LastSuccessfulTime is not null
+        : status.ObservedGeneration == generation && (status.ReadyReplicas > Math.Max(status.Replicas - status.UpdatedReplicas, 0)
+            || status.NumberReady > Math.Max(status.CurrentNumberScheduled - status.UpdatedNumberScheduled, 0));
 
     /// <summary>A CronJob has its pod template in the template of its Jobs.</summary>
     internal sealed record WorkloadSpec(PodTemplate? Template, JobTemplate? JobTemplate);
@@ -61,5 +72,12 @@ internal sealed record Workload : ApiObject
 
     /// <summary>Deployments and StatefulSets count replicas, and DaemonSets count nodes.</summary>
     internal sealed record WorkloadStatus(
-        long ObservedGeneration, int Replicas, int UpdatedReplicas, int CurrentNumberScheduled, int UpdatedNumberScheduled);
+        long ObservedGeneration,
+        int Replicas,
+        int UpdatedReplicas,
+        int ReadyReplicas,
+        int CurrentNumberScheduled,
+        int UpdatedNumberScheduled,
+        int NumberReady,
+        string? LastSuccessfulTime);
 }

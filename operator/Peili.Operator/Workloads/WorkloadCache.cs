@@ -12,10 +12,16 @@ namespace Peili.Operator.Workloads;
 /// Watches a kind of workloads while an ImageSet selects it. The role for that is optional, so a refusal is a status of those sets and
 /// no failure of the operator.
 /// </summary>
-internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, FailureLog log)
+internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, PodCache pods, FailureLog log)
 {
     public const string Forbidden = "WorkloadsForbidden";
     public const string Unreadable = "WorkloadsUnreadable";
+
+    private const string GrantRole =
+        "Give it the ClusterRole peili-workload-reader: kubectl apply -k config/workloads, or the Helm value workloads.enabled=true.";
+
+    private const string PodsUnseen = "The operator may not read pods, so the set misses the images that admission adds or renames, "
+        + "and the new images of changed CronJobs. The role of 0.3.0 lacks that right. ";
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(5);
@@ -27,9 +33,12 @@ internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, Failur
 
     public Task RunAsync(CancellationToken cancellationToken) => Together.RunAsync(
         cancellationToken,
-        [.. Enum.GetValues<WorkloadKind>().Select(kind => (Func<CancellationToken, Task>)(token => FollowAsync(kind, token)))]);
+        [
+            token => pods.RunAsync(() => Changed(), token),
+            .. Enum.GetValues<WorkloadKind>().Select(kind => (Func<CancellationToken, Task>)(token => FollowAsync(kind, token))),
+        ]);
 
-    /// <summary>Returns null until each kind of the selector was listed, or has failed.</summary>
+    /// <summary>Returns null until the pods and each kind of the selector were listed, or have failed.</summary>
     public SelectedWorkloads? Select(WorkloadSelector selector)
     {
         var items = new List<(WorkloadKind, Workload)>();
@@ -46,7 +55,14 @@ internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, Failur
             items.AddRange(all.Where(item => selector.Matches(item.Metadata)).Select(item => (kind, item)));
         }
 
-        return new SelectedWorkloads(items, problem);
+        return pods.Current switch
+        {
+            null => null,
+            { Index: { } index } => new SelectedWorkloads(items, problem) { Pods = index },
+            { IsForbidden: true } =>
+                new SelectedWorkloads(items, problem) { Warning = (ImageSetReasons.PodsForbidden, PodsUnseen + GrantRole) },
+            var failed => new SelectedWorkloads(items, problem ?? (Unreadable, $"The operator cannot read pods: {failed.Error}")),
+        };
     }
 
     private static ResourceKind<Workload> ResourceOf(WorkloadKind kind, string version) => new(
@@ -60,8 +76,7 @@ internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, Failur
     private static KindState StateOf(WorkloadKind kind, Exception failure) => new(
         null,
         failure is ApiException { StatusCode: HttpStatusCode.Forbidden }
-            ? (Forbidden, $"The operator may not read {kind}s. Give it the ClusterRole peili-workload-reader: "
-                + "kubectl apply -k config/workloads, or the Helm value workloads.enabled=true.")
+            ? (Forbidden, $"The operator may not read {kind}s. {GrantRole}")
             : (Unreadable, $"The operator cannot read {kind}s: {failure.Message}"));
 
     private bool IsWanted(WorkloadKind kind) => cache.ImageSets.Items.Values.Any(set => set.Spec.Workloads?.Includes(kind) == true);

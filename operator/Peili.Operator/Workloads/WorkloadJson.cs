@@ -6,4 +6,5 @@ namespace Peili.Operator.Workloads;
 /// <summary>Reads workloads without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, Converters = [typeof(SharedStringConverter)])]
 [JsonSerializable(typeof(Workload))]
+[JsonSerializable(typeof(WorkloadPod))]
 internal sealed partial class WorkloadJson : JsonSerializerContext;

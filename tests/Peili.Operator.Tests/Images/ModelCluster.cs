@@ -30,6 +30,8 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     private readonly Dictionary<string, string> _containers = [];
     private readonly Dictionary<string, Workload> _workloads = [];
     private readonly Dictionary<string, ModelImage> _started = [];
+    private readonly Dictionary<string, IReadOnlyList<string>> _registryOnly = [];
+    private readonly PodIndex _workloadPods = new();
     private PullHistory _history = new();
     private ImageSet _set;
     private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
@@ -52,6 +54,18 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     public bool IsRegistryDown { get; set; }
 
+    /// <summary>The images that the registry has deleted.</summary>
+    public HashSet<string> Deleted { get; } = [];
+
+    /// <summary>The images for which agents report a pod's "not found".</summary>
+    public HashSet<string> NotFound { get; } = [];
+
+    /// <summary>The Secrets that exist. With any of them in its spec, the set may pull every image.</summary>
+    public HashSet<string> Secrets { get; } = [];
+
+    /// <summary>The nodes whose agent does not respond.</summary>
+    public HashSet<string> Silent { get; } = [];
+
     public ImageSetStatus Status => _set.Status!;
 
     public List<string> Events { get; } = [];
@@ -68,14 +82,35 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     public void RestartOperator() => _history = new PullHistory();
 
+    public void Edit(Func<ImageSetSpec, ImageSetSpec> change) =>
+        _set = _set with { Spec = change(_set.Spec), Metadata = _set.Metadata with { Generation = _set.Metadata.Generation + 1 } };
+
     /// <summary>Creates or changes a Deployment.</summary>
     public void Deploy(string name, string image, bool isRolling = false) => _workloads[name] =
         new Workload { Metadata = new ObjectMeta { Name = name, Namespace = "shop" }, Images = [image], IsRolling = isRolling };
 
     public void Undeploy(string name) => _workloads.Remove(name);
 
-    /// <summary>Has a pod of a workload pull an image, with credentials of its own.</summary>
+    /// <summary>Gives the workloads with an image a pod that runs it, in place of the one before.</summary>
     public void StartPod(ModelNode node, string image)
+    {
+        foreach (var workload in _workloads.Values.Where(workload => workload.Images.Contains(image)))
+        {
+            StartPod(node, workload.Key.Name, image);
+        }
+    }
+
+    /// <summary>Gives a workload a pod that runs the images which admission has given it.</summary>
+    public void StartPod(ModelNode node, string workload, params string[] images)
+    {
+        _workloadPods.Set(WorkloadPods.Running(workload, images), _now);
+        Array.ForEach(images, image => Bring(node, image));
+    }
+
+    public void StopPod(string workload) => _workloadPods.Remove(WorkloadPods.Running(workload));
+
+    /// <summary>Has any pod pull an image, with credentials of its own.</summary>
+    public void Bring(ModelNode node, string image)
     {
         _started.TryAdd(image, new ModelImage(1000 + _started.Count, ["amd64", "arm64"]));
         node.Images[image] = _started[image];
@@ -112,6 +147,10 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     bool INodeImages.IsReachable(string node) => true;
 
+    bool INodeImages.IsSilent(string node) => Silent.Contains(node);
+
+    bool INodeImages.WasNotFound(string image) => NotFound.Contains(image);
+
     DateTimeOffset INodeImages.SeenAt(string node) => _now;
 
     string INodeImages.PlatformOf(string node) => Find(node).Node.Platform;
@@ -125,6 +164,8 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     bool INodeStaging.CanStage(string node) => Find(node).Staging != ModelStaging.OldAgent;
 
+    bool INodeStaging.SupportsRegistryOnly(string node) => true;
+
     StagingState? INodeStaging.StateOf(string node, string reference) =>
         Find(node) is { Staging: not ModelStaging.NeverConfirms } found && found.Staged.TryGetValue(reference, out var state)
             ? state
@@ -137,7 +178,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     private void Reconcile()
     {
-        var selected = new SelectedWorkloads([.. _workloads.Values.Select(each => (WorkloadKind.Deployment, each))]);
+        var selected = new SelectedWorkloads([.. _workloads.Values.Select(each => (WorkloadKind.Deployment, each))]) { Pods = _workloadPods };
         var (images, problem) = SetImages.Of(_set, selected);
         var seen = new SetObservation(_set, [.. Nodes.Select(node => node.Node)], images, this)
         {
@@ -145,6 +186,8 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
             Pods = [.. _pods],
             Staging = this,
             WorkloadProblem = problem,
+            RunSince = selected.FindRunImages(),
+            Secrets = new SetSecrets(_set, name => Secrets.Contains(name) ? "1" : null),
         };
         var actions = SetPlanner.Plan(seen, _history);
         (_set, _history) = (_set with { Status = actions.Status }, actions.History);
@@ -153,7 +196,8 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         foreach (var (node, pulled) in actions.Create)
         {
             _pods.Exists(pod => pod.Spec!.NodeName == node.Name).ShouldBeFalse();
-            pulled.Count.ShouldBeInRange(1, PullPlan.MaxImagesAtOnce);
+            pulled.Count.ShouldBeInRange(1, PullPlan.MaxImagesOfPod);
+            _registryOnly[node.Name] = _history.Pods[node.Name].Verifies;
             pulled.All(image => _set.Spec.Images.Contains(image) || _started.ContainsKey(image)).ShouldBeTrue("no pod has pulled it");
             var containers = PullPod.ContainersOf(pulled);
             containers.ToList().ForEach(container => _containers[container.Key] = container.Value);
@@ -205,19 +249,22 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     private ContainerState Pull(ModelNode node, string image)
     {
         var before = node.Images.GetValueOrDefault(image);
+        var mayUseNodes = !_registryOnly[node.Node.Name].Contains(image);
+        var isKept = mayUseNodes && Status.Images.Any(each => each.Name == image && each.DeletedAt is not null);
+        var isAnonymous = !_set.Spec.ImagePullSecrets.Any(secret => Secrets.Contains(secret.Name));
         var resolved = !IsRegistryDown ? _started.GetValueOrDefault(image) ?? Published
             : before ?? Nodes.Where(peer => peer.Runs(image)).OrderBy(_ => _random.Next()).FirstOrDefault()?.Images[image];
-        if (node.Fault == NodeFault.NoNetwork || resolved is null)
+        if (node.Fault == NodeFault.NoNetwork || resolved is null || (IsRegistryDown && !mayUseNodes))
         {
             return Error("failed to resolve image: dial tcp: i/o timeout");
         }
 
-        if (!IsRegistryDown && image.StartsWith(Private, StringComparison.Ordinal))
+        if (!IsRegistryDown && isAnonymous && image.StartsWith(Private, StringComparison.Ordinal))
         {
             return Error("failed to resolve reference: unexpected status from HEAD request: 401 Unauthorized");
         }
 
-        if (!IsRegistryDown && image.StartsWith(Hidden, StringComparison.Ordinal))
+        if (!IsRegistryDown && !isKept && (Deleted.Contains(image) || (isAnonymous && image.StartsWith(Hidden, StringComparison.Ordinal))))
         {
             return Error($"rpc error: code = NotFound desc = failed to resolve reference: {image}: not found");
         }

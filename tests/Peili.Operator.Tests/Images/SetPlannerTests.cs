@@ -119,6 +119,36 @@ public sealed class SetPlannerTests
     }
 
     [Fact]
+    public void A_set_that_waits_before_it_repairs_a_loss_says_so_until_the_image_stays()
+    {
+        var cluster = Settled(new ModelCluster(Nodes(1), copies: 1));
+        for (var loss = 0; loss < 3; loss++)
+        {
+            cluster.Run(TimeSpan.FromMinutes(3));
+            cluster.Nodes[0].Image = null;
+        }
+
+        cluster.Run(TimeSpan.FromSeconds(5));
+
+        (cluster.Condition("Ready").Status, cluster.Condition("Degraded").Reason).ShouldBe(("True", "ImageRemoved"));
+        cluster.Condition("Degraded").Message.ShouldContain("removed from amd64-0");
+        ShouldConverge(cluster);
+    }
+
+    [Fact]
+    public void A_copy_whose_agent_does_not_respond_is_reported()
+    {
+        var cluster = Settled(new ModelCluster(Nodes(2), copies: 2));
+
+        cluster.Silent.Add("amd64-1");
+        cluster.Run(TimeSpan.FromSeconds(5));
+
+        cluster.Condition("Degraded").Reason.ShouldBe("CopiesUnreachable");
+        cluster.Silent.Clear();
+        ShouldConverge(cluster);
+    }
+
+    [Fact]
     public void A_registry_that_fails_is_asked_by_one_node_at_a_time()
     {
         var cluster = new ModelCluster(Nodes(100)) { IsRegistryDown = true };

@@ -41,6 +41,7 @@ public sealed class WorkloadPlanTests
         cluster.Nodes.Count(node => node.Runs(First)).ShouldBe(2);
 
         cluster.Deploy("cart", Second);
+        cluster.StartPod(cluster.Nodes[0], Second);
         cluster.Run(TimeSpan.FromSeconds(5));
         cluster.Status.Images.Select(image => image.Name).ShouldBe([Second]);
     }
@@ -125,6 +126,52 @@ public sealed class WorkloadPlanTests
         (list.Images.Count, list.LeftOut.Count).ShouldBe((watched, 3000 - watched));
         list.LeftOut.Intersect(sets[2].Spec.Images).ShouldBeEmpty();
         list.ToRequest().Length.ShouldBeLessThanOrEqualTo(AgentApi.AgentMethods.MaxWatchRequest);
+    }
+
+    [Fact]
+    public void An_image_that_only_a_pod_of_another_workload_has_run_is_not_pulled()
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(3), images: []);
+        cluster.Deploy("borrower", First);
+        cluster.StartPod(cluster.Nodes[0], "not-selected", First);
+
+        cluster.Run(s_settle);
+
+        (cluster.AllPods, cluster.Status.Images[0].Reason).ShouldBe((0, "AwaitingPod"));
+        cluster.Nodes.ShouldAllBe(node => node.Staged.Count == 0);
+    }
+
+    [Fact]
+    public void Images_that_admission_renames_or_adds_are_copied_and_stay_while_the_workload_has_no_pod()
+    {
+        const string Cached = "cache.test/proxy/shop:1";
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(3), copies: 2, images: []);
+        cluster.Deploy("cart", First);
+        cluster.Run(s_settle);
+
+        cluster.StartPod(cluster.Nodes[0], "cart", Cached, "sidecar:1");
+        cluster.Run(s_settle);
+        cluster.StopPod("cart");
+        cluster.RestartOperator();
+        cluster.Run(s_settle);
+        cluster.Status.Images.Select(image => (image.Name, image.Nodes)).ShouldBe([(Cached, 2), ("sidecar:1", 2)]);
+
+        cluster.StartPod(cluster.Nodes[0], "cart", Cached, "sidecar:2");
+        cluster.Run(s_settle);
+        cluster.Status.Images.Select(image => (image.Name, image.Nodes)).ShouldBe([(Cached, 2), ("sidecar:2", 2)]);
+    }
+
+    [Fact]
+    public void An_image_that_has_run_is_pulled_although_no_node_has_it_any_more()
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(3), copies: 2, images: []);
+        cluster.Deploy("cart", First);
+        cluster.StartPod(cluster.Nodes[0], First);
+        cluster.Nodes[0].Images.Clear();
+
+        cluster.Run(s_settle);
+
+        cluster.Status.Images[0].Nodes.ShouldBe(2);
     }
 
     private static ModelCluster Running(string image, int copies)

@@ -2,12 +2,9 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
-using Peili.Kubernetes.Models;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Upstream;
-using Peili.Operator.Images;
-using Peili.Operator.Resources;
 
 namespace Peili.Operator.Tests.RealNodes;
 
@@ -50,11 +47,6 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         output.WriteLine(await cluster.KubectlAsync("get", "imageset"));
         ((double)sent / size).ShouldBeLessThanOrEqualTo(1.05, sent > size * 1.05 ? await cluster.DescribeAsync() : "");
 
-        if (KubernetesCluster.Release.HasImageVolumes)
-        {
-            await MountAsync(cluster);
-        }
-
         await JoinAsync(cluster, images[0]);
         (await SentAsync(cluster) - sent).ShouldBeLessThan(size / 20, "the fourth node gets everything from the others");
 
@@ -67,38 +59,6 @@ public sealed class ImageSetTests(ITestOutputHelper output)
         {
             (await HasAsync(node, images[0])).ShouldBeTrue($"{node.Name} keeps its images");
         }
-    }
-
-    /// <summary>The pod that the operator makes where images can be volumes: this Kubernetes may do it only when told, which an operator cannot see.</summary>
-    private static async Task MountAsync(RealCluster cluster)
-    {
-        var image = await PublishAsync(cluster, "team/mounted", 3_000_000);
-        var missing = $"{UpstreamRegistry.Host}/team/mounted:missing";
-        var set = new ImageSet { Metadata = new ObjectMeta { Name = "mounted", Uid = "none" }, Spec = new ImageSetSpec { Images = [image.ByTag, missing] } };
-        var node = new Node { Metadata = new ObjectMeta { Name = cluster.Nodes[0].Name } };
-        var agent = await cluster.KubectlAsync("get", "pods", "-n", Namespace, "-l", "app.kubernetes.io/name=peili-agent", "-o", "jsonpath={.items[0].spec.containers[0].image}");
-        foreach (var (name, wanted) in new[] { (image.ByTag, true), (missing, false) })
-        {
-            var pod = PullPod.Render(set, node, [name], Namespace, new AgentSpec(), agent);
-            pod["metadata"]!.AsObject().Remove("ownerReferences"); // there is no such set
-            pod["metadata"]!["labels"]!.AsObject().Remove(PullPod.SetLabel);
-            var key = $"pod/{pod["metadata"]!["name"]}";
-            (await cluster.Kubernetes.KubectlAsync(["apply", "-f", "-"], pod.ToJsonString(), Cancellation)).OutputOrThrow("kubectl apply");
-            PullResult? result = null;
-            await RealCluster.IsTrueAsync(
-                async () =>
-                {
-                    var read = JsonSerializer.Deserialize(await cluster.KubectlAsync("get", key, "-n", Namespace, "-o", "json"), OperatorJson.Default.Pod)!;
-                    result = PullPod.Read(read, PullPod.ContainersOf([name]), DateTimeOffset.UtcNow).Single();
-                    return result.IsSettled;
-                },
-                $"{name} is pulled or refused as a volume");
-            result!.IsPulled.ShouldBe(wanted, result.Message);
-            result.Message.ShouldContain(wanted ? "" : "not found");
-            await cluster.KubectlAsync("delete", key, "-n", Namespace);
-        }
-
-        (await HasAsync(cluster.Nodes[0], image)).ShouldBeTrue("the kubelet pulled it");
     }
 
     /// <summary>A pod that never pulls waits for a node that is still to come.</summary>

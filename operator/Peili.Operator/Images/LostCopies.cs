@@ -1,0 +1,53 @@
+using System.Globalization;
+using Peili.Operator.Common;
+
+namespace Peili.Operator.Images;
+
+/// <summary>Explains why an image has too few copies although no pull fails.</summary>
+internal sealed class LostCopies(SetObservation seen, PullHistory history)
+{
+    private readonly ILookup<string, (string Node, string Image, DateTimeOffset Until)> _delayed =
+        history.ListDelayedRepairs(seen.Now).ToLookup(repair => repair.Image, StringComparer.Ordinal);
+
+    private readonly HashSet<string> _silent =
+        seen.Nodes.Select(node => node.Name).Where(seen.Watched.IsSilent).ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Returns true for a reason that <see cref="Find"/> returns.</summary>
+    public static bool IsReason(string reason) => reason is ImageSetReasons.ImageRemoved or ImageSetReasons.CopiesUnreachable;
+
+    /// <summary>Returns the reason and a message with the remedy; null if the copies are there, or on their way.</summary>
+    public (string Reason, string Message)? Find(int image) => FindRemoved(image) ?? FindUnreachable(image);
+
+    private (string, string)? FindRemoved(int image)
+    {
+        var name = seen.Images[image].Name;
+        var delayed = _delayed[name].Where(repair => !seen.Has(seen.FindNode(repair.Node)!, image)).ToList();
+        if (delayed.Count == 0 || seen.ShortageOf(image) == 0 || (seen.Set.Spec.Copies > 0 && IsComing(name)))
+        {
+            return null;
+        }
+
+        var nodes = Names.Of([.. delayed.Select(repair => repair.Node).Order(StringComparer.Ordinal)]);
+        var next = delayed.Min(repair => repair.Until).UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        return (ImageSetReasons.ImageRemoved, $"The image keeps being removed from {nodes}, and the next pull is at {next}. "
+            + "kubelet removes unused images when the disk is full: free disk space there.");
+    }
+
+    /// <summary>A set without <c>copies</c> promises an image only to each node's own pods, which need no agent for it.</summary>
+    private (string, string)? FindUnreachable(int image)
+    {
+        if (_silent.Count == 0 || seen.Set.Spec.Copies == 0)
+        {
+            return null;
+        }
+
+        var copies = seen.HoldersOf(image).Where(node => seen.IsCopy(node, image)).Select(node => node.Name).ToLookup(_silent.Contains);
+        var nodes = Names.Of([.. copies[true].Order(StringComparer.Ordinal)]);
+        return copies.Contains(true) && copies[false].Count() < seen.Copies
+            ? (ImageSetReasons.CopiesUnreachable, $"The copies on {nodes} cannot be reached. kubectl peili nodes shows why.")
+            : null;
+    }
+
+    private bool IsComing(string image) => history.Pods.Values.Any(pod => pod.Images.Contains(image))
+        || history.Staged.Values.Any(images => images.Any(staged => staged.Image == image));
+}
