@@ -316,6 +316,38 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         (await scene.KubectlAsync("get", "pods", "-n", OperatorScene.Namespace, "-o", Limits)).ShouldBe(limit);
     }
 
+    [Theory]
+    [InlineData("{}", "0")]
+    [InlineData("""{"cpu": "1m"}""", "1m")]
+    public async Task A_pull_pod_fits_the_pull_rate_of_kubelet_and_the_default_request_of_a_LimitRange(string minimum, string request)
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        using var registry = scene.Api.ReplaceImages(image => $"cache.test/{image}");
+        var range = $$"""
+            {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "defaults", "namespace": "{{OperatorScene.Namespace}}"},
+             "spec": {"limits": [{"type": "Container", "defaultRequest": {"cpu": "500m"}, "min": {{minimum}} }]} }
+            """;
+        await scene.FeedKubectlAsync(range, "create", "-f", "-");
+        try
+        {
+            await scene.AddNodeAsync("a", runtime: "containerd://2.1.4", kubelet: "v1.35.0");
+            await scene.ApplyAsync("default");
+            var images = Enumerable.Range(0, 30).Select(number => JsonValue.Create($"app-{number}:1"));
+            await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray([.. images]) });
+
+            await StatusAsync(scene, status => status.Nodes is { Pulling: 1, Failed: 0 });
+            var pods = JsonNode.Parse(await scene.KubectlAsync("get", "pods", "-n", OperatorScene.Namespace, "-o", "json"))!;
+            var containers = pods["items"]![0]!["spec"]!["containers"]!.AsArray();
+            containers.Count.ShouldBeLessThan(10, "kubelet allows a burst of ten pulls");
+            containers.ShouldAllBe(container => ((string)container!["image"]!).StartsWith("cache.test/app-", StringComparison.Ordinal));
+            containers.Select(container => (string?)container!["resources"]!["requests"]!["cpu"]).Distinct().ShouldBe([request]);
+        }
+        finally
+        {
+            await scene.KubectlAsync("delete", "limitrange", "-n", OperatorScene.Namespace, "defaults");
+        }
+    }
+
     private static string ByDigest(char digit) => $"{Image}@sha256:{new string(digit, 64)}";
 
     private static Task<string> ApplyAsync(OperatorScene scene, JsonObject spec) => scene.FeedKubectlAsync(

@@ -21,7 +21,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
     private const int Nodes = 5000;
     private const int Workloads = 10_000;
 
-    /// <summary>The first workloads have one pod and an image of their own. The others share images, and have 15 pods each.</summary>
+    /// <summary>The first workloads have one pod and an image of their own. The others share images, on 15 nodes each.</summary>
     private const int Single = 300;
 
     private const int Images = 1900;
@@ -31,6 +31,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(15);
     private static readonly ResourceKind<ApiObject> s_deployments = ResourceKinds.Any("apps", "v1", "deployments", "Deployment", true);
+    private static readonly ResourceKind<ApiObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
 
     private static readonly ResourceKind<ApiObject> s_sets =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.ImageSet.Plural, CrdKinds.ImageSet.Kind, isNamespaced: false);
@@ -74,6 +75,8 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             Kinds.Namespace, new JsonObject { ["metadata"] = new JsonObject { ["name"] = WorkloadObjects.NamespaceOf(number) } }));
         await EachAsync(Workloads, workload =>
             CreateAsync(s_deployments, WorkloadObjects.Deployment(workload, WorkloadObjects.ImageOf(ImageOf(workload), version: 0))));
+        screen.Step("adding one pod of each");
+        await EachAsync(Workloads, workload => RunPodAsync(workload, version: 0));
         var random = new Random(38);
         for (var workload = 0; workload < Workloads; workload++)
         {
@@ -84,6 +87,13 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
         }
 
         Array.ForEach(_agents, agent => agent.Staging = StagingState.Staged);
+    }
+
+    private async Task RunPodAsync(int workload, int version)
+    {
+        var image = WorkloadObjects.ImageOf(ImageOf(workload), version);
+        var pod = await CreateAsync(s_pods, WorkloadObjects.Pod(workload, image, version));
+        await cluster.Client.PatchAsync(s_pods, pod.Key, Patch.Merge(WorkloadObjects.RunningStatus(image)), cancellationToken, "status");
     }
 
     private async Task<IReadOnlyList<Figure>> MeasureAsync()
@@ -108,6 +118,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             var patch = Patch.Merge(WorkloadObjects.Deployment(workload, image));
             await cluster.Client.PatchAsync(s_deployments, key, patch, cancellationToken);
             _agents[workload].Change(agent => agent.Images[image] = '2');
+            await RunPodAsync(workload, version: 1);
         });
         var second = await WaitForCopiesAsync(process, Changing);
 
@@ -122,7 +133,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             new Figure($"{Key}.writes_s_peak", "the same in the busiest 10 s", _windows.Max(each => each.Writes / each.Seconds), "1/s"),
             new Figure($"{Key}.start.s", $"start until {Single} missing copies are made", first.TotalSeconds, "s"),
             new Figure($"{Key}.change.s", $"{Changing} new images until each has two copies", second.TotalSeconds, "s"),
-            new Figure($"{Key}.pods", $"pods that it created for these {Single + Changing} copies", kubelets.AllPods, ""),
+            new Figure($"{Key}.pods", $"pods that it created for {Single + Changing} copies and for checks", kubelets.AllPods, ""),
             new Figure($"{Key}.cpu_s", "its processor time for both", usage.ProcessorTime.TotalSeconds, "s"),
         ];
     }

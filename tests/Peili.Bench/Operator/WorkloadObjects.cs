@@ -61,6 +61,33 @@ internal static class WorkloadObjects
         };
     }
 
+    /// <summary>A pod of a Deployment. Its status has to be written separately.</summary>
+    public static JsonObject Pod(int workload, string image, int version)
+    {
+        var pod = Deployment(workload, image)["spec"]!["template"]!.DeepClone().AsObject();
+        var hash = $"hash{version}";
+        var replicaSet = $"{NameOf(workload)}-{hash}";
+        var metadata = pod["metadata"]!;
+        metadata["name"] = $"{replicaSet}-pod";
+        metadata["namespace"] = NamespaceOf(workload);
+        metadata["labels"]!["pod-template-hash"] = hash;
+        metadata["ownerReferences"] = new JsonArray(new JsonObject
+        {
+            ["apiVersion"] = "apps/v1",
+            ["kind"] = "ReplicaSet",
+            ["name"] = replicaSet,
+            ["uid"] = replicaSet,
+            ["controller"] = true,
+        });
+        return pod;
+    }
+
+    public static JsonObject RunningStatus(string image)
+    {
+        var container = new JsonObject { ["name"] = "main", ["image"] = image, ["imageID"] = image, ["ready"] = true };
+        return new JsonObject { ["status"] = new JsonObject { ["phase"] = "Running", ["containerStatuses"] = new JsonArray(container) } };
+    }
+
     public static JsonObject ImageSet(int number) => new()
     {
         ["apiVersion"] = CrdKinds.ImageSet.ApiVersion,

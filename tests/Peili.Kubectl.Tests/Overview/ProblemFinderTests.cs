@@ -73,6 +73,19 @@ public sealed class ProblemFinderTests
         (problem.IsWrong, problem.What, problem.Next).ShouldBe((true, "ImageSet base, ErrImagePull: redis:7: 401", "kubectl describe imageset base"));
     }
 
+    [Theory]
+    [InlineData("TooFewNodes", true)]
+    [InlineData("Pulling", false)]
+    public void An_ImageSet_that_is_not_ready_is_wrong_unless_it_is_still_pulling(string reason, bool isWrong)
+    {
+        var ready = new Condition { Type = "Ready", Status = "False", Reason = reason, Message = "1 of 2 nodes" };
+        var set = new ImageSet { Metadata = new ObjectMeta { Name = "base" }, Status = new ImageSetStatus { Conditions = [ready] } };
+
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [set], [], s_now).ShouldHaveSingleItem();
+
+        (problem.IsWrong, problem.What).ShouldBe((isWrong, $"ImageSet base, {reason}: 1 of 2 nodes"));
+    }
+
     [Fact]
     public void Outage_is_reported_with_its_nodes_age_and_cause()
     {

@@ -92,7 +92,7 @@ public sealed class KubernetesCluster : IAsyncDisposable
         var node = new KubernetesNode(await Machines.AddNodeAsync(
             new NodeOptions { Containerd = options.Containerd, Settings = NodeConfiguration.Complete(options.Containerd, options.Settings) },
             (machine, directory) => NodeFileSystem.PrepareAsync(
-                machine, directory, Machines.HostsFile, group = $"peili-{Machines.Id}-{machine.Name}", cancellationToken),
+                machine, directory, Machines.HostsFile, group = $"peili-{Machines.Id}-{machine.Name}", options, cancellationToken),
             cancellationToken));
 
         await _changing.WaitAsync(cancellationToken);

@@ -20,6 +20,11 @@ public sealed record KubernetesNodeOptions
     /// <summary>A shell script that runs on the node before kubelet starts. A node that has one gets no imported images.</summary>
     public string? UserData { get; init; }
 
+    /// <summary>
+    /// The size in bytes of a disk for containerd alone, on which kubelet has its default thresholds. Only the node sees its files.
+    /// </summary>
+    public long? ImageDiskSize { get; init; }
+
     /// <summary>Labels it registers with.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 

@@ -15,6 +15,8 @@ internal static class NodeConfiguration
     /// <summary>The addresses of all pods.</summary>
     internal const string PodRange = "10.244.0.0/16";
 
+    private static readonly string[] s_defaultDiskThresholds = ["--image-gc-high-threshold=85", "--eviction-hard=imagefs.available<15%"];
+
     /// <summary>The addresses of a node's pods.</summary>
     internal static string PodRangeOf(Machine machine) =>
         string.Create(CultureInfo.InvariantCulture, $"10.244.{machine.Address.GetAddressBytes()[^1]}.0/24");
@@ -132,6 +134,7 @@ internal static class NodeConfiguration
         $"--hostname-override={machine.Name}",
         $"--node-ip={machine.Address}",
         .. RuntimeFlags(release),
+        .. options.ImageDiskSize is null ? [] : s_defaultDiskThresholds,
         $"--node-labels={string.Join(',', options.Labels.Select(label => $"{label.Key}={label.Value}"))}",
         $"--register-with-taints={string.Join(',', options.Taints)}",
     ];

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Network;
 
@@ -28,6 +29,7 @@ internal static class NodeFileSystem
             mkdir -p "$folder" "/$folder"
             mount --bind "$folder" "/$folder"
         done
+        [ -z "$4" ] || mount -t tmpfs -o "size=$4" tmpfs /var/lib/containerd
         mkdir sysctl
         while read -r path value; do
             echo "$value" >"sysctl/${path##*/}"
@@ -58,11 +60,13 @@ internal static class NodeFileSystem
     /// <param name="directory">The node's folder.</param>
     /// <param name="hostsFile">The cluster's /etc/hosts.</param>
     /// <param name="group">What its cgroups are called.</param>
+    /// <param name="options">The node's options.</param>
     /// <param name="cancellationToken">Gives up.</param>
     internal static async Task<ContainerdPaths> PrepareAsync(
-        Machine machine, string directory, string hostsFile, string group, CancellationToken cancellationToken)
+        Machine machine, string directory, string hostsFile, string group, KubernetesNodeOptions options, CancellationToken cancellationToken)
     {
-        var prepared = await machine.RunAsync("sh", ["-c", Script, "prepare", directory, hostsFile, group], cancellationToken);
+        var diskSize = options.ImageDiskSize?.ToString(CultureInfo.InvariantCulture) ?? "";
+        var prepared = await machine.RunAsync("sh", ["-c", Script, "prepare", directory, hostsFile, group, diskSize], cancellationToken);
         prepared.OutputOrThrow($"the file system of {machine.Name}");
         return ContainerdPaths.Standard(directory);
     }

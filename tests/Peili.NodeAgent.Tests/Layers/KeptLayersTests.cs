@@ -88,6 +88,20 @@ public sealed class KeptLayersTests
     public void Reserved_blocks_count_only_as_the_kubelet_nears_its_threshold(long used, long available, long allowance) =>
         new DiskSpace(1000, used, available).Allowance(new(), 0).ShouldBe(allowance);
 
+    [Theory]
+    [InlineData(70, 820, 0, 25)]
+    [InlineData(70, 860, 0, -15)]
+    [InlineData(70, 860, 20, 5)]
+    [InlineData(70, 860, 500, 20)]
+    [InlineData(60, 820, 500, -220)]
+    public void Layers_in_use_pass_the_threshold_of_kubelet_only_by_what_it_can_free(int percent, long used, long collectable, long room) =>
+        new DiskSpace(1000, used, 1000 - used).RoomInUse(new() { ReleasePercent = percent }, collectable).ShouldBe(room);
+
+    [Fact]
+    public void Exempt_layers_stay_although_they_exceed_the_allowance() =>
+        _kept.SelectExcess(0, new HashSet<Digest>(), exempt: new HashSet<Digest> { s_base, s_one })
+            .Values.SelectMany(layers => layers).ShouldBe([s_two]);
+
     private static Digest Of(byte number) => Digest.Of(SHA256.HashData([number]));
 
     private HashSet<Digest> Released(long allowance, Digest preferred = default) =>

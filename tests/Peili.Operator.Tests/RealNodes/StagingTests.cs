@@ -7,7 +7,8 @@ using Peili.LocalCluster.Upstream;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>Staging from the ImageSet to the running pod. The first node pulls, and the last one is watched.</summary>
-public sealed class StagingTests(SharedRealCluster shared) : IClassFixture<SharedRealCluster>
+[Collection(nameof(ImageSetCluster))]
+public sealed class StagingTests(SharedRealCluster shared)
 {
     private const string Secret = "{ name: login }";
 

@@ -43,6 +43,18 @@ public sealed class StagingDiskTests(StagingDiskTests.TwoNodes nodes) : StagingT
         (await Snapshots.ListAsync(Node)).ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task Staging_measures_a_disk_that_holds_only_the_snapshots()
+    {
+        const string Snapshots = "$0/io.containerd.snapshotter.v1.overlayfs/snapshots";
+        await MountDiskAsync(1000 * Megabyte, releasePercent: "70");
+        await ShellAsync($"mount -t tmpfs -o size={10 * Megabyte} tmpfs {Snapshots}");
+
+        await StageAsync(await HoldAsync(new LayerRecipe(8 * Megabyte)));
+
+        await WaitForAsync(StagingState.DiskFull);
+    }
+
     private async Task MountDiskAsync(long size, string releasePercent)
     {
         Assert.SkipWhen(Nodes.WhyNot is not null, Nodes.WhyNot ?? "");

@@ -32,6 +32,31 @@ public sealed class StagingTests2_1(StagingTests2_1.TwoNodes nodes) : StagingTes
         (await ReadMetricAsync("peili_agent_staging_images{state=\"staged\"}")).ShouldBe(1);
     }
 
+    /// <summary>Probes of a silent registry overlap, so there is always such a lease.</summary>
+    [Fact]
+    public async Task Staging_does_not_wait_for_a_pull_that_has_no_manifest()
+    {
+        await PrepareAsync();
+        var next = await HoldAsync(new LayerRecipe(1000));
+        var probes = new List<string>();
+
+        await CreateProbeLeaseAsync();
+        await StageAsync(next);
+        await EventuallyAsync(async () =>
+        {
+            await CreateProbeLeaseAsync();
+            return Node.Containerd.Content.Has(next.Image.Layers[0]);
+        });
+
+        await CtrAsync(["leases", "rm", .. probes]);
+
+        async Task CreateProbeLeaseAsync()
+        {
+            probes.Add($"probe-{probes.Count}");
+            await CtrAsync("leases", "create", "--id", probes[^1], "--expires", "1h");
+        }
+    }
+
     [Fact]
     public async Task Release_and_cleanup_leave_no_lease()
     {
