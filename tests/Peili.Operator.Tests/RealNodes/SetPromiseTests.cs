@@ -37,7 +37,9 @@ public sealed class SetPromiseTests(SharedRealCluster shared)
             await cluster.PullAsync(cluster.Nodes.Count - 1, image.ByDigest);
             await other.Containerd.RemoveImageAsync(image.ByDigest, Cancellation);
             await scene.ApplySetAsync(SpecOf("owner", secret: ""));
-            var held = await scene.WaitForSetAsync(status => status.Nodes is { Failed: > 0 } or { Ready: > 0 }, "the set has pulled");
+            var held = await scene.WaitForSetAsync(
+                status => status is { ObservedGeneration: 2 } and ({ Nodes.Failed: > 0 } or { Images: [{ Nodes: > 0 }] }),
+                "the set has pulled");
             held.Images[0].PulledAt.ShouldBeNull();
             (await other.Containerd.ReadImageStatusAsync(image.ByTag, Cancellation)).ShouldBeNull();
         }
