@@ -5,6 +5,7 @@ using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
@@ -34,6 +35,7 @@ internal sealed class NodeStatus(
     KeptLayers layers,
     LayerKeeper keeper,
     RegistryHealth health,
+    GrantStatistics grants,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
@@ -68,6 +70,12 @@ internal sealed class NodeStatus(
         status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        status.Grants = grants.Read();
+        if (status.Grants?.NodeCredentials is [_, ..] registries)
+        {
+            status.Check?.Findings.Add(GrantStatistics.Suggest(registries));
+        }
+
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {
