@@ -83,7 +83,8 @@ internal sealed partial class LayersInUse(
     }
 
     private bool IsInUse(Digest layer, IReadOnlySet<Digest> ofImageSets) =>
-        ofImageSets.Contains(layer) || _usedAt.ContainsKey(layer) || IsRecent(watcher.ContentStore!.GetWriteTime(layer));
+        ofImageSets.Contains(layer) || _usedAt.ContainsKey(layer)
+        || IsRecent(new DateTimeOffset(watcher.ContentStore!.GetWriteTime(layer)));
 
     private bool IsRecent(DateTimeOffset at) => time.GetUtcNow() - at < s_grace;
 
