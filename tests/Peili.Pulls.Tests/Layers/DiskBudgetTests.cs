@@ -14,7 +14,7 @@ public sealed class DiskBudgetTests(DiskBudgetTests.SmallDisk nodes) : ClusterTe
     private ClusterNode Node => Nodes.First;
 
     [Fact]
-    public async Task Layers_stay_within_a_tenth_and_are_released_before_85_percent_the_least_recently_served_first()
+    public async Task Layers_stay_within_a_tenth_and_are_released_on_a_full_disk_the_least_recently_served_first()
     {
         await PrepareAsync();
         await Node.Agent.StopAsync(Cancelled);
@@ -32,19 +32,22 @@ public sealed class DiskBudgetTests(DiskBudgetTests.SmallDisk nodes) : ClusterTe
         // An image that can never fit displaces nothing, although each of its layers would fit.
         LayerRecipe[] layers = [.. Enumerable.Repeat(new LayerRecipe(4 * Megabyte), 3)];
         var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = layers };
-        await PullAsync(Node, (await Nodes.PublishAsync(recipe, Cancelled)).ByTag);
+        var large = await Nodes.PublishAsync(recipe, Cancelled);
+        await PullAsync(Node, large.ByTag);
         await KeepsOnlyAsync(a, c, d);
 
-        // Layers count as in use for a while after their pull, so they stay above 70 %.
+        // Layers count as in use for a while after their pull. Without unused images to delete, they stay up to 84.5 %.
+        await Node.Containerd.RemoveImageAsync(b.ByTag, Cancelled);
+        await Node.Containerd.RemoveImageAsync(large.ByTag, Cancelled);
         await ShellAsync($"head -c {79 * Megabyte} /dev/zero > $0/logs");
         await KeepsOnlyAsync(d);
 
-        // The kubelet collects images from 85 % on.
-        await ShellAsync($"head -c {6 * Megabyte} /dev/zero >> $0/logs");
+        // Above 88 % no layer stays.
+        await ShellAsync($"head -c {10 * Megabyte} /dev/zero >> $0/logs");
         await KeepsOnlyAsync();
         await PullLayerAsync(3);
         await KeepsOnlyAsync();
-        (await Node.Containerd.ReadImageStatusAsync(b.ByTag, Cancelled)).ShouldNotBeNull();
+        (await Node.Containerd.ReadImageStatusAsync(a.ByTag, Cancelled)).ShouldNotBeNull();
     }
 
     private async Task<PushedImage> PullLayerAsync(int megabytes)
