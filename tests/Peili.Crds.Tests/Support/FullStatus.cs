@@ -45,6 +45,7 @@ internal static class FullStatus
         Grants = new GrantsStatus { Everybody = 3, Credentials = 2, None = 1, WithoutGrant = ["registry.test/app"], UnverifiedPulls = 4 },
         RestartRequired = true,
         PendingChanges = ["a"],
+        PendingSummary = "a",
         KeptLayerBytes = 1L << 40,
         LastMirroredAt = s_time,
         Conditions = [ConditionOf("Ready"), ConditionOf("AgentReachable"), ConditionOf("PeersReachable"), ConditionOf("ContainerdCompatible")],
