@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;
 
