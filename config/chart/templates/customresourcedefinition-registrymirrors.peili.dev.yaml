@@ -987,7 +987,7 @@ spec:
                   address:
                     description: >-
                       Address at which new nodes reach the agents, as a DNS name or IPv4 address with an optional port. It must work before kube-proxy
-                      and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Requires an agent image with a digest.
+                      and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Agents then run their image by digest.
                       If unset, agents serve nothing to new nodes. At most 260 characters.
                     type: string
                     maxLength: 260
@@ -1007,8 +1007,8 @@ spec:
                     default: 29954
                   sandboxImage:
                     description: >-
-                      Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, new nodes must
-                      already have their sandbox image. At most 512 characters.
+                      Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, the operator
+                      takes the one that most nodes use. At most 512 characters.
                     type: string
                     maxLength: 512
                     x-kubernetes-validations:
@@ -1212,6 +1212,31 @@ spec:
                   Image of the agents: spec.agent.image, or else the operator's default. At most 512 characters.
                 type: string
                 maxLength: 512
+              bootstrap:
+                description: "Images for new nodes. Set only with spec.bootstrap.address."
+                type: object
+                properties:
+                  agentImage:
+                    description: >-
+                      Image of the agents with its digest, under the name that admission gives their pods. Empty until a pod has pulled it. At
+                      most 512 characters.
+                    type: string
+                    maxLength: 512
+                  sandboxImage:
+                    description: >-
+                      spec.bootstrap.sandboxImage, or else the sandbox image that most nodes used when the address was set. Empty if they have
+                      a local one, or one that is not mirrored. At most 512 characters.
+                    type: string
+                    maxLength: 512
+                  complete:
+                    description: >-
+                      Whether agents have confirmed that they hold all layers of these images, for each architecture of the nodes.
+                    type: boolean
+                  message:
+                    description: >-
+                      Why no node has all layers of an image, with the remedy. Empty if one has, or still may. At most 2048 characters.
+                    type: string
+                    maxLength: 2048
               nodes:
                 description: "Number of selected nodes by state."
                 type: object
@@ -2175,7 +2200,7 @@ spec:
                   address:
                     description: >-
                       Address at which new nodes reach the agents, as a DNS name or IPv4 address with an optional port. It must work before kube-proxy
-                      and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Requires an agent image with a digest.
+                      and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Agents then run their image by digest.
                       If unset, agents serve nothing to new nodes. At most 260 characters.
                     type: string
                     maxLength: 260
@@ -2191,8 +2216,8 @@ spec:
                     default: 29954
                   sandboxImage:
                     description: >-
-                      Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, new nodes must
-                      already have their sandbox image. At most 512 characters.
+                      Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, the operator
+                      takes the one that most nodes use. At most 512 characters.
                     type: string
                     maxLength: 512
                     pattern: >-
@@ -2368,6 +2393,31 @@ spec:
                   Image of the agents: spec.agent.image, or else the operator's default. At most 512 characters.
                 type: string
                 maxLength: 512
+              bootstrap:
+                description: "Images for new nodes. Set only with spec.bootstrap.address."
+                type: object
+                properties:
+                  agentImage:
+                    description: >-
+                      Image of the agents with its digest, under the name that admission gives their pods. Empty until a pod has pulled it. At
+                      most 512 characters.
+                    type: string
+                    maxLength: 512
+                  sandboxImage:
+                    description: >-
+                      spec.bootstrap.sandboxImage, or else the sandbox image that most nodes used when the address was set. Empty if they have
+                      a local one, or one that is not mirrored. At most 512 characters.
+                    type: string
+                    maxLength: 512
+                  complete:
+                    description: >-
+                      Whether agents have confirmed that they hold all layers of these images, for each architecture of the nodes.
+                    type: boolean
+                  message:
+                    description: >-
+                      Why no node has all layers of an image, with the remedy. Empty if one has, or still may. At most 2048 characters.
+                    type: string
+                    maxLength: 2048
               nodes:
                 description: "Number of selected nodes by state."
                 type: object

@@ -9,8 +9,8 @@ public sealed record BootstrapSpec
 
     /// <summary>
     /// Address at which new nodes reach the agents, as a DNS name or IPv4 address with an optional port. It must work before kube-proxy
-    /// and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Requires an agent image with a digest.
-    /// If unset, agents serve nothing to new nodes. At most 260 characters.
+    /// and cluster DNS do, such as a TCP load balancer or a control plane node with an agent. Agents then run their image by
+    /// digest. If unset, agents serve nothing to new nodes. At most 260 characters.
     /// </summary>
     [Length(260)]
     [Pattern("^$|" + Patterns.BootstrapAddress, Patterns.BootstrapAddressMessage)]
@@ -21,8 +21,8 @@ public sealed record BootstrapSpec
     public int Port { get; init => field = value is 0 ? DefaultPort : value; } = DefaultPort;
 
     /// <summary>
-    /// Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, new nodes must already
-    /// have their sandbox image. At most 512 characters.
+    /// Sandbox (pause) image of new nodes, with registry and digest. A node of the cluster must hold it. If unset, the operator takes
+    /// the one that most nodes use. At most 512 characters.
     /// </summary>
     [Length(512)]
     [Pattern("^$|" + Patterns.PinnedImage, Patterns.PinnedImageMessage)]

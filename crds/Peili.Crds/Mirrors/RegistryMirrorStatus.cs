@@ -22,6 +22,9 @@ public sealed record RegistryMirrorStatus
     [Length(512)]
     public string AgentImage { get; init => field = Bounded.Text(value, 512); } = "";
 
+    /// <summary>Images for new nodes. Set only with spec.bootstrap.address.</summary>
+    public BootstrapStatus? Bootstrap { get; init; }
+
     /// <summary>Number of selected nodes by state.</summary>
     public NodeCounts Nodes { get; init => field = value ?? new NodeCounts(); } = new();
 

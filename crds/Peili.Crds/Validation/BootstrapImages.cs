@@ -26,20 +26,45 @@ public static class BootstrapImages
         return spec.Bootstrap.Address.Length == 0 ? null
             : spec.Mode == MirrorMode.Inspect ? "The agents only inspect their nodes. Set spec.mode to Mirror."
             : PinnedImage.Parse(agentImage) is null
-                ? $"The agents' image {agentImage} must have a registry and a digest. "
-                    + "Add @sha256:... to spec.agent.image, or set the chart's agentImage.digest."
+                ? $"The agents' image {agentImage} needs a digest, and no node has pulled it from a registry yet. "
+                    + "If that lasts, add @sha256:... to spec.agent.image, or set the chart's agentImage.digest."
             : Parse(spec, agentImage).Select(image => FindExclusion(spec, image)).FirstOrDefault(exclusion => exclusion is not null);
+    }
+
+    /// <summary>Returns the arguments for <see cref="Of"/> and <see cref="FindObstacle"/> with the images that the operator found.</summary>
+    public static (RegistryMirrorSpec Spec, string AgentImage) Resolve(RegistryMirrorSpec spec, string agentImage, BootstrapStatus? found)
+    {
+        ArgumentNullException.ThrowIfNull(spec);
+        return found is null
+            ? (spec, agentImage)
+            : (spec with { Bootstrap = spec.Bootstrap with { SandboxImage = found.SandboxImage } },
+                found.AgentImage.Length > 0 ? found.AgentImage : agentImage);
+    }
+
+    /// <summary>Returns why new nodes cannot start from their peers, be it a setting or missing layers; otherwise null.</summary>
+    public static string? FindProblem(RegistryMirrorSpec spec, string agentImage, BootstrapStatus? found)
+    {
+        var resolved = Resolve(spec, agentImage, found);
+        return FindObstacle(resolved.Spec, resolved.AgentImage) ?? (found is { Message.Length: > 0 } ? found.Message : null);
+    }
+
+    /// <summary>Returns why an image is not mirrored, with the remedy; null if it is.</summary>
+    public static string? FindExclusion(RegistryMirrorSpec spec, PinnedImage image)
+    {
+        ArgumentNullException.ThrowIfNull(spec);
+        ArgumentNullException.ThrowIfNull(image);
+        if (spec.Registries.Count > 0 && !spec.Registries.Contains(image.Registry, StringComparer.OrdinalIgnoreCase))
+        {
+            return $"{image} is not mirrored. Add {image.Registry} to spec.registries.";
+        }
+
+        return spec.Filters.FirstOrDefault(filter => Matches(filter, image)) is { } matching
+            ? $"{image} is not mirrored. Change {matching} in spec.filters."
+            : null;
     }
 
     private static IEnumerable<PinnedImage> Parse(RegistryMirrorSpec spec, string agentImage) =>
         new[] { agentImage, spec.Bootstrap.SandboxImage }.Select(PinnedImage.Parse).OfType<PinnedImage>().Distinct();
-
-    private static string? FindExclusion(RegistryMirrorSpec spec, PinnedImage image) =>
-        spec.Registries.Count > 0 && !spec.Registries.Contains(image.Registry, StringComparer.OrdinalIgnoreCase)
-            ? $"{image} is not mirrored. Add {image.Registry} to spec.registries."
-        : spec.Filters.FirstOrDefault(filter => Matches(filter, image)) is { } matching
-            ? $"{image} is not mirrored. Change {matching} in spec.filters."
-        : null;
 
     private static bool Matches(string filter, PinnedImage image) =>
         Regex.IsMatch(image.ToString(), filter, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);

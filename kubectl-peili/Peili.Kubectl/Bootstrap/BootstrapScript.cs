@@ -45,6 +45,7 @@ internal static class BootstrapScript
             {string.Join('\n', variables)}
 
             {Read("common")}
+            {(bootstrap.Edits == BootstrapKind.Config ? Read("toml") : "")}
             {Read(bootstrap.Edits.ToString().ToLowerInvariant())}
             """.ReplaceLineEndings("\n");
     }

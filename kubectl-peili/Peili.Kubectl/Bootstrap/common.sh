@@ -50,16 +50,21 @@ certificates_of() {
 add_entries() {
     for registry in $registries; do
         found=$(folder_of "$registry")
+        [ -n "$found" ] && [ -s "$root$found/hosts.toml" ] || continue
+        case $found in "$hosts"/*) ;; *) fail "the agent cannot edit $found; move that folder to $hosts" ;; esac
+        if grep -q '^[[:space:]]*host[[:space:]]*=' "$root$found/hosts.toml" && ! grep -qF "$url" "$root$found/hosts.toml"; then
+            fail "$found/hosts.toml has its hosts in braces, from which the agent could not remove the entry; use [host.\"URL\"] tables"
+        fi
+    done
+
+    for registry in $registries; do
+        found=$(folder_of "$registry")
         case $found in
             "$hosts"/*) folder=$found mark=$file_mark ;;
             *) folder=$hosts/$registry mark=$folder_mark ;;
         esac
         if [ -n "$found" ] && [ -s "$root$found/hosts.toml" ]; then
-            [ "$found" = "$folder" ] || fail "the agent cannot edit $found; move that folder to $hosts"
             if grep -qF -e "\"$url\"" -e "'$url'" "$root$folder/hosts.toml"; then continue; fi
-            if grep -q '^[[:space:]]*host[[:space:]]*=' "$root$folder/hosts.toml"; then
-                fail "$folder/hosts.toml has its hosts in braces; write them as [host.\"URL\"] tables"
-            fi
             others=$(sed "/ $entry_mark\$/d" "$root$folder/hosts.toml") # without the address of an earlier run
         else
             others=$(printf '%s\nserver = ""\n' "$mark" && if [ -n "$found" ]; then certificates_of "$found"; fi)

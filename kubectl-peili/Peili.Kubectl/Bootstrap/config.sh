@@ -1,30 +1,20 @@
-# toml TABLE KEY [VALUE]: prints the key's value in $text. With a value, prints $text with the key set.
-toml() {
-    printf '%s\n' "$text" | TABLE="[$1]" KEY="$2" VALUE="${3:-}" awk '
-        function bare(line) { sub(/#.*/, "", line); gsub("[\"\047 \t\r]", "", line); return line }
-        BEGIN { table = ENVIRON["TABLE"]; key = ENVIRON["KEY"]; sets = ENVIRON["VALUE"] != ""; new = "  " key " = " ENVIRON["VALUE"] }
-        bare($0) ~ /^\[/ && (inside = (bare($0) == bare(table))) { if (sets) print $0 "\n" new; seen = 1; next }
-        inside && index(bare($0), key "=") == 1 { if (!sets) print substr(bare($0), length(key) + 2); next }
-        sets { print }
-        END { if (sets && !seen) print "\n" table "\n" new }'
-}
-
 before='version = 2'
 if [ -s "$root$config" ]; then before=$(cat "$root$config"); fi
 text=$before
-case $(printf '%s\n' "$text" | sed -n 's/^[[:space:]]*version[[:space:]]*=[[:space:]]*\([0-9]*\).*/\1/p' | head -n 1) in
+version=$(toml get version)
+case $version in
     '' | 1) fail "$config must have version 2 or newer; see containerd config default" ;;
-    2) plugin='plugins."io.containerd.grpc.v1.cri"' table='' key=sandbox_image ;;
-    *) plugin='plugins."io.containerd.cri.v1.images"' table=.pinned_images key=sandbox ;;
+    2) plugin='plugins io.containerd.grpc.v1.cri' key=sandbox_image ;;
+    *) plugin='plugins io.containerd.cri.v1.images' key='pinned_images sandbox' ;;
 esac
-[ -z "$sandbox_image" ] || text=$(toml "$plugin$table" "$key" "\"$sandbox_image\"")
+[ -z "$sandbox_image" ] || text=$(toml set "$plugin $key" "\"$sandbox_image\"")
 
-config_path=$(toml "$plugin.registry" config_path)
+config_path=$(toml get "$plugin registry config_path")
 if [ -z "$config_path" ]; then
-    if printf '%s\n' "$text" | grep -qE '^[[:space:]]*\[.*\.registry\.(mirrors\.|configs\..*\.tls)'; then
+    if toml list | grep -qE '^plugins .* registry (mirrors |configs .* tls( |$))'; then
         fail "containerd cannot use config_path together with the mirrors or tls tables of $config; move them to $hosts"
     fi
-    text=$(toml "$plugin.registry" config_path "$(toml_string "$hosts")")
+    text=$(toml set "$plugin registry config_path" "$(toml_string "$hosts")")
 fi
 
 # The node's containerd must accept the file, and no imported file may override the sandbox image.

@@ -34,7 +34,7 @@ internal static class BootstrapCommand
         var command = new HelpfulCommand(
             "bootstrap",
             "Print a shell script for the user data of new nodes. With it, they pull the agent's image and the sandbox image from other "
-            + "nodes. Exit status 1: spec.bootstrap is not ready; 2: not possible with this flavor.",
+            + "nodes. Exit status 1: spec.bootstrap is not ready, or no node has all layers; 2: not possible with this flavor.",
             "kubectl peili bootstrap --flavor kubeadm > peili-bootstrap.sh")
         {
             s_flavor,
@@ -63,13 +63,20 @@ internal static class BootstrapCommand
             return Refuse($"RegistryMirror {mirror.Metadata.Name}: {obstacle}", ExitStatus.Wrong);
         }
 
-        if (mirror.Spec.Bootstrap.SandboxImage.Length == 0 && flavor.Bootstrap.Edits != BootstrapKind.Hosts)
+        var resolved = BootstrapImages.Resolve(mirror.Spec, mirror.Status!.AgentImage, mirror.Status.Bootstrap);
+        if (resolved.Spec.Bootstrap.SandboxImage.Length == 0 && flavor.Bootstrap.Edits != BootstrapKind.Hosts)
         {
-            await Console.Error.WriteLineAsync(
-                "kubectl peili: warning: spec.bootstrap.sandboxImage is not set, so new nodes must already have their sandbox image");
+            await Console.Error.WriteLineAsync("kubectl peili: warning: the nodes have no mirrored sandbox image, and "
+                + "spec.bootstrap.sandboxImage is not set, so new nodes must already have their sandbox image");
         }
 
-        Console.Write(BootstrapScript.Render(flavor, mirror.Spec, mirror.Status!.AgentImage));
+        if (mirror.Status.Bootstrap is not { Complete: true })
+        {
+            await Console.Error.WriteLineAsync("kubectl peili: warning: no agent has confirmed yet that it has all layers of the images "
+                + "for new nodes. Check with kubectl peili coverage");
+        }
+
+        Console.Write(BootstrapScript.Render(flavor, resolved.Spec, resolved.AgentImage));
         return ExitStatus.Success;
     }
 
@@ -105,7 +112,7 @@ internal static class BootstrapCommand
         : RegistryMirrorValidation.Validate(mirror) is [_, ..] errors ? string.Join("; ", errors)
         : mirror.Status is not { AgentImage.Length: > 0 } status || status.ObservedGeneration != mirror.Metadata.Generation
             ? "The operator has not applied this spec yet. See kubectl peili status."
-        : BootstrapImages.FindObstacle(mirror.Spec, status.AgentImage);
+        : BootstrapImages.FindProblem(mirror.Spec, status.AgentImage, status.Bootstrap);
 
     private static int Refuse(string message, int status)
     {

@@ -29,7 +29,7 @@ internal sealed class CopiesClient(
 
     /// <summary>Asks for the images of each architecture, and for the sandbox image on each.</summary>
     public async Task<PoolAnswer> AskAsync(
-        AgentPool pool, IReadOnlyDictionary<string, HashSet<string>> images, CancellationToken cancellationToken)
+        AgentPool pool, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
     {
         var older = statuses.Where(IsOlder).Select(status => status.Metadata.Name).ToHashSet(StringComparer.Ordinal);
         var excluded = nodes.Where(exclusions.Contains).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
@@ -52,32 +52,34 @@ internal sealed class CopiesClient(
         }
         catch (AgentException exception)
         {
-            return new PoolAnswer(new Dictionary<(string, string), ImageCopies>(), null, exception.Message);
+            return new PoolAnswer(new Dictionary<ImageQuestion, ImageCopies>(), null, exception.Message);
         }
     }
 
     private async Task<PoolAnswer> AskAsync(
-        AgentConnection connection, IReadOnlyDictionary<string, HashSet<string>> images, CancellationToken cancellationToken)
+        AgentConnection connection, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
     {
         var sandbox = (await connection.GetAsync(CopiesQuery.Path, CopiesJson.Default.CopiesReport, cancellationToken)).Answer.SandboxImage;
-        var results = new Dictionary<(string Architecture, string Image), ImageCopies>();
-        foreach (var (architecture, wanted) in images)
+        var results = new Dictionary<ImageQuestion, ImageCopies>();
+        var sandboxes = sandbox is null ? [] : images.Select(question => new ImageQuestion(question.Architecture, sandbox));
+        foreach (var alike in images.Union(sandboxes).GroupBy(question => question with { Image = "" }, question => question.Image))
         {
-            var names = wanted.Append(sandbox).OfType<string>().Distinct(StringComparer.Ordinal).ToLookup(CopiesQuery.Fits);
+            var names = alike.ToLookup(CopiesQuery.Fits);
             foreach (var name in names[false])
             {
-                results[(architecture, name)] = ImageCopies.Of(name, PullObstacle.InvalidName);
+                results[alike.Key with { Image = name }] = ImageCopies.Of(name, PullObstacle.InvalidName);
             }
 
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentRequests, CancellationToken = cancellationToken };
-            await Parallel.ForEachAsync(exclusions.ToQuery(architecture, [.. names[true]]).ToRequests(), parallel, async (request, token) =>
+            var query = exclusions.ToQuery(alike.Key.Architecture, [.. names[true]]) with { AreVolumes = alike.Key.IsVolume };
+            await Parallel.ForEachAsync(query.ToRequests(), parallel, async (request, token) =>
             {
                 var (_, report) = await connection.GetAsync(request, CopiesJson.Default.CopiesReport, token);
                 lock (results)
                 {
                     foreach (var image in report.Images)
                     {
-                        results[(architecture, image.Image)] = image;
+                        results[alike.Key with { Image = image.Image }] = image;
                     }
 
                     progress.Say($"checked {results.Count} images");

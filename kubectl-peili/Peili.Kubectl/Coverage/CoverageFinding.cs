@@ -24,6 +24,10 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         },
         "Make these nodes mirror (kubectl peili nodes --wrong), or keep the workload off them.");
 
+    /// <summary>For nodes whose agents are not ready, and may be soon.</summary>
+    public static CoverageFinding OfStartingAgents(NodeGroup group) => new(
+        CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, which has no ready agent", Retry);
+
     /// <summary>For nodes whose agents gave no answer.</summary>
     public static CoverageFinding OfSilentPool(AgentPool pool) =>
         new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {pool.Mirror} answered", "See the errors below.");

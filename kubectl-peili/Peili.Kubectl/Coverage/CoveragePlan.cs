@@ -9,8 +9,6 @@ internal sealed class CoveragePlan
     /// <summary>The kind under which the report lists the sandbox image.</summary>
     public const string SandboxKind = "Sandbox";
 
-    private const int MaxNamed = 5;
-
     private readonly List<(Workload Workload, IReadOnlyList<NodeGroup> Groups)> _placed = [];
     private readonly List<Workload> _assumed = [];
     private readonly List<Workload> _skipped = [];
@@ -40,19 +38,17 @@ internal sealed class CoveragePlan
         _sandboxGroups = !hasSandbox ? [] :
         [
             .. _placed.SelectMany(entry => entry.Groups).Where(group => group.Pool is not null)
-                .DistinctBy(group => (group.Pool, group.Architecture)),
+                .DistinctBy(group => (group.Pool, group.Architecture)).Select(group => group with { Health = AgentHealth.Serving }),
         ];
     }
 
-    /// <summary>Returns the images to ask each pool for, by architecture.</summary>
-    public Dictionary<AgentPool, Dictionary<string, HashSet<string>>> ListQuestions() =>
-        (from entry in _placed
-         from nodes in entry.Groups
-         where nodes.Pool is not null
-         from use in entry.Workload.Images
-         group (nodes.Architecture, use.Image) by nodes.Pool!)
-        .ToDictionary(pool => pool.Key, pool => pool.GroupBy(question => question.Architecture, question => question.Image)
-            .ToDictionary(images => images.Key, images => images.ToHashSet(StringComparer.Ordinal), StringComparer.Ordinal));
+    /// <summary>Returns the pulls that each pool is to rehearse.</summary>
+    public IEnumerable<(AgentPool Pool, ImageQuestion Question)> ListQuestions() =>
+        from entry in _placed
+        from nodes in entry.Groups
+        where nodes.Pool is not null
+        from use in entry.Workload.Images
+        select (nodes.Pool!, new ImageQuestion(nodes.Architecture, use.Image, use.IsVolume));
 
     /// <summary>Returns the report for the answers to <see cref="ListQuestions"/>.</summary>
     public CoverageReport Evaluate(IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
@@ -63,58 +59,69 @@ internal sealed class CoveragePlan
             where sandbox.Key is not null
             let pools = sandbox.Select(nodes => nodes.Pool!).Distinct()
             let name = string.Join('+', pools.Select(pool => $"{pool.Mirror}.{pool.Flavor}"))
-            let use = new ImageUse("sandbox", sandbox.Key!, IsNeverPulled: false)
-            select (Workload: new Workload("", SandboxKind, name, Placement.Anywhere, [use]),
+            select (Workload: new Workload("", SandboxKind, name, Placement.Anywhere, [new ImageUse("sandbox", sandbox.Key!)]),
                 Groups: (IReadOnlyList<NodeGroup>)[.. sandbox]);
         var withoutSandbox = sandboxes[null].Select(group => group.Pool!).Distinct().Where(pool => answers[pool].Error is null);
+        var byPod = _placed.Select(entry => entry.Workload).Where(workload => workload is { Evidence: PodEvidence.Pod, Refusal: not null });
+        var inspected = _placed.SelectMany(entry => entry.Groups).Where(group => group.IsInspected).Select(group => group.Pool!.Mirror);
         return new CoverageReport(
-            [.. sandboxWorkloads.Concat(_placed).Select(entry => Evaluate(entry.Workload, entry.Groups, answers))],
+            [
+                .. sandboxWorkloads.Concat(_placed).GroupBy(entry => (entry.Workload.Namespace, entry.Workload.Kind, entry.Workload.Name))
+                    .Select(parts => Evaluate([.. parts], answers)),
+            ],
             [
                 .. answers.Values.Select(answer => answer.Error).OfType<string>().Distinct(StringComparer.Ordinal),
                 .. withoutSandbox.Select(pool => $"the agent of RegistryMirror {pool.Mirror} cannot determine the sandbox image of "
                     + $"{pool.Flavor} nodes: check it with kubectl peili locate, and use --skip-sandbox"),
             ],
             [
-                .. Note(_assumed, "No node fits these workloads, so a node like the others is assumed"),
-                .. Note(_skipped, "No node fits these workloads, so they are left out"),
-            ]);
+                .. Note("No node fits these workloads, so a node like the others is assumed", _assumed),
+                .. Note("No node fits these workloads, so they are left out", _skipped),
+                .. Note("No dry run was possible for these workloads, so their newest pod counts", byPod),
+            ])
+        {
+            AssumesMirroring = inspected.Any(),
+            Warnings = NameList.Note(
+                "Nothing is mirrored in the mode Inspect. The verdicts show what spec.mode: Mirror would give in these RegistryMirrors",
+                inspected),
+        };
     }
 
     private static WorkloadCoverage Evaluate(
-        Workload workload, IReadOnlyList<NodeGroup> groups, IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
+        IReadOnlyList<(Workload Workload, IReadOnlyList<NodeGroup> Groups)> parts, IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
     {
-        ImageCoverage[] images =
-        [
-            .. from uses in workload.Images.GroupBy(use => use.Image, StringComparer.Ordinal)
-               from platform in groups.GroupBy(nodes => nodes.Platform, StringComparer.Ordinal)
-                   .OrderBy(one => one.Key, StringComparer.Ordinal)
-               select Evaluate(uses, platform, answers),
-        ];
-        return new WorkloadCoverage(workload.Namespace, workload.Kind, workload.Name, images.Max(image => image.Verdict), images);
+        var results =
+            from part in parts
+            from use in part.Workload.Images
+            from nodes in part.Groups.OrderBy(nodes => nodes.Platform, StringComparer.Ordinal)
+            let question = new ImageQuestion(nodes.Architecture, use.Image, use.IsVolume)
+            let copies = nodes.Pool is { } pool ? answers[pool].Images.GetValueOrDefault(question) : null
+            select new Result(use, nodes.Platform, copies, PullJudge.Judge(part.Workload, use, nodes, copies));
+        ImageCoverage[] images = [.. results.GroupBy(result => (result.Use.Image, result.Platform)).Select(alike => Merge([.. alike]))];
+        var first = parts[0].Workload;
+        return new WorkloadCoverage(first.Namespace, first.Kind, first.Name, images.Max(image => image.Verdict), images)
+        {
+            Evidence = first.Kind == SandboxKind ? null : parts.Max(part => part.Workload.Evidence),
+        };
     }
 
-    private static ImageCoverage Evaluate(
-        IGrouping<string, ImageUse> uses, IGrouping<string, NodeGroup> platform, IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
+    /// <summary>Joins the results of one image on one platform. The worst counts.</summary>
+    private static ImageCoverage Merge(IReadOnlyList<Result> results)
     {
-        var results = platform.Select(Judge).OrderByDescending(result => result.Finding.Verdict).ToList();
-        var finding = uses.Any(use => use.IsNeverPulled) ? CoverageFinding.NeverPulled : results[0].Finding;
-        var copies = results.Select(result => result.Copies).FirstOrDefault(found =>
+        var worstFirst = results.OrderByDescending(result => result.Finding.Verdict).ToList();
+        var (use, platform, _, finding) = worstFirst[0];
+        var copies = worstFirst.Select(result => result.Copies).FirstOrDefault(found =>
             found is { Digest: not null } or { Obstacle: PullObstacle.NoHolder });
         return new ImageCoverage(
-            uses.Key, [.. uses.Select(use => use.Container).Distinct(StringComparer.Ordinal)], platform.Key, finding.Verdict,
-            copies?.Digest, copies?.Copies, copies?.IsSample == true, finding.Reason, finding.Remedy);
-
-        (CoverageFinding Finding, ImageCopies? Copies) Judge(NodeGroup group) =>
-            group.Pool is not { } pool ? (CoverageFinding.OfNodes(group), null)
-            : answers[pool].Images.GetValueOrDefault((group.Architecture, uses.Key)) is { } found
-                ? (CoverageFinding.Of(found, pool.Mirror, platform.Key), found)
-                : (CoverageFinding.OfSilentPool(pool), null);
+            use.Image, [.. results.Select(result => result.Use.Container).Distinct(StringComparer.Ordinal)], platform, finding.Verdict,
+            copies?.Digest, copies?.Copies, copies?.IsSample == true, finding.Reason, finding.Remedy)
+        {
+            Grant = copies?.Grant,
+        };
     }
 
-    private static string[] Note(List<Workload> workloads, string text)
-    {
-        var names = workloads.Take(MaxNamed).Select(workload => $"{workload.Kind} {workload.Namespace}/{workload.Name}");
-        var more = workloads.Count > MaxNamed ? $" and {workloads.Count - MaxNamed} more" : "";
-        return workloads.Count == 0 ? [] : [$"{text}: {string.Join(", ", names)}{more}."];
-    }
+    private static string[] Note(string text, IEnumerable<Workload> workloads) =>
+        NameList.Note(text, workloads.Select(workload => $"{workload.Kind} {workload.Namespace}/{workload.Name}"));
+
+    private sealed record Result(ImageUse Use, string Platform, ImageCopies? Copies, CoverageFinding Finding);
 }

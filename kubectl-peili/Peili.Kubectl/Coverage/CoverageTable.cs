@@ -14,11 +14,12 @@ internal static class CoverageTable
             .Where(row => !hidesSafe || row.Image.Verdict != CoverageVerdict.Safe).ToList();
         if (rows.Count > 0)
         {
+            var hasGrants = rows.Exists(row => row.Image.Grant is not null);
             Cell[] headings = ["NAMESPACE", "WORKLOAD", "IMAGE", "PLATFORM", "COPIES", "ZONES", "VERDICT"];
             report.Table(
             [
-                [.. headings, .. report.IsWide ? ["NODES", "DIGEST"] : Array.Empty<Cell>()],
-                .. rows.Select(row => Row(row.Workload, row.Image, report.IsWide)),
+                [.. headings, .. If(hasGrants, "GRANT"), .. If(report.IsWide, "NODES", "DIGEST")],
+                .. rows.Select(row => Row(row.Workload, row.Image, hasGrants, report.IsWide)),
             ]);
             report.Line();
         }
@@ -37,12 +38,14 @@ internal static class CoverageTable
             report.Paragraph($"What to do: {remedy.Key.Remedy}", indent: 2);
         }
 
+        WriteList(report, "new nodes", [.. coverage.NewNodes.Select(Describe)]);
+        WriteList(report, new Cell("warnings", Tint.Yellow), coverage.Warnings);
         WriteList(report, new Cell("errors", Tint.Yellow), coverage.Unread);
         WriteList(report, "notes", coverage.Notes);
         report.Paragraph(Summarize(coverage));
     }
 
-    private static Cell[] Row(WorkloadCoverage workload, ImageCoverage image, bool isWide)
+    private static Cell[] Row(WorkloadCoverage workload, ImageCoverage image, bool hasGrants, bool isWide)
     {
         var zones = image.Copies?.Select(copy => copy.Zone).Where(zone => zone.Length > 0);
         return
@@ -54,8 +57,23 @@ internal static class CoverageTable
             image.Copies is null ? "-" : $"{image.Copies.Count}{(image.IsSample ? "+" : "")}",
             Join(zones),
             CellOf(image.Verdict),
-            .. isWide ? [Join(image.Copies?.Select(copy => copy.Node)), image.Digest ?? "-"] : Array.Empty<Cell>(),
+            .. If(hasGrants, image.Grant?.ToString() ?? "-"),
+            .. If(isWide, Join(image.Copies?.Select(copy => copy.Node)), image.Digest ?? "-"),
         ];
+    }
+
+    private static Cell[] If(bool isShown, params Cell[] cells) => isShown ? cells : [];
+
+    private static string Describe(NewNodeCoverage node)
+    {
+        var outcome = node.Verdict switch
+        {
+            < CoverageVerdict.Unknown => "could start",
+            CoverageVerdict.Unknown => "may start",
+            _ => "could not start",
+        };
+        var text = $"A new {node.Platform} node of RegistryMirror {node.Mirror} and flavor {node.Flavor} {outcome}";
+        return node.Reason is null ? $"{text}." : $"{text}: {node.Reason}.\nWhat to do: {node.Remedy}";
     }
 
     private static string Join(IEnumerable<string>? names) =>
@@ -84,7 +102,8 @@ internal static class CoverageTable
         var counts = verdicts.CountBy(verdict => verdict).OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}");
         return verdicts.Count == 0 ? "No workload was checked."
             : $"{verdicts.Count(verdict => verdict <= CoverageVerdict.OneCopy)} of {verdicts.Count} workloads could start on another node "
-                + $"if the registries failed now ({string.Join(", ", counts)})."
+                + $"if the registries failed now{(coverage.AssumesMirroring ? " and the mode were Mirror" : "")} "
+                + $"({string.Join(", ", counts)})."
                 + (isSandbox[true].Any(verdict => verdict > CoverageVerdict.Unknown)
                     ? " None could where the sandbox image fails; --skip-sandbox assumes that nodes come with it."
                     : "");

@@ -21,4 +21,8 @@ internal sealed record ImageCoverage(
     IReadOnlyList<ImageCopy>? Copies,
     bool IsSample,
     string? Reason,
-    string? Remedy);
+    string? Remedy)
+{
+    /// <summary>Who would get it; null unless <c>privateImages</c> is <c>Verified</c>.</summary>
+    public ImageGrant? Grant { get; init; }
+}

@@ -10,5 +10,10 @@ namespace Peili.Kubectl.Coverage;
 /// <param name="Nodes">The nodes; none if the group is only assumed.</param>
 internal sealed record NodeGroup(string OperatingSystem, string Architecture, AgentPool? Pool, string? WhyNot, IReadOnlyList<Node> Nodes)
 {
+    public AgentHealth Health { get; init; }
+
+    /// <summary>True if their agents only inspect them, and would serve in the mode Mirror.</summary>
+    public bool IsInspected { get; init; }
+
     public string Platform => $"{OperatingSystem}/{Architecture}";
 }

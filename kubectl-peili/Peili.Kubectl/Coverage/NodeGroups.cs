@@ -11,18 +11,28 @@ internal sealed class NodeGroups
 
     private readonly Dictionary<string, IReadOnlyList<NodeGroup>> _fitting = new(StringComparer.Ordinal);
 
-    public NodeGroups(IEnumerable<Node> nodes, IEnumerable<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> statuses)
+    public NodeGroups(
+        IEnumerable<Node> nodes, IEnumerable<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> statuses, IEnumerable<Pod> agents)
     {
+        var pods = agents.ToLookup(pod => pod.Spec?.NodeName ?? "", StringComparer.Ordinal);
         var specs = mirrors.ToDictionary(mirror => mirror.Metadata.Name ?? "", mirror => mirror.Spec, StringComparer.Ordinal);
         var states = statuses.ToDictionary(status => status.Metadata.Name ?? "", status => status.Status, StringComparer.Ordinal);
         All =
         [
             .. from node in nodes
-               let whyNot = FindObstacle(specs.GetValueOrDefault(node.Mirror ?? ""), states.GetValueOrDefault(node.Name))
+               let spec = specs.GetValueOrDefault(node.Mirror ?? "")
+               let status = states.GetValueOrDefault(node.Name)
+               let health = spec is null ? AgentHealth.Serving : HealthOf(node, pods[node.Name], status)
+               let whyNot = FindObstacle(spec, status, health)
                let pool = whyNot is null ? new AgentPool(node.Mirror!, node.Flavor ?? "") : null
                let system = node.Status?.NodeInfo?.OperatingSystem is { Length: > 0 } named ? named : "linux"
-               group node by (system, node.Architecture, pool, whyNot) into alike
-               select new NodeGroup(alike.Key.system, alike.Key.Architecture, alike.Key.pool, alike.Key.whyNot, [.. alike]),
+               let isInspected = pool is not null && spec!.Mode == MirrorMode.Inspect
+               group node by (system, node.Architecture, pool, whyNot, health, isInspected) into alike
+               select new NodeGroup(alike.Key.system, alike.Key.Architecture, alike.Key.pool, alike.Key.whyNot, [.. alike])
+               {
+                   Health = alike.Key.health,
+                   IsInspected = alike.Key.isInspected,
+               },
         ];
     }
 
@@ -34,8 +44,13 @@ internal sealed class NodeGroups
         var key = placement.ToKey();
         return _fitting.TryGetValue(key, out var groups) ? groups : _fitting[key] =
         [
-            .. All.Select(group => group with { Nodes = [.. group.Nodes.Where(placement.Fits)] }).Where(group => group.Nodes.Count > 0),
+            .. All.Select(group => group with { Nodes = [.. group.Nodes.Where(node => Counts(group, node))] })
+                .Where(group => group.Nodes.Count > 0),
         ];
+
+        // A node without an agent does no harm while it takes no pods.
+        bool Counts(NodeGroup group, Node node) =>
+            placement.Fits(node) && (group.Health == AgentHealth.Serving || !placement.IsKeptOff(node));
     }
 
     /// <summary>Returns groups for a workload that no node fits now, as in a pool at size zero: like the others, on its platform.</summary>
@@ -47,18 +62,43 @@ internal sealed class NodeGroups
             : s_architectures.FirstOrDefault(placement.FitsLinux) is not { } architecture ? []
             : mirroring.Count > 0 ? mirroring.ConvertAll(group => group with { Architecture = architecture })
             : [new NodeGroup("linux", architecture, null, "no node mirrors", [])];
-        return [.. groups.Select(group => group with { Nodes = [] })];
+        return [.. groups.Select(group => group with { Nodes = [], Health = AgentHealth.Serving })];
     }
 
-    /// <summary>An agent that is only restarting or not checked yet is no obstacle.</summary>
-    private static string? FindObstacle(RegistryMirrorSpec? mirror, NodeMirrorStatusStatus? status) => (mirror, status) switch
+    /// <summary>
+    /// The operator may hear from a new agent before its pod is ready. A node that is down gets no pods, and its agent returns with it.
+    /// </summary>
+    private static AgentHealth HealthOf(Node node, IEnumerable<Pod> pods, NodeMirrorStatusStatus? status)
     {
-        (_, { Verdict: Verdict.Unsupported }) => "unsupported",
-        (null, _) => "no RegistryMirror",
-        ({ Mode: MirrorMode.Inspect }, _) => "mode Inspect",
-        (_, null) => null,
-        _ => status.Findings.FirstOrDefault(finding => finding.Severity == FindingSeverity.Error)?.Reason
-            ?? (status.Registries.Any(registry => registry.State == RegistryState.NotMirrored) ? "hosts files not written" : null)
-            ?? status.Conditions.FirstOrDefault(condition => condition is { Type: "PeersReachable", Reason: "NoPeers" })?.Reason,
-    };
+        var live = pods.Where(pod => pod.Metadata.DeletionTimestamp is null).ToList();
+        if (node.IsUnreachable || live.Exists(pod => pod.IsReady))
+        {
+            return AgentHealth.Serving;
+        }
+
+        if (live.Exists(pod => pod.Trouble is not null))
+        {
+            return AgentHealth.Failing;
+        }
+
+        var answers = status?.Conditions.Any(condition => condition is { Type: "AgentReachable", Reason: "Answers" }) == true;
+        return live.Count > 0 && answers ? AgentHealth.Serving : AgentHealth.Starting;
+    }
+
+    /// <summary>An agent that only inspects is no obstacle: the verdicts then show what mirroring would give.</summary>
+    private static string? FindObstacle(RegistryMirrorSpec? mirror, NodeMirrorStatusStatus? status, AgentHealth health)
+    {
+        var isUnwritten = mirror?.Mode != MirrorMode.Inspect
+            && status?.Registries.Any(registry => registry.State == RegistryState.NotMirrored) == true;
+        return (mirror, status) switch
+        {
+            (_, { Verdict: Verdict.Unsupported }) => "unsupported",
+            (null, _) => "no RegistryMirror",
+            _ when health == AgentHealth.Failing => "the agent fails",
+            (_, null) => null,
+            _ => status.Findings.FirstOrDefault(finding => finding.Severity == FindingSeverity.Error)?.Reason
+                ?? (isUnwritten ? "hosts files not written" : null)
+                ?? status.Conditions.FirstOrDefault(condition => condition is { Type: "PeersReachable", Reason: "NoPeers" })?.Reason,
+        };
+    }
 }

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Nodes;
 
@@ -60,7 +61,10 @@ internal sealed record InstallationOverview(
                     .OrderByDescending(group => group.Nodes).ThenBy(group => group.Flavor, StringComparer.Ordinal),
             ],
             SavedOverview.Of(nodes),
-            ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now),
+            [
+                .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now),
+                .. AgentPullPolicy.ProblemsOf(reading.AgentPods.IsCompletedSuccessfully ? await reading.AgentPods : []),
+            ],
             unread);
     }
 }

@@ -11,6 +11,12 @@ internal sealed record Placement(
     /// <summary>Fits every node.</summary>
     public static Placement Anywhere { get; } = new(null, null, null, [new Toleration { Operator = "Exists" }]);
 
+    /// <summary>The rules of a template, or of a pod that is not scheduled yet.</summary>
+    public static Placement Of(WorkloadSpec spec) => new(spec.NodeName, spec.NodeSelector, spec.Affinity, spec.Tolerations);
+
+    /// <summary>A real pod's node name is the scheduler's choice, not a rule.</summary>
+    public static Placement OfPod(WorkloadSpec spec) => Of(spec) with { NodeName = null };
+
     /// <summary>Returns a text that equal placements share.</summary>
     public string ToKey() => JsonSerializer.Serialize(this, WorkloadJson.Default.Placement);
 
@@ -20,6 +26,10 @@ internal sealed record Placement(
         && Matches(
             requirement => requirement.Matches(node.Metadata.Labels?.GetValueOrDefault(requirement.Key ?? "")),
             requirement => requirement.Matches(node.Name));
+
+    /// <summary>Returns true if a taint of a temporary state keeps new pods off a node, as while it is cordoned or starts.</summary>
+    public bool IsKeptOff(Node node) =>
+        NodeName is not { Length: > 0 } && node.Taints.Any(taint => taint.Effect != "PreferNoSchedule" && !Tolerates(taint));
 
     /// <summary>Returns true if a pod may run on some Linux node of an architecture.</summary>
     public bool FitsLinux(string architecture) => Matches(

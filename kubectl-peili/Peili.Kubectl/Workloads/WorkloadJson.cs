@@ -3,8 +3,10 @@ using Peili.Operator.Resources;
 
 namespace Peili.Kubectl.Workloads;
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(WorkloadObject))]
+[JsonSerializable(typeof(WorkloadSpec))]
 [JsonSerializable(typeof(Placement))]
 [JsonSerializable(typeof(Node))]
 internal sealed partial class WorkloadJson : JsonSerializerContext;

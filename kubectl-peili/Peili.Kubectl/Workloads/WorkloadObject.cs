@@ -1,17 +1,47 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Peili.Kubernetes.Models;
 
 namespace Peili.Kubectl.Workloads;
 
-/// <summary>A pod, or an object of any kind that has a pod template.</summary>
+/// <summary>A pod, or an object of any kind that may own pods. <see cref="WorkloadFields"/> fills it in.</summary>
 internal sealed record WorkloadObject : ApiObject
 {
-    public WorkloadSpec? Spec { get; init; }
+    /// <summary>The spec of the pod, or of the object's pod template; null if it has none.</summary>
+    [JsonIgnore]
+    public WorkloadSpec? PodSpec { get; init; }
 
-    public WorkloadStatus? Status { get; init; }
+    /// <summary>The whole pod template; null if it has none, or if its owner's counts.</summary>
+    [JsonIgnore]
+    public JsonElement? Template { get; init; }
 
-    /// <summary>The spec of its pods.</summary>
-    public WorkloadSpec PodSpec => (Spec?.JobTemplate?.Spec ?? Spec)?.Template?.Spec ?? Spec ?? new WorkloadSpec();
+    /// <summary>The volumes that a StatefulSet adds to its template.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? Claims { get; init; }
+
+    /// <summary>True if it is not of a kind of Kubernetes itself.</summary>
+    [JsonIgnore]
+    public bool IsCustom { get; init; }
+
+    [JsonIgnore]
+    public bool IsScaledToZero { get; init; }
+
+    /// <summary>True for a pod or a job that has ended.</summary>
+    [JsonIgnore]
+    public bool IsFinished { get; init; }
+
+    /// <summary>True if its status counts pods of an earlier template.</summary>
+    [JsonIgnore]
+    public bool HasOldPods { get; init; }
+
+    /// <summary>The number that its owner gave it; 0 for none.</summary>
+    [JsonIgnore]
+    public long Revision { get; init; }
 
     /// <summary>The object that manages it; null for none.</summary>
+    [JsonIgnore]
     public OwnerReference? Controller => Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Controller == true);
+
+    [JsonIgnore]
+    public bool IsPod => this is { IsCustom: false, Kind: "Pod" };
 }

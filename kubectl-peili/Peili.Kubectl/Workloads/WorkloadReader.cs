@@ -1,59 +1,63 @@
+using System.Collections.Concurrent;
 using System.Net;
-using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.NodeAgent.Common;
 
 namespace Peili.Kubectl.Workloads;
 
-/// <summary>Lists workloads with the user's rights.</summary>
+/// <summary>Lists the owners of pods with the user's rights.</summary>
 internal static class WorkloadReader
 {
-    private static readonly ResourceKind<WorkloadObject>[] s_kinds =
-    [
-        Kind("apps", "Deployment"), Kind("apps", "StatefulSet"), Kind("apps", "DaemonSet"), Kind("apps", "ReplicaSet"),
-        Kind("batch", "CronJob"), Kind("batch", "Job"), Kind("", "ReplicationController"), Kind("", "Pod"),
-    ];
+    private const int ConcurrentLists = 8;
 
-    /// <summary>Returns true if an owner is of a kind that is listed.</summary>
-    public static bool IsListed(OwnerReference owner) =>
-        s_kinds.Any(kind => kind.Kind == owner.Kind && kind.Group == owner.ApiVersion[..Math.Max(owner.ApiVersion.IndexOf('/'), 0)]);
-
-    /// <summary>Returns the workloads, and the API server's refusal for each kind that the user may not list.</summary>
     /// <exception cref="UsageException">The label selector is invalid.</exception>
-    public static async Task<(IReadOnlyList<Workload> Workloads, IReadOnlyList<string> Unread)> ReadAsync(
-        ApiClient client, ListOptions options, CancellationToken cancellationToken)
+    public static async Task<WorkloadListing> ReadAsync(ApiClient client, ListOptions options, CancellationToken cancellationToken)
     {
-        var selected = await Task.WhenAll(s_kinds.Select(kind => ListAsync(client, kind, options, cancellationToken)));
+        var (custom, failedGroups) = await WorkloadKinds.DiscoverAsync(client, cancellationToken);
+        ResourceKind<WorkloadObject>[] kinds = [.. WorkloadKinds.BuiltIn, .. custom.Select(WorkloadKinds.Of)];
+        var selected = await ListAllAsync(client, kinds, options, cancellationToken);
 
         // A controller's labels need not be those of its pods.
-        var owned = options.LabelSelector is null ? selected : await Task.WhenAll(s_kinds
-            .Where(kind => kind.Kind is "ReplicaSet" or "Job" or "Pod")
-            .Select(kind => ListAsync(client, kind, options with { LabelSelector = null }, cancellationToken)));
-        return (
-            WorkloadTree.Build([.. selected.SelectMany(list => list.Items)], [.. owned.SelectMany(list => list.Items)]),
-            [.. selected.Select(list => list.Refusal).OfType<string>()]);
+        var all = options.LabelSelector is null
+            ? selected
+            : await ListAllAsync(client, kinds, options with { LabelSelector = null }, cancellationToken);
+        var tree = new WorkloadTree([.. selected.SelectMany(list => list.Items)], [.. all.SelectMany(list => list.Items)]);
+        var refused = selected.Where(list => list.Refusal is not null).ToLookup(list => WorkloadKinds.BuiltIn.Contains(list.Kind));
+        var scalable = custom.Where(resource => resource.IsScalable).Select(resource => (resource.Kind.ApiVersion, resource.Kind.Kind));
+        return new WorkloadListing(
+            tree.ListSources(),
+            [.. refused[true].Select(list => list.Refusal!)],
+            [.. refused[false].Select(list => $"{list.Kind.Plural}.{list.Kind.Group}").Concat(failedGroups).Order(StringComparer.Ordinal)],
+            [.. tree.ListOpaque(scalable).Select(item => $"{item.Kind} {item.Metadata.Namespace}/{item.Metadata.Name}")]);
     }
 
-    private static ResourceKind<WorkloadObject> Kind(string group, string kind) =>
-        new(group, "v1", $"{kind.ToLowerInvariant()}s", kind, IsNamespaced: true, WorkloadJson.Default.WorkloadObject);
+    private static async Task<IReadOnlyList<KindList>> ListAllAsync(
+        ApiClient client, ResourceKind<WorkloadObject>[] kinds, ListOptions options, CancellationToken cancellationToken)
+    {
+        var lists = new ConcurrentDictionary<ResourceKind<WorkloadObject>, KindList>();
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentLists, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(kinds, parallel, async (kind, token) => lists[kind] = await ListAsync(client, kind, options, token));
+        return [.. kinds.Select(kind => lists[kind])];
+    }
 
-    private static async Task<(IReadOnlyList<WorkloadObject> Items, string? Refusal)> ListAsync(
+    private static async Task<KindList> ListAsync(
         ApiClient client, ResourceKind<WorkloadObject> kind, ListOptions options, CancellationToken cancellationToken)
     {
+        var isBuiltIn = WorkloadKinds.IsBuiltIn(kind.ApiVersion, kind.Kind);
         try
         {
-            var running = kind.Kind == "Pod" ? "status.phase!=Succeeded,status.phase!=Failed" : null;
-            var list = await client.ListAsync(kind, options with { FieldSelector = running }, item => Trim(item, kind), cancellationToken);
-            return (list.Items, null);
+            var list = await client.ListAsync(
+                kind, options, item => WorkloadFields.Read(item, kind.ApiVersion, kind.Kind), cancellationToken);
+            return new KindList(kind, list.Items, null);
         }
-        catch (ApiException exception) when (exception.IsNotFound && kind is { Kind: "CronJob", Version: "v1" })
+        catch (ApiException exception) when (exception.IsNotFound && kind is { Group: "batch", Kind: "CronJob", Version: "v1" })
         {
             // Kubernetes 1.20.
-            return await ListAsync(client, kind with { Version = "v1beta1" }, options, cancellationToken);
+            return await ListAsync(client, kind with { Version = "v1beta1" }, options, cancellationToken) with { Kind = kind };
         }
-        catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.Forbidden)
+        catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.Forbidden || !isBuiltIn)
         {
-            return ([], exception.Message);
+            return new KindList(kind, [], exception.Message);
         }
         catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.BadRequest && options.LabelSelector is not null)
         {
@@ -61,12 +65,5 @@ internal static class WorkloadReader
         }
     }
 
-    /// <summary>A large cluster has 150,000 pods, and their metadata is most of them.</summary>
-    private static WorkloadObject Trim(WorkloadObject item, ResourceKind<WorkloadObject> kind) => new()
-    {
-        Kind = kind.Kind,
-        Metadata = item.Metadata with { Labels = null, Annotations = null, Unknown = null },
-        Spec = item.Spec is { } spec ? spec with { Volumes = spec.Volumes?.Where(volume => volume.Image is not null).ToArray() } : null,
-        Status = kind.Kind == "Job" ? item.Status : null,
-    };
+    private sealed record KindList(ResourceKind<WorkloadObject> Kind, IReadOnlyList<WorkloadObject> Items, string? Refusal);
 }

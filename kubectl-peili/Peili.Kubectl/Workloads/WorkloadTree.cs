@@ -1,55 +1,111 @@
+using Peili.Kubernetes.Models;
+
 namespace Peili.Kubectl.Workloads;
 
-/// <summary>
-/// Groups objects under their top controller. The running pods count too, because admission webhooks add containers and rewrite images,
-/// which no template shows.
-/// </summary>
-internal static class WorkloadTree
+/// <summary>Groups objects under their top controller. An object that a custom controller manages stands for that controller.</summary>
+/// <param name="selected">The objects that the user selected.</param>
+/// <param name="all">These, and all objects that they may own.</param>
+internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IReadOnlyList<WorkloadObject> all)
 {
-    /// <summary>Returns the workloads, by namespace, kind and name.</summary>
-    /// <param name="selected">The objects that the user selected.</param>
-    /// <param name="owned">All pods, ReplicaSets and Jobs that these may own.</param>
-    public static IReadOnlyList<Workload> Build(IReadOnlyList<WorkloadObject> selected, IReadOnlyList<WorkloadObject> owned)
+    /// <summary>Ends the search if owners form a cycle.</summary>
+    private const int MaxDepth = 6;
+
+    private readonly ILookup<string, WorkloadObject> _children =
+        all.Where(item => item.Controller is not null).ToLookup(item => item.Controller!.Uid, StringComparer.Ordinal);
+
+    /// <summary>Returns the sources of pods, by namespace, kind and name of their workload.</summary>
+    public IReadOnlyList<PodSource> ListSources() =>
+    [
+        .. selected.SelectMany(item => item.IsCustom ? SourcesOfCustom(item) : SourcesOfBuiltIn(item))
+            .DistinctBy(source => (source.Namespace, source.Kind, source.Name, KeyOf(source.Origin)))
+            .OrderBy(source => source.Namespace, StringComparer.Ordinal)
+            .ThenBy(source => source.Kind, StringComparer.Ordinal)
+            .ThenBy(source => source.Name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Returns the custom objects without a template and without pods, of kinds that can be scaled or own pods elsewhere.</summary>
+    public IEnumerable<WorkloadObject> ListOpaque(IEnumerable<(string ApiVersion, string Kind)> scalable)
     {
-        var children = owned.Where(item => item.Controller is not null).ToLookup(item => item.Controller!.Uid, StringComparer.Ordinal);
-        return
-        [
-            .. selected.Where(IsRoot)
-                .GroupBy(item => (Namespace: item.Metadata.Namespace ?? "", Kind: item.Controller?.Kind ?? item.Kind ?? "",
-                    Name: item.Controller?.Name ?? item.Metadata.Name ?? ""))
-                .Select(group => new Workload(
-                    group.Key.Namespace, group.Key.Kind, group.Key.Name, PlacementOf(group.First()),
-                    [.. group.SelectMany(root => ImagesOf(root, children)).Distinct()]))
-                .OrderBy(workload => workload.Namespace, StringComparer.Ordinal)
-                .ThenBy(workload => workload.Kind, StringComparer.Ordinal)
-                .ThenBy(workload => workload.Name, StringComparer.Ordinal),
-        ];
+        var custom = all.Where(item => item.IsCustom).ToList();
+        var owners = custom.Where(OwnsPodSpecs).Select(item => (item.ApiVersion!, item.Kind!)).Concat(scalable).ToHashSet();
+        return selected.Where(item => item is { IsCustom: true, IsFinished: false, PodSpec: null }
+            && owners.Contains((item.ApiVersion!, item.Kind!)) && !OwnsPodSpecs(item));
+
+        bool OwnsPodSpecs(WorkloadObject item) => Descendants(item).Any(child => child.PodSpec is not null);
     }
 
-    /// <summary>
-    /// An object of a custom controller stands for that controller, unless it is an old revision. A static pod never starts elsewhere.
-    /// </summary>
-    private static bool IsRoot(WorkloadObject item) => item.Status?.IsFinished != true && item.Controller switch
+    /// <summary>The replicas of one owner count once.</summary>
+    private static string KeyOf(WorkloadObject origin) => origin.IsPod
+        ? $"{origin.PodSpec!.ToImagesKey()} {Placement.OfPod(origin.PodSpec).ToKey()}"
+        : $"{origin.Kind}/{origin.Metadata.Name}";
+
+    private static bool IsLive(WorkloadObject item) => item is { IsFinished: false, PodSpec: not null, Metadata.DeletionTimestamp: null };
+
+    private static OwnerReference ReferenceTo(WorkloadObject item) =>
+        new() { ApiVersion = item.ApiVersion!, Kind = item.Kind!, Name = item.Metadata.Name!, Uid = item.Metadata.Uid!, Controller = true };
+
+    private IEnumerable<PodSource> SourcesOfBuiltIn(WorkloadObject item)
     {
-        null => true,
-        { Kind: "Node", ApiVersion: "v1" } => false,
-        var owner => !WorkloadReader.IsListed(owner) && item is not { Kind: "ReplicaSet", Spec.Replicas: 0 },
-    };
+        // A static pod never starts elsewhere.
+        var owner = item.Controller;
+        var isManaged = owner is not null
+            && (owner is { Kind: "Node", ApiVersion: "v1" } || WorkloadKinds.IsBuiltIn(owner.ApiVersion, owner.Kind));
+        if (isManaged || !IsLive(item) || IsOldRevision(item))
+        {
+            return [];
+        }
 
-    /// <summary>A pod's node name is the scheduler's choice, not a rule.</summary>
-    private static Placement PlacementOf(WorkloadObject item) => new(
-        item.Kind == "Pod" ? null : item.PodSpec.NodeName, item.PodSpec.NodeSelector, item.PodSpec.Affinity, item.PodSpec.Tolerations);
+        var source = new PodSource(owner?.Kind ?? item.Kind!, owner?.Name ?? item.Metadata.Name!, item);
+        if (item.IsPod)
+        {
+            return [source];
+        }
 
-    private static IEnumerable<ImageUse> ImagesOf(WorkloadObject root, ILookup<string, WorkloadObject> children)
-    {
-        var pods = PodsOf(root).Concat(children[root.Metadata.Uid ?? ""].SelectMany(PodsOf)).ToList();
-
-        // The template of a ReplicaSet or Job is the one that made its pods. Other templates may be newer than their pods.
-        var rewritten = pods.Where(entry => entry.Owner.Kind is "ReplicaSet" or "Job")
-            .SelectMany(entry => entry.Owner.PodSpec.ListImages().Except(entry.Pod.PodSpec.ListImages()));
-        return root.PodSpec.ListImages().Except(rewritten).Concat(pods.SelectMany(entry => entry.Pod.PodSpec.ListImages()));
-
-        IEnumerable<(WorkloadObject Owner, WorkloadObject Pod)> PodsOf(WorkloadObject owner) => children[owner.Metadata.Uid ?? ""]
-            .Where(child => child is { Kind: "Pod", Metadata.DeletionTimestamp: null }).Select(pod => (owner, pod));
+        // During a rollout, pods of the earlier template are replaced too. Those of a DaemonSet are not.
+        var earlier = item is { HasOldPods: true, Kind: not "DaemonSet" } ? LivePodsOf(item) : [];
+        return earlier.Select(pod => source with { Origin = pod }).Prepend(WithTemplate(source));
     }
+
+    /// <summary>Its own template counts only if it has made no other. Its pods count too, because its controller may add containers.</summary>
+    private IEnumerable<PodSource> SourcesOfCustom(WorkloadObject item)
+    {
+        var source = new PodSource(item.Kind!, item.Metadata.Name!, item);
+        var descendants = Descendants(item).Where(child => child.PodSpec is not null).ToList();
+        var hasOwnTemplate = IsLive(item) && descendants.TrueForAll(child => child.IsPod);
+        var managed = _children[item.Metadata.Uid ?? ""].Where(child => !child.IsCustom).SelectMany(SourcesOfBuiltIn);
+        return hasOwnTemplate ? managed.Prepend(WithTemplate(source)) : managed;
+    }
+
+    /// <summary>A custom controller at zero replicas has only empty revisions, and would scale up the newest.</summary>
+    private bool IsOldRevision(WorkloadObject item)
+    {
+        if (item is not { Kind: "ReplicaSet" or "ReplicationController", IsScaledToZero: true, Controller: { } owner })
+        {
+            return false;
+        }
+
+        var revisions = _children[owner.Uid].Where(other => other.Kind == item.Kind).ToList();
+        var newest = revisions.MaxBy(other => (other.Revision, other.Metadata.CreationTimestamp));
+        return revisions.Exists(other => !other.IsScaledToZero) || (newest is not null && newest.Metadata.Uid != item.Metadata.Uid);
+    }
+
+    private PodSource WithTemplate(PodSource source)
+    {
+        // A ReplicaSet or Job keeps the template that made its pods. Other templates may be newer than their pods.
+        var root = source.Origin;
+        var images = root.PodSpec!.ToImagesKey();
+        var children = _children[root.Metadata.Uid ?? ""].ToList();
+        var current = children.FindAll(child => !child.IsPod && child.PodSpec?.ToImagesKey() == images);
+        var pods = current.SelectMany(child => _children[child.Metadata.Uid ?? ""]).Concat(root.HasOldPods ? [] : children);
+        return source with
+        {
+            NewestPod = pods.Where(pod => pod is { IsPod: true, PodSpec: not null }).MaxBy(pod => pod.Metadata.CreationTimestamp),
+            PodOwner = ReferenceTo(current.MaxBy(child => child.Metadata.CreationTimestamp) ?? root),
+        };
+    }
+
+    private IEnumerable<WorkloadObject> LivePodsOf(WorkloadObject item) => Descendants(item).Where(child => child.IsPod && IsLive(child));
+
+    private IEnumerable<WorkloadObject> Descendants(WorkloadObject item, int depth = MaxDepth) => depth == 0 ? []
+        : _children[item.Metadata.Uid ?? ""].SelectMany(child => Descendants(child, depth - 1).Prepend(child));
 }

@@ -2,6 +2,7 @@ using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
+using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
@@ -23,6 +24,7 @@ internal sealed class NodeStatus(
     AgentOptions options,
     Readiness readiness,
     NodeChecker checker,
+    NodeSandbox sandbox,
     ImageStoreWatcher watcher,
     ClusterOverlay overlay,
     ClusterKeysFile keys,
@@ -34,6 +36,7 @@ internal sealed class NodeStatus(
     KeptLayers layers,
     RegistryHealth health,
     TimeProvider time,
+    BootstrapLayers? bootstrap = null,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
 {
@@ -94,12 +97,14 @@ internal sealed class NodeStatus(
             Loaded = new Loaded(),
             Address = overlay.AdvertisedAddress?.ToString() ?? string.Empty,
             Zone = overlay.Zone,
+            SandboxImage = sandbox.Find()?.Pinned ?? string.Empty,
             LeadsColdStart = sessions.Load > 0,
             Check = checker.Report is { } report ? CheckOf(report) : null,
             Staging = stager.List.Report(),
         };
         images.Report(status);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);
+        status.BootstrapImages.AddRange(bootstrap?.States ?? []);
         if (credentials?.Current is { } current)
         {
             status.Loaded.Certificate = current.Fingerprint;

@@ -153,6 +153,7 @@ internal static class AgentHost
         services.AddSingleton<AgentPage>();
         services.AddSingleton<OutageRules>();
         services.AddSingleton<CopiesEndpoint>();
+        services.AddSingleton<NodeSandbox>();
         services.AddSingleton<OperationsEndpoint>();
         services.AddSingleton<KeptLayers>();
         services.AddSingleton<LayerKeeper>();
@@ -183,6 +184,8 @@ internal static class AgentHost
             services.AddSingleton<BootstrapSources>();
             services.AddSingleton<BootstrapCatalog>();
             services.AddSingleton<BootstrapEndpoint>();
+            services.AddSingleton<RegistryBlobs>();
+            services.AddSingleton<BootstrapLayers>();
         }
 
         services.AddSingleton<MissProbe>();
@@ -218,6 +221,11 @@ internal static class AgentHost
         services.AddLoop<NodeChecker>("node check", checker => checker.RunAsync);
         services.AddSingleton<ChangeTeller>();
         services.AddLoop<ChangeTeller>("status changes", teller => teller.RunAsync);
+        if (options.Bootstrap is not null)
+        {
+            services.AddLoop<BootstrapLayers>("bootstrap layers", layers => layers.RunAsync);
+        }
+
         if (options.HostsDirectory is not null)
         {
             services.AddSingleton<HostsKeeper>();

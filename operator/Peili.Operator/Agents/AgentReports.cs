@@ -16,6 +16,9 @@ internal sealed class AgentReports
     /// <summary>Raised when a node's outages of upstream registries have changed.</summary>
     public Action? OutagesChanged { get; set; }
 
+    /// <summary>Raised when a node's sandbox image or its copies of the images for new nodes have changed.</summary>
+    public Action? BootstrapChanged { get; set; }
+
     /// <summary>The members as one of the agents sees them, by node name.</summary>
     public IReadOnlyDictionary<string, Member> Members => _members;
 
@@ -39,6 +42,12 @@ internal sealed class AgentReports
         if (before is null || !before.Outages.SequenceEqual(report.Outages))
         {
             OutagesChanged?.Invoke();
+        }
+
+        if (before?.Reply?.SandboxImage != report.Reply?.SandboxImage
+            || !Equals(before?.Reply?.BootstrapImages, report.Reply?.BootstrapImages))
+        {
+            BootstrapChanged?.Invoke();
         }
     }
 

@@ -106,7 +106,7 @@ internal static class MirrorReasons
     public const string NeedsConfiguration = nameof(NeedsConfiguration);
 
     /// <summary><c>Degraded</c> is true: <c>spec.bootstrap</c> is set, but new nodes cannot start from their peers.</summary>
-    /// <remarks>Change the setting that the message names (<see href="operations.md#start-from-peers">setup</see>).</remarks>
+    /// <remarks>The message names a setting or an image, and the remedy (<see href="operations.md#start-from-peers">setup</see>).</remarks>
     public const string BootstrapUnavailable = nameof(BootstrapUnavailable);
 
     /// <summary><c>Conflicted</c> is false: no other RegistryMirror of the same priority owns a selected node.</summary>

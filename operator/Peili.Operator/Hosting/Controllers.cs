@@ -193,6 +193,7 @@ internal sealed partial class Controllers(
         workloads.Changed = LookAtImageSetsSoon;
         reports.Changed = _nodes.Add;
         reports.OutagesChanged = LookAtMirrorsSoon;
+        reports.BootstrapChanged = LookAtMirrorsSoon;
         refusals.Changed = LookAtMirrorsSoon;
         failures.Changed = LookAtMirrorsSoon;
     }

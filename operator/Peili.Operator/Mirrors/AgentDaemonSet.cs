@@ -15,6 +15,9 @@ internal static class AgentDaemonSet
     /// <summary>The liveness probe's own grace period.</summary>
     public const string ProbeGrace = "terminationGracePeriodSeconds";
 
+    /// <summary>The agent's container in daemonset.yaml.</summary>
+    public const string ContainerName = "agent";
+
     /// <summary>A Kubernetes name has 63 characters where it becomes a label.</summary>
     private const int LongestName = 63;
 
@@ -32,11 +35,20 @@ internal static class AgentDaemonSet
     /// <param name="image">The agents' image.</param>
     /// <param name="inNamespace">The operator's namespace.</param>
     /// <param name="configuration">What tells one configuration of mirrors from another; null for none.</param>
-    public static JsonObject Render(RegistryMirror mirror, Flavor flavor, Flavor unknown, string image, string inNamespace, string? configuration)
+    /// <param name="bootstrap">The images for new nodes, as far as they were found.</param>
+    public static JsonObject Render(
+        RegistryMirror mirror, Flavor flavor, Flavor unknown, string image, string inNamespace, string? configuration,
+        BootstrapStatus? bootstrap = null)
     {
         var spec = mirror.Spec;
         var name = mirror.Metadata.Name!;
         var paths = AgentPaths.Of(spec.Containerd, flavor, unknown);
+        if (spec.Mode == MirrorMode.Inspect)
+        {
+            // containerd creates every folder that a pod mounts, and most nodes lack this one.
+            paths = paths with { MoreHosts = null };
+        }
+
         (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, flavor.Name)];
         var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, flavor.Name), labels);
         rendered["metadata"]!["annotations"] =
@@ -54,12 +66,38 @@ internal static class AgentDaemonSet
         AgentPod.Fill(template.AsObject(), spec.Agent);
         template["spec"]!["nodeSelector"] = new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = flavor.Name };
         FillPod(template["spec"]!.AsObject(), spec, flavor, paths, image, inNamespace, configuration is null ? null : MirrorConfiguration.NameOf(name));
+        if (spec.Bootstrap.Address.Length > 0)
+        {
+            template["metadata"]!["annotations"]![BootstrapDiscovery.RequestedImage] = image;
+            ServeNewNodes(template["spec"]!["containers"]![0]!, spec, image, bootstrap);
+        }
+
         return rendered;
     }
 
     /// <summary>Takes out what servers before 1.21 refuse: there the pod's grace period counts for a hung agent, too.</summary>
     public static void LeaveOutProbeGrace(JsonObject rendered) =>
         rendered["spec"]!["template"]!["spec"]!["containers"]![0]!["livenessProbe"]!.AsObject().Remove(ProbeGrace);
+
+    /// <summary>A new node cannot resolve a tag without the registry, so the pod gets the digest too.</summary>
+    private static void ServeNewNodes(JsonNode container, RegistryMirrorSpec spec, string image, BootstrapStatus? found)
+    {
+        var resolved = BootstrapImages.Resolve(spec, image, found);
+        if (BootstrapImages.Of(resolved.Spec, resolved.AgentImage) is not [var agent, ..] images)
+        {
+            return;
+        }
+
+        container["image"] = image.Contains('@') ? image : $"{image}@{agent.Digest}";
+        foreach (var argument in AgentArguments.Of(spec.Bootstrap, images))
+        {
+            container["args"]!.AsArray().Add((JsonNode)argument);
+        }
+
+        var port = spec.Bootstrap.Port;
+        container["ports"]!.AsArray().Add(
+            (JsonNode)new JsonObject { ["name"] = "bootstrap", ["containerPort"] = port, ["hostPort"] = port, ["protocol"] = "TCP" });
+    }
 
     private static void FillPod(JsonObject pod, RegistryMirrorSpec spec, Flavor flavor, AgentPaths paths, string image, string inNamespace, string? configuration)
     {
@@ -68,19 +106,11 @@ internal static class AgentDaemonSet
         var volumes = pod["volumes"]!.AsArray();
         var mounts = container["volumeMounts"]!.AsArray();
         container["image"] = image;
-        var bootstrapImages = BootstrapImages.Of(spec, image);
-        var arguments = AgentArguments.Of(spec, flavor, paths, inNamespace, configuration is not null)
-            .Concat(AgentArguments.Of(spec.Bootstrap, bootstrapImages));
+        var arguments = AgentArguments.Of(spec, flavor, paths, inNamespace, configuration is not null);
         container["args"] = new JsonArray([.. arguments.Select(argument => JsonValue.Create(argument))]);
         container["ports"] = new JsonArray(
             new JsonObject { ["name"] = "peer", ["containerPort"] = spec.Ports.Peer, ["hostPort"] = spec.Ports.Peer, ["protocol"] = "TCP" },
             new JsonObject { ["name"] = "overlay", ["containerPort"] = spec.Ports.Peer, ["hostPort"] = spec.Ports.Peer, ["protocol"] = "UDP" });
-        if (bootstrapImages.Count > 0)
-        {
-            var port = spec.Bootstrap.Port;
-            container["ports"]!.AsArray().Add(
-                (JsonNode)new JsonObject { ["name"] = "bootstrap", ["containerPort"] = port, ["hostPort"] = port, ["protocol"] = "TCP" });
-        }
 
         foreach (var probe in new[] { "startupProbe", "livenessProbe", "readinessProbe" })
         {

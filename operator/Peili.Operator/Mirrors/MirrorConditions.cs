@@ -172,7 +172,7 @@ internal static class MirrorConditions
         var needing = seen.Nodes.Where(node => node.Status?.Verdict == Verdict.NeedsConfiguration).Select(node => node.Node.Name).ToArray();
         return needing.Length > 0
             ? Make(Degraded, "True", nameof(Verdict.NeedsConfiguration), $"containerd needs configuration on {Names.Of(needing)}. See status.flavors for the remedy.")
-            : BootstrapImages.FindObstacle(seen.Mirror.Spec, seen.AgentImage) is { } obstacle
+            : BootstrapImages.FindProblem(seen.Mirror.Spec, seen.AgentImage, seen.Bootstrap) is { } obstacle
                 ? Make(Degraded, "True", "BootstrapUnavailable", $"New nodes cannot start from their peers. {obstacle}")
             : Make(Degraded, "False", "AsExpected", "No problems.");
     }

@@ -67,6 +67,14 @@ internal sealed partial class MirrorController(
         var has = all.Where(node => node.Assignment.Mirror == name).Select(node => (node.Node, node.Assignment.Flavor, StatusOf(node.Node, name))).ToArray();
         var leaving = all.Where(node => node.Node.Mirror == name && !NodeLabels.Match(node.Node, node.Assignment)).Select(node => node.Node.Name).ToArray();
         var image = mirror.Spec.Agent.Image.Length > 0 ? mirror.Spec.Agent.Image : options.AgentImage;
+        var pods = cache.Pods.Items.Values
+            .Where(pod => pod.IsAgent && pod.Metadata.Labels!.GetValueOrDefault(Node.MirrorLabel) == name).ToArray();
+        var replies =
+            from node in has
+            let report = reports.Of(node.Node.Name)
+            where report is { IsReachable: true }
+            select (node.Node, report.Reply!);
+        var bootstrap = BootstrapDiscovery.Of(mirror, image, pods, [.. replies]);
         var missing = new HashSet<string>(StringComparer.Ordinal);
         var kept = new Dictionary<NamespacedName, DaemonSet>();
         var wanted = 0;
@@ -92,7 +100,7 @@ internal sealed partial class MirrorController(
         {
             // A refusal is told before it is tried again, and keeps nothing else waiting.
             refused = await TryAsync(
-                name, async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, missing, kept, cancellationToken));
+                name, async () => wanted = await KeepDaemonSetsAsync(mirror, has, image, bootstrap, missing, kept, cancellationToken));
             refused = await TryAsync(name, async () => remedy = await remediation.AdvanceAsync(mirror, has, image, cancellationToken))
                 ?? refused;
         }
@@ -108,13 +116,14 @@ internal sealed partial class MirrorController(
             [.. all.Where(node => node.Assignment.Losers.Contains(name)).Select(node => (node.Node.Name, node.Assignment.Mirror!))],
             sets,
             MirrorState.MayChange(mirror) ? wanted : sets.Length,
-            [.. cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == name && pod.Metadata.Labels.ContainsKey(Node.FlavorLabel))],
+            pods,
             leaving,
             remedy,
             options.Namespace,
             cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "")
         {
             AgentImage = image,
+            Bootstrap = bootstrap,
             Refused = [.. refusals.Of(name), .. refusedPods],
             Failures = failures.Of(name),
             IsStuck = refused is not (null or ApiException { IsRefused: true }),
@@ -157,6 +166,7 @@ internal sealed partial class MirrorController(
     /// <param name="mirror">The RegistryMirror.</param>
     /// <param name="nodes">Its nodes.</param>
     /// <param name="image">The agents' image.</param>
+    /// <param name="bootstrap">The images for new nodes.</param>
     /// <param name="missing">Takes up what the spec refers to and is not there.</param>
     /// <param name="kept">Takes up the DaemonSets as they stand then.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -165,6 +175,7 @@ internal sealed partial class MirrorController(
         RegistryMirror mirror,
         IReadOnlyList<(Node Node, Flavor Flavor, NodeMirrorStatusStatus? Status)> nodes,
         string image,
+        BootstrapStatus? bootstrap,
         HashSet<string> missing,
         Dictionary<NamespacedName, DaemonSet> kept,
         CancellationToken cancellationToken)
@@ -188,7 +199,8 @@ internal sealed partial class MirrorController(
             var hash = configuration is null ? null : AppliedObjects.HashOf(configuration["data"]!.AsObject());
             refused = await TryAsync(name, async () =>
             {
-                var set = await KeepDaemonSetAsync(AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash), cancellationToken);
+                var rendered = AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash, bootstrap);
+                var set = await KeepDaemonSetAsync(rendered, cancellationToken);
                 kept[set.Key] = set;
             }) ?? refused;
         }

@@ -34,6 +34,9 @@ internal sealed record MirrorObservation(
     /// <summary>The image that the agents are to run.</summary>
     public string AgentImage { get; init; } = "";
 
+    /// <summary>The images for new nodes; null if it serves none.</summary>
+    public BootstrapStatus? Bootstrap { get; init; }
+
     /// <summary>Writes and pods that the API server refuses; what concerns all nodes comes first.</summary>
     public IReadOnlyList<Refusal> Refused { get; init; } = [];
 

@@ -14,6 +14,7 @@ internal static class MirrorStatusReport
         {
             ObservedGeneration = seen.Mirror.Metadata.Generation,
             AgentImage = seen.AgentImage,
+            Bootstrap = seen.Bootstrap,
             Conditions = MirrorConditions.Of(seen, now),
             Nodes = new NodeCounts
             {

@@ -5,6 +5,9 @@ internal sealed record ContainerStatus
 {
     public string Name { get; init; } = "";
 
+    /// <summary>The image with its digest, once the container was created.</summary>
+    public string? ImageID { get; init; }
+
     public bool Ready { get; init; }
 
     public ContainerState? State { get; init; }

@@ -69,6 +69,10 @@ public sealed class BootstrapScriptTests
     [InlineData(2, "[plugins.\"io.containerd.grpc.v1.cri\"] # mine\r\n  sandbox_image=\"pause:3.6\"\r\n  sandbox_mode = \"x\"\r\n")]
     [InlineData(3, "[plugins]\n [plugins.'io.containerd.cri.v1.images'.pinned_images]\n  sandbox = 'pause:3'\n")]
     [InlineData(4, "[plugins.'io.containerd.cri.v1.images'.registry]\n  config_path = ''\n")]
+    [InlineData(3, "[plugins.'io.containerd.cri.v1.images']\n  pinned_images = { sandbox = 'pause:3', other = 'a}b' } # mine\n")]
+    [InlineData(3, "[plugins.'io.containerd.cri.v1.images']\n  pinned_images = { }\n  registry = {headers = {a = ['b']}}\n")]
+    [InlineData(3, "[plugins]\n  'io.containerd.cri.v1.images' = { snapshotter = 'overlayfs' }\n")]
+    [InlineData(3, "[plugins.'io.containerd.cri.v1.images']\n  pinned_images.other = 'a'\n  text = '''\n[registry]\n'''\n")]
     public async Task The_sandbox_image_and_config_path_are_set_in_their_tables_only(int version, string tables)
     {
         using var node = new MachineImage();
@@ -157,6 +161,10 @@ public sealed class BootstrapScriptTests
     [Theory]
     [InlineData("kubeadm", Config, "disabled_plugins = [\"cri\"]\n", "must have version 2 or newer")]
     [InlineData("kubeadm", Config, "version = 2\n[plugins.\"io.containerd.grpc.v1.cri\".registry.mirrors.\"a\"]\n", "move them to")]
+    [InlineData("kubeadm", Config, "version = 2\n[plugins.'io.containerd.grpc.v1.cri']\nregistry = {mirrors = {a = {}}}", "move them to")]
+    [InlineData("kubeadm", Config, "version = 3\n[plugins.'io.containerd.cri.v1.images']\npinned_images = []\n", "is not a table")]
+    [InlineData("kubeadm", Config, "version = 3\nroot\n", "line 2 is not valid TOML")]
+    [InlineData("kubeadm", Hosts + "/registry.k8s.io/hosts.toml", "host = {}\n", "in braces")]
     [InlineData("kubeadm", Hosts + "/_default/hosts.toml", "host = {}\n", "in braces")]
     [InlineData("kubeadm", "/etc/docker/certs.d/_default/hosts.toml", "[host]\n", "move that folder")]
     [InlineData("k3s", "/etc/rancher/k3s/registries.yaml", "mirrors:\n  \"*\":\n", "has an entry")]

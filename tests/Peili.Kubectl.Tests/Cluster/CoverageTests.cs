@@ -18,6 +18,10 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
         metadata: {name: shop}
         ---
         apiVersion: v1
+        kind: ServiceAccount
+        metadata: {name: default, namespace: shop}
+        ---
+        apiVersion: v1
         kind: Node
         metadata: {name: node-a, labels: {peili.dev/mirror: default, peili.dev/flavor: kubeadm, topology.kubernetes.io/zone: eu-1}}
         ---
@@ -86,6 +90,7 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
         agent.Questions.ShouldContain(question => question.Contains("without-zone=eu-2&ref=", StringComparison.Ordinal));
         JsonNode.Parse(web.Output)!["workloads"]!.AsArray().Select(workload => $"{workload!["kind"]} {workload["verdict"]}")
             .ShouldBe(["Sandbox Safe", "Deployment OneCopy"]);
+        all.Output.ShouldContain("spec.bootstrap.address");
         strict.Output.ShouldNotContain("web:1");
         (all.ExitCode, web.ExitCode, strict.ExitCode).ShouldBe((1, 0, 1));
     }
@@ -135,8 +140,117 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
             "the role applies");
 
         result!.Output.ShouldContain("replicationcontrollers is forbidden");
-        result.Output.ShouldContain("1 of 1 workloads could start");
+        result.Output.ShouldMatch(@"deployment/web +web:1 .* Unknown");
+        result.Output.ShouldContain("cannot create resource");
+        result.Output.ShouldContain("You may not list admission webhooks");
         result.ExitCode.ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task Without_the_right_to_a_dry_run_the_newest_pod_counts()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+        await KubectlAsync(
+            """
+            apiVersion: v1
+            kind: List
+            items:
+            - {apiVersion: v1, kind: Namespace, metadata: {name: cached}}
+            - {apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: cached}}
+            - apiVersion: rbac.authorization.k8s.io/v1
+              kind: ClusterRole
+              metadata: {name: lister}
+              rules: [{apiGroups: ["*"], resources: ["*"], verbs: [list]}]
+            - apiVersion: apps/v1
+              kind: StatefulSet
+              metadata: {name: db, namespace: cached}
+              spec:
+                serviceName: db
+                selector: {matchLabels: {app: db}}
+                volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}}}]
+                template:
+                  metadata: {labels: {app: db}}
+                  spec: {containers: [{name: db, image: "absent:1", volumeMounts: [{name: data, mountPath: /data}]}]}
+            """,
+            "apply", "--validate=false", "-f", "-");
+        var uid = await KubectlAsync("", "get", "statefulset", "db", "-n", "cached", "-o", "jsonpath={.metadata.uid}");
+        await KubectlAsync(
+            $$"""
+            apiVersion: v1
+            kind: Pod
+            metadata:
+              name: db-0
+              namespace: cached
+              ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: {{uid}}, controller: true}]
+            spec: {containers: [{name: db, image: "web:1"}]}
+            """,
+            "apply", "--validate=false", "-f", "-");
+        var user = await _scene.KubeConfigOfAsync("reader", "lister");
+
+        var administrator = await RunAsync(agent, "-n", "cached");
+        CommandResult? reader = null;
+        await Eventually.IsTrueAsync(
+            async () => (reader = await Plugin.RunAsync(user, agent.Folder, "peili", "coverage", "-n", "cached")).Output.Length > 0,
+            "the role applies");
+
+        administrator.Output.ShouldMatch(@"statefulset/db +absent:1 .* Incomplete");
+        reader!.Output.ShouldMatch(@"statefulset/db +web:1 .* Safe");
+        reader.Output.ShouldContain("No dry run was possible");
+        (await KubectlAsync("", "get", "pods", "-n", "cached", "-o", "name")).Trim().ShouldBe("pod/db-0");
+    }
+
+    [Fact]
+    public async Task Webhooks_that_may_ask_a_registry_are_warned_of_and_a_refused_pod_is_unknown()
+    {
+        // Their service does not exist, so the API server refuses the pods that they select.
+        static string Webhook(string name, string policy) =>
+            $$"""
+            - name: {{name}}
+              failurePolicy: {{policy}}
+              sideEffects: None
+              admissionReviewVersions: [v1]
+              objectSelector: {matchLabels: {app: web} }
+              clientConfig: {service: {namespace: shop, name: absent} }
+              rules: [{operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods]}]
+            """;
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+        var configuration = $$"""
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingWebhookConfiguration
+            metadata: {name: checks}
+            webhooks:
+            {{Webhook("policy.sigstore.dev", "Fail")}}
+            {{Webhook("open.cosign.test", "Ignore")}}
+            {{Webhook("labels.corp.test", "Fail")}}
+            """;
+        JsonNode? report = null;
+        await KubectlAsync(configuration, "apply", "--validate=false", "-f", "-");
+        try
+        {
+            await Eventually.IsTrueAsync(async () => await ReadVerdictAsync() == "Unknown", "the webhooks apply");
+            ((string)report!["warnings"]!.AsArray()[^1]!).ShouldEndWith(": policy.sigstore.dev.");
+            report["notes"]!.ToJsonString().ShouldContain("labels.corp.test");
+        }
+        finally
+        {
+            await KubectlAsync(configuration, "delete", "-f", "-");
+            await Eventually.IsTrueAsync(async () => await ReadVerdictAsync() == "OneCopy", "the webhooks are gone");
+        }
+
+        async Task<string?> ReadVerdictAsync()
+        {
+            report = JsonNode.Parse((await RunAsync(agent, "-n", "shop", "-l", "tier=web", "--skip-sandbox", "-o", "json")).Output);
+            return (string?)report!["workloads"]![0]!["verdict"];
+        }
+    }
+
+    [Fact]
+    public async Task Status_warns_of_agents_that_always_pull_their_image()
+    {
+        // That is the default for the scene's image, which has no tag.
+        var result = await Plugin.RunAsync(_scene.KubeConfig, null, "peili", "status", "-o", "json");
+
+        result.Output.ShouldContain("pull policy Always");
     }
 
     [Theory]
@@ -155,7 +269,7 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
     private Task<CommandResult> RunAsync(AgentStandIn agent, params string[] arguments) =>
         Plugin.RunAsync(_scene.KubeConfig, agent.Folder, ["peili", "coverage", .. arguments]);
 
-    private async Task KubectlAsync(string input, params string[] arguments) =>
+    private async Task<string> KubectlAsync(string input, params string[] arguments) =>
         (await Command.RunAsync(
             KubernetesCluster.OldKubectl, [$"--kubeconfig={_scene.KubeConfig}", .. arguments], input, CancellationToken.None))
         .OutputOrThrow("kubectl");

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Peili.Crds;
+using Peili.Kubectl.Api;
 using Peili.Kubectl.Commands;
 using Peili.Kubectl.Coverage;
 using Peili.Kubectl.Workloads;
@@ -15,6 +16,9 @@ public sealed class CoveragePlanTests
     private const string Required =
         """{"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms":""";
 
+    private static readonly Workload s_web =
+        new("shop", "Deployment", "web", new Placement(null, null, null, null), [new ImageUse("web", "web:1")]);
+
     private static readonly Node[] s_nodes =
     [
         NodeOf("plain", "amd64", "default", new Taint { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" }),
@@ -29,7 +33,6 @@ public sealed class CoveragePlanTests
     [InlineData("""{"tolerations": [{"key": "pool", "value": "arm"}]}""", "linux/amd64 Safe, linux/arm64 Incomplete")]
     [InlineData("""{"tolerations": [{"key": "pool", "value": "arm", "effect": "NoExecute"}]}""", "linux/amd64 Safe")]
     [InlineData("""{"tolerations": [{"key": "pool", "value": "outside"}]}""", "linux/amd64 NotMirrored")]
-    [InlineData("""{"tolerations": [{"key": "pool", "value": "inspected"}]}""", "linux/amd64 NotMirrored")]
     [InlineData("""{"tolerations": [{"key": "pool", "value": "broken"}]}""", "linux/amd64 NotMirrored")]
     [InlineData("""{"tolerations": [{"operator": "Exists"}], "nodeSelector": {"kubernetes.io/arch": "arm64"}}""", "linux/arm64 Incomplete")]
     [InlineData("""{"nodeName": "arm"}""", "linux/arm64 Incomplete")]
@@ -61,22 +64,77 @@ public sealed class CoveragePlanTests
         (CoverageCommand.StatusOf(deployment, isStrict: false), CoverageCommand.StatusOf(daemonSet, isStrict: false)).ShouldBe((1, 0));
     }
 
-    private static CoverageReport Evaluate(Placement placement, string kind, Node[] nodes)
+    [Theory]
+    [InlineData("crashing", null, "NotMirrored")]
+    [InlineData("starting", null, "Unknown")]
+    [InlineData("without-agent", null, "Unknown")]
+    [InlineData("crashing", "node.kubernetes.io/unschedulable", "Safe")]
+    [InlineData("starting", Node.StartupTaint, "Safe")]
+    [InlineData("crashing", "node.kubernetes.io/unreachable", "Safe")]
+    public void A_node_without_a_working_agent_counts_while_it_takes_pods(string name, string? taint, string expected)
+    {
+        var effect = taint is null ? "PreferNoSchedule" : "NoSchedule";
+        var node = NodeOf(name, "amd64", "default", new Taint { Key = taint ?? "soft", Effect = effect });
+
+        Evaluate(s_web, [s_nodes[0], node]).Workloads.ShouldHaveSingleItem().Verdict.ToString().ShouldBe(expected);
+    }
+
+    [Fact]
+    public void In_the_mode_Inspect_the_verdicts_are_those_of_mirroring_and_the_exit_status_is_not()
+    {
+        var report = Evaluate(s_web with { Placement = Placement.Anywhere }, [s_nodes[3]]);
+
+        report.Workloads.ShouldHaveSingleItem().Verdict.ShouldBe(CoverageVerdict.Safe);
+        report.Warnings.ShouldHaveSingleItem().ShouldContain("mode Inspect");
+        CoverageCommand.StatusOf(report, isStrict: false).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData("Everybody", false, false, "Safe")]
+    [InlineData("None", true, true, "RefusedByPolicy")]
+    [InlineData("Credentials", false, true, "RefusedByPolicy")]
+    [InlineData("Credentials", true, false, "Unknown")]
+    [InlineData("Credentials", true, true, "Safe")]
+    public void The_grant_is_shown_and_counts(string grant, bool hasPullSecrets, bool hasPod, string expected)
+    {
+        var report = Evaluate(s_web with { HasPullSecrets = hasPullSecrets, HasPod = hasPod }, s_nodes, Enum.Parse<ImageGrant>(grant));
+
+        var image = report.Workloads.ShouldHaveSingleItem().Images.ShouldHaveSingleItem();
+        $"{image.Grant} {image.Verdict}".ShouldBe($"{grant} {expected}");
+    }
+
+    private static CoverageReport Evaluate(Placement placement, string kind, Node[] nodes) =>
+        Evaluate(s_web with { Kind = kind, Placement = placement }, nodes);
+
+    private static CoverageReport Evaluate(Workload workload, Node[] nodes, ImageGrant? grant = null)
     {
         RegistryMirror[] mirrors =
         [
             new() { Metadata = new ObjectMeta { Name = "default" } },
             new() { Metadata = new ObjectMeta { Name = "inspect" }, Spec = new RegistryMirrorSpec { Mode = MirrorMode.Inspect } },
         ];
-        var plan = new CoveragePlan(
-            [new Workload("shop", kind, "web", placement, [new ImageUse("web", "web:1", IsNeverPulled: false)])],
-            new NodeGroups(nodes, mirrors, [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning)]),
-            hasSandbox: false);
-        return plan.Evaluate(plan.ListQuestions().ToDictionary(pool => pool.Key, pool => new PoolAnswer(
-            pool.Value.SelectMany(images => images.Value, (images, image) => (Architecture: images.Key, Image: image)).ToDictionary(
-                key => key,
-                key => ImageCopies.Of(key.Image, key.Architecture == "amd64" ? PullObstacle.None : PullObstacle.PlatformNotHeld)),
-            SandboxImage: null)));
+        NodeMirrorStatus[] statuses = [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning)];
+        var agents = nodes.Where(node => node.Name != "without-agent").Select(AgentOf);
+        var plan = new CoveragePlan([workload], new NodeGroups(nodes, mirrors, statuses, agents), hasSandbox: false);
+        return plan.Evaluate(plan.ListQuestions().Distinct().GroupBy(entry => entry.Pool, entry => entry.Question)
+            .ToDictionary(pool => pool.Key, pool => new PoolAnswer(pool.ToDictionary(question => question, Answer), SandboxImage: null)));
+
+        ImageCopies Answer(ImageQuestion question)
+        {
+            var obstacle = question.Architecture == "amd64" ? PullObstacle.None : PullObstacle.PlatformNotHeld;
+            return ImageCopies.Of(question.Image, obstacle) with { Digest = "sha256:1", Grant = grant };
+        }
+    }
+
+    private static Pod AgentOf(Node node)
+    {
+        var status = node.Name switch
+        {
+            "crashing" => """{"containerStatuses": [{"name": "agent", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}""",
+            "starting" => """{"phase": "Pending"}""",
+            _ => """{"conditions": [{"type": "Ready", "status": "True"}]}""",
+        };
+        return JsonSerializer.Deserialize($$"""{"spec": {"nodeName": "{{node.Name}}"}, "status": {{status}} }""", PluginJson.Default.Pod)!;
     }
 
     private static NodeMirrorStatus StatusOf(string node, FindingSeverity severity) => new()

@@ -182,6 +182,14 @@ public sealed class KubernetesCluster : IAsyncDisposable
     /// <summary>Starts the API server again, with what etcd has, and waits until it is ready.</summary>
     public Task StartApiServerAsync(CancellationToken cancellationToken = default) => _controlPlane.StartApiServerAsync(cancellationToken);
 
+    /// <summary>Restarts the API server with one more admission plugin.</summary>
+    public async Task EnableAdmissionPluginAsync(string name, CancellationToken cancellationToken = default)
+    {
+        _controlPlane.AdmissionPlugins.Add(name);
+        await StopApiServerAsync();
+        await StartApiServerAsync(cancellationToken);
+    }
+
     /// <summary>Resident memory of every program of the cluster's own, in bytes, by machine and program.</summary>
     public IReadOnlyDictionary<string, long> ReadMemory() =>
         _controlPlane.ReadUsage().Select(process => (process.Name, process.Usage))

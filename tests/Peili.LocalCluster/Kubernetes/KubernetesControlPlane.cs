@@ -41,6 +41,9 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
 
     internal ControlPlaneFiles Files { get; }
 
+    /// <summary>The admission plugins of the next start of the API server, besides the default ones.</summary>
+    internal List<string> AdmissionPlugins { get; } = ["NodeRestriction"];
+
     /// <summary>The API server as machines of the cluster reach it.</summary>
     internal Uri Server { get; }
 
@@ -91,7 +94,7 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
             "kube-apiserver",
             [
                 .. ControlPlaneFlags.ApiServer(Files, Etcd, Machine.Address, Port),
-                "--enable-admission-plugins=NodeRestriction",
+                $"--enable-admission-plugins={string.Join(',', AdmissionPlugins)}",
                 $"--feature-gates={string.Join(',', ClusterPrograms.Release.EarlyFeatures.Select(feature => $"{feature}=true"))}",
                 $"--kubelet-client-certificate={administrator}.crt",
                 $"--kubelet-client-key={administrator}.key",

@@ -16,7 +16,8 @@ public sealed class NewNodeTests
     [Fact]
     public async Task A_new_node_starts_from_its_peers_or_else_from_the_registry()
     {
-        await using var cluster = await RealCluster.StartAsync(nodes: 1);
+        var discarding = new KubernetesNodeOptions { Settings = new ContainerdSettings { DiscardUnpackedLayers = true } };
+        await using var cluster = await RealCluster.StartAsync(discarding, nodes: 1);
         var (first, upstream) = (cluster.Nodes[0], cluster.Machines.Upstream);
         var setup = await BootstrapSetup.PublishAsync(cluster.Kubernetes, Cancellation);
         var recipe = new ImageRecipe
@@ -27,22 +28,32 @@ public sealed class NewNodeTests
             Command = ["/bin/busybox", "sleep", "infinity"],
         };
         var app = await cluster.Machines.PublishAsync(recipe, "team/app", "v1", Cancellation);
-        await cluster.PullAsync(0, app.ByTag);
+
+        var agentByTag = $"{setup.AgentImage.Split('@')[0]}:1";
+        await DiscardLayersAsync(cluster, agentByTag);
         await cluster.InstallAsync();
         await cluster.KubectlAsync("scale", "-n", "peili-system", "deployment/peili-operator", "--replicas=1");
         var refused = await BootstrapSetup.PrintUserDataAsync(cluster.Kubernetes, Cancellation);
         (refused.ExitCode, refused.Output).ShouldBe((1, ""));
         refused.Error.ShouldContain("spec.bootstrap.address");
 
-        // No agent runs on the control plane.
-        var fromRegistry = await ConfigureAsync(cluster, setup, cluster.Kubernetes.ControlPlaneMachine.Address);
-        var fromPeers = await ConfigureAsync(cluster, setup, first.Machine.Address);
-        await ShouldServeNothingElseAsync(cluster, setup, app);
+        var withoutDigests = new JsonObject
+        {
+            ["agent"] = new JsonObject { ["image"] = agentByTag },
+            ["bootstrap"] = new JsonObject { ["address"] = $"{first.Machine.Address}" },
+        };
+        var fromPeers = await ConfigureAsync(cluster, withoutDigests);
+        await cluster.PullAsync(0, app.ByTag);
+        var coverage = await cluster.PluginAsync("coverage", "-n", "peili-system", "-o", "json");
+        ((string?)JsonNode.Parse(coverage.Output)!["newNodes"]![0]!["verdict"]).ShouldBe("OneCopy", coverage.Output);
 
         await upstream.StopAsync();
         await JoinAsync(cluster, app, new KubernetesNodeOptions { UserData = fromPeers }, "upstream is off");
 
+        // No agent runs on the control plane.
         await upstream.StartAsync(Cancellation);
+        var fromRegistry = await ConfigureAsync(cluster, setup.SpecFor($"{cluster.Kubernetes.ControlPlaneMachine.Address}"));
+        await ShouldServeNothingElseAsync(cluster, setup, app);
         var options = new KubernetesNodeOptions { UserData = fromRegistry, Containerd = ContainerdRelease.V1_6 };
         var last = await JoinAsync(cluster, app, options, "no peer is reachable");
         var targets = (await upstream.ReadRequestsAsync(Cancellation)).Where(request => request.Client.Equals(last.Machine.Address))
@@ -51,10 +62,32 @@ public sealed class NewNodeTests
         targets.ShouldContain(target => target.StartsWith("/v2/peili/agent/blobs/", StringComparison.Ordinal));
     }
 
-    /// <summary>Sets the address, and returns the user data.</summary>
-    private static async Task<string> ConfigureAsync(RealCluster cluster, BootstrapSetup setup, IPAddress address)
+    /// <summary>As on EKS: the node pulls the agent's image, and containerd discards its layers before any agent runs.</summary>
+    private static async Task DiscardLayersAsync(RealCluster cluster, string agent)
     {
-        await cluster.ApplyMirrorAsync("default", setup.SpecFor($"{address}"));
+        var names = await CtrAsync("images", "list", "--quiet");
+        var imported = names.First(name => name.Contains("/peili-agent:", StringComparison.Ordinal));
+        await cluster.Nodes[0].Containerd.RemoveImageAsync(imported, Cancellation);
+        await cluster.PullAsync(0, agent);
+        await RealCluster.IsTrueAsync(
+            async () => (await CtrAsync("images", "check", $"name=={agent}"))
+                .Any(line => line.Contains("incomplete", StringComparison.Ordinal)),
+            "containerd discards the layers");
+
+        async Task<string[]> CtrAsync(params string[] arguments) =>
+            (await cluster.Nodes[0].Containerd.RunCtrAsync(arguments, Cancellation)).OutputOrThrow("ctr").Split('\n');
+    }
+
+    /// <summary>Applies the spec, waits until agents serve its images, and returns the user data.</summary>
+    private static async Task<string> ConfigureAsync(RealCluster cluster, JsonObject spec)
+    {
+        await cluster.ApplyMirrorAsync("default", spec);
+        await RealCluster.IsTrueAsync(
+            async () => JsonNode.Parse(await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "json")) is { } mirror
+                && (long?)mirror["status"]?["observedGeneration"] == (long)mirror["metadata"]!["generation"]!
+                && (bool?)mirror["status"]!["bootstrap"]?["complete"] == true,
+            "an agent has all layers of both images");
+        await cluster.KubectlAsync("rollout", "status", "-n", "peili-system", "daemonset", "--timeout=300s");
         await cluster.WaitUntilReadyAsync();
         return (await BootstrapSetup.PrintUserDataAsync(cluster.Kubernetes, Cancellation)).OutputOrThrow("kubectl peili bootstrap");
     }

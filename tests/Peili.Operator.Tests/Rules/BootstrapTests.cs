@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
+using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Flavors;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Mirrors;
+using Peili.Operator.Resources;
 
 namespace Peili.Operator.Tests.Rules;
 
@@ -56,20 +58,87 @@ public sealed class BootstrapTests
         Container(spec, image).ToJsonString().ShouldNotContain("bootstrap");
     }
 
+    [Theory]
+    [InlineData("registry.test/agent:1", "registry.test/agent", "registry.test/agent")]
+    [InlineData("cache.test/agent:1", "cache.test/agent", "cache.test/agent")]
+    [InlineData("team/agent:1", "docker.io/team/agent", "docker.io/team/agent")]
+    [InlineData("registry.test/agent:1", "docker.io/library/import-2026-01-01", null)]
+    public void The_agents_digest_is_that_of_a_pod_under_its_admitted_name(string admitted, string pulled, string? served)
+    {
+        const string Requested = "registry.test/agent:1";
+        var pod = new Pod
+        {
+            Metadata = new ObjectMeta { Annotations = new Dictionary<string, string> { [BootstrapDiscovery.RequestedImage] = Requested } },
+            Spec = new PodSpec { Containers = [new Container { Name = "agent", Image = admitted }] },
+            Status = new PodStatus { ContainerStatuses = [new ContainerStatus { Name = "agent", ImageID = $"{pulled}@{s_digest}" }] },
+        };
+
+        var found = BootstrapDiscovery.Of(MirrorOf(s_on), Requested, [pod], [])!;
+
+        var container = Container(s_on, Requested, found);
+        ((string?)container["image"]).ShouldBe(served is null ? Requested : $"{Requested}@{s_digest}");
+        Arguments(container).FirstOrDefault().ShouldBe(served is null ? null : $"--bootstrap-image={served}@{s_digest}");
+
+        // The digest outlasts the pods, but not an upgrade.
+        var later = MirrorOf(s_on) with { Status = new RegistryMirrorStatus { AgentImage = Requested, Bootstrap = found } };
+        BootstrapDiscovery.Of(later, Requested, [], [])!.AgentImage.ShouldBe(found.AgentImage);
+        BootstrapDiscovery.Of(later, "registry.test/agent:2", [pod], [])!.AgentImage.ShouldBe("");
+    }
+
+    [Fact]
+    public void The_sandbox_image_is_that_of_most_nodes_and_stays()
+    {
+        var mirror = MirrorOf(s_on with { Bootstrap = new BootstrapSpec { Address = "lb.test" } });
+
+        var found = Find(mirror, "localhost/pause", "localhost/pause", "localhost/pause", "a.test/pause", "b.test/pause", "b.test/pause");
+
+        found.SandboxImage.ShouldBe($"b.test/pause@{s_digest}");
+        Find(mirror with { Status = new RegistryMirrorStatus { Bootstrap = found } }, "a.test/pause").ShouldBe(found);
+
+        static BootstrapStatus Find(RegistryMirror mirror, params string[] images) => BootstrapDiscovery.Of(
+            mirror, s_agent, [], [.. images.Select(image => (new Node(), new StatusReply { SandboxImage = $"{image}@{s_digest}" }))])!;
+    }
+
+    [Theory]
+    [InlineData(true, "", "False")]
+    [InlineData(false, "", "False")]
+    [InlineData(false, "answered 401", "True")]
+    public void Missing_layers_are_reported_once_every_agent_has_given_up(bool isComplete, string error, string degraded)
+    {
+        var spec = s_on with { Bootstrap = new BootstrapSpec { Address = "lb.test" } };
+
+        var found = BootstrapDiscovery.Of(MirrorOf(spec), s_agent, [], [ReplyOf(false, "answered 401"), ReplyOf(isComplete, error)])!;
+
+        found.Complete.ShouldBe(isComplete);
+        DegradedOf(spec, s_agent, found).Status.ShouldBe(degraded);
+
+        static (Node, StatusReply) ReplyOf(bool isComplete, string error) => (new Node(), new StatusReply
+        {
+            BootstrapImages = { new BootstrapImage { Image = $"{PinnedImage.Parse(s_agent)}", Complete = isComplete, Error = error } },
+        });
+    }
+
+    [Fact]
+    public void An_agent_that_inspects_mounts_no_folder_that_most_nodes_lack()
+    {
+        Container(new RegistryMirrorSpec(), s_agent).ToJsonString().ShouldContain("/etc/docker");
+        Container(new RegistryMirrorSpec { Mode = MirrorMode.Inspect }, s_agent).ToJsonString().ShouldNotContain("/etc/docker");
+    }
+
     private static RegistryMirror MirrorOf(RegistryMirrorSpec spec) =>
         new() { Metadata = new ObjectMeta { Name = "default" }, Spec = spec };
 
-    private static JsonNode Container(RegistryMirrorSpec spec, string image) =>
-        AgentDaemonSet.Render(MirrorOf(spec), s_flavors.Unknown, s_flavors.Unknown, image, "peili-system", null)
+    private static JsonNode Container(RegistryMirrorSpec spec, string image, BootstrapStatus? found = null) =>
+        AgentDaemonSet.Render(MirrorOf(spec), s_flavors.Unknown, s_flavors.Unknown, image, "peili-system", null, found)
             ["spec"]!["template"]!["spec"]!["containers"]![0]!;
 
     private static IEnumerable<string> Arguments(JsonNode container) => container["args"]!.AsArray()
         .Select(argument => (string)argument!).Where(argument => argument.StartsWith("--bootstrap", StringComparison.Ordinal));
 
-    private static Condition DegradedOf(RegistryMirrorSpec spec, string image)
+    private static Condition DegradedOf(RegistryMirrorSpec spec, string image, BootstrapStatus? found = null)
     {
         var seen = new MirrorObservation(MirrorOf(spec), [], [], [], [], [], 0, [], [], null, "peili-system", "privileged");
-        var status = MirrorStatusReport.Of(seen with { AgentImage = image }, DateTimeOffset.UnixEpoch);
+        var status = MirrorStatusReport.Of(seen with { AgentImage = image, Bootstrap = found }, DateTimeOffset.UnixEpoch);
         status.AgentImage.ShouldBe(image);
         return status.Conditions.Single(condition => condition.Type == MirrorConditions.Degraded);
     }

@@ -1,5 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Checks;
+using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
@@ -19,8 +19,7 @@ internal sealed class CopiesEndpoint(
     PeerClient shared,
     LocalContent local,
     LocalTags tags,
-    NodeChecker checker,
-    ImageStoreWatcher watcher,
+    NodeSandbox sandbox,
     TimeProvider time,
     MutualTls? tls = null) : IDisposable
 {
@@ -44,6 +43,9 @@ internal sealed class CopiesEndpoint(
             && architecture.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character))
             && query["ref"].Count <= CopiesQuery.MaxImages
                 ? new CopiesQuery(architecture, Values("ref"), Values("without-node"), Values("without-zone"))
+                {
+                    AreVolumes = query["volumes"] == "true",
+                }
                 : null;
 
         string[] Values(string name) => [.. query[name].OfType<string>()];
@@ -72,14 +74,10 @@ internal sealed class CopiesEndpoint(
             // The remaining results stay unsure.
         }
 
-        return new CopiesReport(FindSandboxImage(), results);
+        return new CopiesReport(sandbox.Find()?.Name, results);
     }
 
     public void Dispose() => _turn.Dispose();
-
-    /// <summary>A node that runs pods has its sandbox image. If it lacks the configured one, containerd uses another.</summary>
-    private string? FindSandboxImage() =>
-        checker.Report?.SandboxImage is { } image && watcher.Current?.TryResolve(ImageName.SpellOut(image), out _) == true ? image : null;
 
     private async Task RehearseAsync(CopiesQuery query, ImageCopies[] results, CancellationToken cancellationToken)
     {
@@ -99,13 +97,13 @@ internal sealed class CopiesEndpoint(
         {
             while (Interlocked.Increment(ref next) is var index && index < results.Length)
             {
-                results[index] = await RehearseAsync(query.Images[index], query.Architecture, search, client, cancellationToken);
+                results[index] = await RehearseAsync(query.Images[index], query, search, client, cancellationToken);
             }
         }));
     }
 
     private async Task<ImageCopies> RehearseAsync(
-        string image, string architecture, HolderSearch search, SourceClient client, CancellationToken cancellationToken)
+        string image, CopiesQuery query, HolderSearch search, SourceClient client, CancellationToken cancellationToken)
     {
         if (ContentRequest.Parse(ImageName.SpellOut(image)) is not { Registry: not null } request)
         {
@@ -117,7 +115,8 @@ internal sealed class CopiesEndpoint(
             return ImageCopies.Of(image, unmirrored);
         }
 
-        var result = await new PullRehearsal(image, request, architecture, search, client).RunAsync(cancellationToken);
+        var rehearsal = new PullRehearsal(image, request, query.Architecture, search, client) { IsVolume = query.AreVolumes };
+        var result = await rehearsal.RunAsync(cancellationToken);
         PullObstacle[] obstacles =
         [
             Digest.TryParse(result.Digest, out var digest) ? rules.CheckMirrored(request.At(digest)) : PullObstacle.None,

@@ -24,8 +24,12 @@ internal sealed record CopiesQuery(
     /// <summary>Agents accept request lines of 8 KiB.</summary>
     private const int MaxLength = 8000;
 
+    /// <summary>True if pods mount the images as volumes. Agents before 0.4.0 ignore it.</summary>
+    public bool AreVolumes { get; init; }
+
     /// <summary>Path and query without the images.</summary>
     public string FixedPart => $"{Path}?arch={Uri.EscapeDataString(Architecture)}"
+        + (AreVolumes ? Parameter("volumes", "true") : "")
         + string.Concat(WithoutNodes.Select(node => Parameter("without-node", node)))
         + string.Concat(WithoutZones.Select(zone => Parameter("without-zone", zone)));
 

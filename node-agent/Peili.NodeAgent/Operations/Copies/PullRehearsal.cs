@@ -21,6 +21,9 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     private readonly SortedSet<string> _silent = new(StringComparer.Ordinal);
     private int _remainingBytes = MaxDocumentBytes;
 
+    /// <summary>True for an image volume. containerd selects the platform in an index, but takes a single manifest of any.</summary>
+    public bool IsVolume { get; init; }
+
     /// <summary>Returns the result. The policies are not applied.</summary>
     public async Task<ImageCopies> RunAsync(CancellationToken cancellationToken)
     {
@@ -50,6 +53,12 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     }
 
     private static bool IsComplete((Source Source, TagVersion Version) entry) => entry.Version.Completeness == ImageCompleteness.Complete;
+
+    private static bool IsSingleManifest(byte[] document)
+    {
+        var children = new List<Descriptor>();
+        return Manifest.TryReadChildren(document, children) && !children.Exists(child => MediaTypes.IsManifest(child.MediaType));
+    }
 
     private static ImageCopy[] CopiesOf(IEnumerable<Source> sources) =>
         [.. sources.Select(source => new ImageCopy(source.Node, source.Zone)).OrderBy(copy => copy.Node, StringComparer.Ordinal)];
@@ -112,11 +121,11 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     {
         var documents = new Dictionary<Digest, byte[]?>();
         var wanted = new HashSet<Digest>();
-        var content = new PlatformContent(Read, _ => true, architecture);
         var isExhaustive = true;
         while (true)
         {
-            var platform = content.Find(root);
+            var takesAnyPlatform = IsVolume && Read(root) is { } document && IsSingleManifest(document);
+            var platform = new PlatformContent(Read, _ => true, takesAnyPlatform ? null : architecture).Find(root);
             if (wanted.Count == 0 || documents.Count + wanted.Count > MaxDocuments)
             {
                 return (platform, documents, isExhaustive && wanted.Count == 0);

@@ -1,0 +1,93 @@
+using Peili.Crds;
+using Peili.Kubectl.Workloads;
+using Peili.NodeAgent.Operations.Copies;
+
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>Predicts whether a new node like those of a group would get its agent from the other nodes.</summary>
+/// <param name="group">Nodes that mirror.</param>
+/// <param name="mirror">Their RegistryMirror.</param>
+/// <param name="agentImages">The images of a new agent pod, as admission leaves them.</param>
+/// <param name="needsSandbox">False if new nodes come with the sandbox image.</param>
+internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadOnlyList<ImageUse> agentImages, bool needsSandbox)
+{
+    private const string Setup = "See Start from peers in docs/operations.md.";
+
+    private readonly (RegistryMirrorSpec Spec, string AgentImage) _resolved =
+        BootstrapImages.Resolve(mirror.Spec, mirror.Status?.AgentImage ?? "", mirror.Status?.Bootstrap);
+
+    public AgentPool Pool => group.Pool!;
+
+    private bool HasBootstrap => mirror.Spec.Bootstrap.Address.Length > 0;
+
+    private IReadOnlyList<PinnedImage> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
+
+    public IEnumerable<ImageQuestion> ListQuestions() => Served.Where((_, index) => index == 0 || needsSandbox)
+        .Select(image => new ImageQuestion(group.Architecture, image.ToString()));
+
+    /// <param name="answer">The pool's answer; null if it was not asked.</param>
+    public NewNodeCoverage Evaluate(PoolAnswer? answer)
+    {
+        var finding = FindObstacle(answer) ?? ListQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
+        return new NewNodeCoverage(Pool.Mirror, Pool.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
+    }
+
+    /// <summary>The bootstrap listener serves its images whatever the policies for pods say, so only their parts count.</summary>
+    private static PullObstacle WithoutPolicies(ImageCopies copies) => copies switch
+    {
+        { Obstacle: PullObstacle.None or PullObstacle.RegistryNotProbed } or { Copies.Count: > 0 } => PullObstacle.None,
+        { MissingBlobs: > 0 } => PullObstacle.MissingBlobs,
+        { Obstacle: PullObstacle.NotPublic, Digest: null, Silent.Count: 0 } => PullObstacle.NoHolder,
+        { Obstacle: PullObstacle.NotPublic } => PullObstacle.Unsure,
+        _ => copies.Obstacle,
+    };
+
+    private CoverageFinding? FindObstacle(PoolAnswer? answer)
+    {
+        if (!HasBootstrap)
+        {
+            return NotServed("spec.bootstrap.address is not set, so it needs the agent's image from its machine image", Setup);
+        }
+
+        if (BootstrapImages.FindObstacle(_resolved.Spec, _resolved.AgentImage) is { } obstacle)
+        {
+            return NotServed("the agents serve no images to new nodes", obstacle);
+        }
+
+        if (agentImages.FirstOrDefault(use => !IsServed(use.Image)) is { } other)
+        {
+            return NotServed(
+                $"the agent's pod needs {other.Image}, which the agents do not serve",
+                "Exempt the agents from admission webhooks. If one only renames their image, delete one agent pod: the operator follows.");
+        }
+
+        // A sandbox image of localhost is part of the machine image.
+        return needsSandbox && _resolved.Spec.Bootstrap.SandboxImage.Length == 0
+            && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
+            ? NotServed("the agents serve no sandbox image", "Set spec.bootstrap.sandboxImage, or use --skip-sandbox if nodes come with it.")
+            : null;
+
+        static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);
+    }
+
+    private bool IsServed(string image) => (PinnedImage.Parse(image) ?? PinnedImage.Parse($"docker.io/{image}")) is { } pinned
+        && Served.Contains(pinned);
+
+    private CoverageFinding Judge(ImageQuestion question, PoolAnswer? answer)
+    {
+        if (answer?.Images.GetValueOrDefault(question) is not { } copies)
+        {
+            return CoverageFinding.OfSilentPool(Pool);
+        }
+
+        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, Pool.Mirror, group.Platform);
+        return finding.Verdict switch
+        {
+            CoverageVerdict.Safe => finding,
+            CoverageVerdict.Incomplete => new CoverageFinding(
+                finding.Verdict, $"{question.Image}: {finding.Reason}",
+                mirror.Status?.Bootstrap?.Message is { Length: > 0 } message ? message : "The agents fetch it. See kubectl peili status."),
+            _ => finding with { Reason = $"{question.Image}: {finding.Reason}" },
+        };
+    }
+}

@@ -1,0 +1,64 @@
+using Peili.Kubectl.Workloads;
+using Peili.NodeAgent.Operations.Copies;
+
+namespace Peili.Kubectl.Coverage;
+
+/// <summary>Follows one pull of a pod on a group of nodes: through admission, kubelet, the node's agent, the grant and the copies.</summary>
+internal static class PullJudge
+{
+    /// <param name="workload">The pod.</param>
+    /// <param name="use">One of its images.</param>
+    /// <param name="nodes">The nodes.</param>
+    /// <param name="copies">The result of their agents; null if none answered.</param>
+    public static CoverageFinding Judge(Workload workload, ImageUse use, NodeGroup nodes, ImageCopies? copies)
+    {
+        if (nodes.Pool is not { } pool)
+        {
+            return CoverageFinding.OfNodes(nodes);
+        }
+
+        var ofImage = OfImage(workload, use, pool, nodes.Platform, copies);
+        if (workload.Evidence == PodEvidence.Template)
+        {
+            ofImage = new CoverageFinding(
+                CoverageVerdict.Unknown,
+                $"admission may change the pod, whose template alone is {ofImage.Verdict}. The dry run was refused: {workload.Refusal}",
+                "Run the command as a user who may create pods in the namespace, or repair what the API server names.");
+        }
+
+        return nodes.Health == AgentHealth.Starting && ofImage.Verdict < CoverageVerdict.Unknown
+            ? CoverageFinding.OfStartingAgents(nodes)
+            : ofImage;
+    }
+
+    private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentPool pool, string platform, ImageCopies? copies)
+    {
+        if (use.PullPolicy == "Never")
+        {
+            return CoverageFinding.NeverPulled;
+        }
+
+        if (copies is null)
+        {
+            return CoverageFinding.OfSilentPool(pool);
+        }
+
+        var ofCopies = CoverageFinding.Of(copies, pool.Mirror, platform);
+        return OfGrant(workload, copies.Grant, pool) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
+    }
+
+    /// <summary>The plugin reads no Secrets. A pod that exists is the evidence that the pull secret is one that the registry accepted.</summary>
+    private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentPool pool) => grant switch
+    {
+        ImageGrant.None => new(
+            CoverageVerdict.RefusedByPolicy, "privateImages is Verified, and its repository has no grant",
+            $"Pull it once while the registry is up. If every pod may use it, add it to spec.publicImages of RegistryMirror {pool.Mirror}."),
+        ImageGrant.Credentials when !workload.HasPullSecrets => new(
+            CoverageVerdict.RefusedByPolicy, "its grant is for certain credentials, and the pod has no pull secret",
+            "Give the pod or its service account the pull secret."),
+        ImageGrant.Credentials when !workload.HasPod => new(
+            CoverageVerdict.Unknown, "its grant is for certain credentials, and no pod shows that the workload has these",
+            "Start one pod of the workload while the registry is up."),
+        _ => null,
+    };
+}
