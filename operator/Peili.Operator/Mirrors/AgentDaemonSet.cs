@@ -75,6 +75,15 @@ internal static class AgentDaemonSet
         return rendered;
     }
 
+    /// <summary>Keeps the agents' state in their pods, so that they create no folder on their nodes.</summary>
+    public static void KeepStateInPod(JsonObject rendered)
+    {
+        rendered["metadata"]!["annotations"]![DaemonSet.StateInPod] = "true";
+        var volumes = rendered["spec"]!["template"]!["spec"]!["volumes"]!.AsArray();
+        volumes.Remove(volumes.Single(volume => (string?)volume!["name"] == "state"));
+        volumes.Add((JsonNode)new JsonObject { ["name"] = "state", ["emptyDir"] = new JsonObject { ["sizeLimit"] = "16Mi" } });
+    }
+
     /// <summary>Takes out what servers before 1.21 refuse: there the pod's grace period counts for a hung agent, too.</summary>
     public static void LeaveOutProbeGrace(JsonObject rendered) =>
         rendered["spec"]!["template"]!["spec"]!["containers"]![0]!["livenessProbe"]!.AsObject().Remove(ProbeGrace);

@@ -193,6 +193,9 @@ internal sealed partial class MirrorController(
             await applied.KeepAsync(Kinds.Secret, configuration, cache.Secrets, cancellationToken);
         }
 
+        // Once agents have mirrored, one that inspects may inherit their changes, and needs the node's state to revert them.
+        var keepsStateInPods = mirror.Spec.Mode == MirrorMode.Inspect
+            && cache.DaemonSets.Items.Values.All(set => set.Metadata.Annotations?.ContainsKey(DaemonSet.StateInPod) == true);
         var refused = default(Exception);
         foreach (var flavor in needed)
         {
@@ -200,6 +203,11 @@ internal sealed partial class MirrorController(
             refused = await TryAsync(name, async () =>
             {
                 var rendered = AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash, bootstrap);
+                if (keepsStateInPods)
+                {
+                    AgentDaemonSet.KeepStateInPod(rendered);
+                }
+
                 var set = await KeepDaemonSetAsync(rendered, cancellationToken);
                 kept[set.Key] = set;
             }) ?? refused;

@@ -10,6 +10,9 @@ internal sealed record DaemonSet : ApiObject
     /// <summary>The annotation with the peer port of its agents.</summary>
     public const string PeerPort = "peili.dev/peer-port";
 
+    /// <summary>The annotation of a DaemonSet whose agents only inspect, and keep their state in their pods.</summary>
+    public const string StateInPod = "peili.dev/state-in-pod";
+
     public DaemonSetStatus? Status { get; init; }
 
     /// <summary>Whether its status is about the newest revision.</summary>

@@ -68,6 +68,7 @@ public sealed class RemediationTests(ITestOutputHelper output)
     private async Task InspectAsync(RealCluster cluster)
     {
         var before = cluster.ReadHosts();
+        var filesBefore = await ListFilesAsync();
         await cluster.ApplyMirrorAsync("default", Spec("""{"mode": "Inspect", "containerd": {"remediation": "Restart"}}"""));
         await cluster.WaitUntilReadyAsync();
 
@@ -78,6 +79,10 @@ public sealed class RemediationTests(ITestOutputHelper output)
             && row.Contains("write /etc/containerd/certs.d/_default/hosts.toml", StringComparison.Ordinal)
             && row.Contains("label manifests", StringComparison.Ordinal));
         cluster.ReadHosts().ShouldBe(before);
+        (await ListFilesAsync()).ShouldBe(filesBefore);
+
+        async Task<string> ListFilesAsync() =>
+            (await cluster.Nodes[0].Machine.RunAsync("find", ["/etc/containerd", "/etc/docker", "/var/lib/peili"], Cancellation)).Output;
     }
 
     private async Task MirrorAsync(RealCluster cluster)
