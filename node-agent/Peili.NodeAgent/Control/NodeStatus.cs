@@ -6,6 +6,7 @@ using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
@@ -35,6 +36,7 @@ internal sealed class NodeStatus(
     ImageStager stager,
     KeptLayers layers,
     RegistryHealth health,
+    GrantStatistics grants,
     TimeProvider time,
     BootstrapLayers? bootstrap = null,
     CredentialsSource? credentials = null,
@@ -70,6 +72,7 @@ internal sealed class NodeStatus(
         status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        status.Grants = grants.Read();
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {

@@ -1,0 +1,81 @@
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Registry;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.NodeAgent.Resolving;
+
+/// <summary>
+/// Pulls of clients that name the registry in the path (<see cref="NamedRegistry"/>). containerd asks the registry itself what a tag means; these clients ask
+/// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
+/// </summary>
+internal sealed class NamedPulls(ResolutionPolicy policy, Resolver resolver, Holdings holdings, RegistryAccess access, RegistryTags registries)
+{
+    /// <summary>
+    /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,
+    /// and sends the node's secret for every pod. By tag the pod gets what clients without credentials get.
+    /// </summary>
+    /// <returns>The refusal; null for every other request.</returns>
+    public Answer? RefusePod(MirrorRequest request) =>
+        policy.IsShared && request is { Listener: Listener.Registry, IsHead: true, Content: { Digest: not null, Path.Kind: ContentKind.Manifest } } && access.IsPodsOwnName(request.Http.Request)
+            ? new Answer(RequestOutcome.Refused, RegistryError.Unknown(request.Content.Path, "the image of a pod must name the registry it is from, not this mirror"))
+            : null;
+
+    /// <summary>Resolves a tag as the registry does, or leaves it to the cluster while the registry is down.</summary>
+    /// <param name="request">A request with <see cref="MirrorRequest.IsNamed"/>.</param>
+    /// <returns>The request for the content that is meant, or the refusal.</returns>
+    public async Task<(MirrorRequest Request, Answer? Refusal)> ResolveAsync(MirrorRequest request)
+    {
+        var question = request.Content;
+        if (question is not { Digest: null, Registry: { } registry })
+        {
+            // A digest is the same under every name.
+            return (request with { Content = question with { Registry = null } }, null);
+        }
+
+        var aborted = request.Http.RequestAborted;
+        if (await holdings.FindAsync(question, isLastChance: false, aborted) == Holding.None)
+        {
+            return (request, Answer.Missing(question.Path, "no node of this cluster holds it"));
+        }
+
+        if (!policy.IsShared)
+        {
+            return (request, null);
+        }
+
+        // A probe does not see the digest, so the agent asks by itself, unless that would mean waiting for an outage.
+        var resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.Direct, aborted);
+        var answer = resolution.Answer;
+        if (resolution.Outcome != ResolutionOutcome.Nodes && answer is not { IsOutage: true })
+        {
+            answer = await registries.ResolveAsync(registry, question.Path, aborted);
+            if (answer.IsOutage)
+            {
+                resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.AfterReferral, aborted);
+            }
+        }
+
+        if (resolution.Outcome == ResolutionOutcome.Nodes)
+        {
+            return (request, null);
+        }
+
+        return answer!.Digest is { } digest
+            ? (request with { Content = question.At(digest) with { Registry = null } }, null)
+            : (request, Refuse(question, answer));
+    }
+
+    private static Answer Refuse(ContentRequest question, HostAnswer answer)
+    {
+        var registry = question.Registry;
+        if (answer.Status is 401 or 403)
+        {
+            var reason = $"{registry} refuses {question.Path.Repository}:{question.Path.Reference} to clients without credentials";
+            return new Answer(RequestOutcome.Refused, RegistryError.Denied($"{reason}; pull it by digest"));
+        }
+
+        var remark = answer.IsOutage ? " The nodes may not resolve it (--resolve-tags, --private-images)" : string.Empty;
+        return Answer.Missing(question.Path, $"{registry} did not resolve it: {answer.Message}.{remark}");
+    }
+}
