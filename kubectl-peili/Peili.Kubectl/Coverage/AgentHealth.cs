@@ -5,8 +5,8 @@ internal enum AgentHealth
 {
     Serving,
 
-    /// <summary>It does not serve, and nothing says that this will last.</summary>
-    Starting,
+    /// <summary>It is starting, or the operator cannot reach it.</summary>
+    Unconfirmed,
 
     /// <summary>It crashes, or its pod cannot start.</summary>
     Failing,

@@ -24,9 +24,14 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         },
         "Make these nodes mirror (kubectl peili nodes --wrong), or keep the workload off them.");
 
-    /// <summary>For nodes whose agents are not ready, and may be soon.</summary>
-    public static CoverageFinding OfStartingAgents(NodeGroup group) => new(
-        CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, which has no ready agent", Retry);
+    /// <summary>For nodes whose agents are not ready, or do not answer the operator.</summary>
+    public static CoverageFinding OfUnconfirmedAgents(NodeGroup group) => new(
+        CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, whose agent is not ready or not reachable", Retry);
+
+    /// <summary>For a sandbox image that lacks a platform. It belongs to no workload.</summary>
+    public static CoverageFinding OfForeignSandbox(string platform) => new(
+        CoverageVerdict.Incomplete, $"it is not built for {platform}",
+        "Give such nodes another sandbox image: sandbox_image or pinned_images.sandbox in containerd's configuration.");
 
     /// <summary>For nodes whose agents gave no answer.</summary>
     public static CoverageFinding OfSilentPool(AgentPool pool) =>

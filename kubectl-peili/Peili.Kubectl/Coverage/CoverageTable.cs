@@ -8,6 +8,9 @@ internal static class CoverageTable
     /// <summary>The most images under one remedy, unless the output is wide.</summary>
     private const int MaxExplained = 10;
 
+    /// <summary>The length of "sha256:" and twelve digits.</summary>
+    private const int ShortDigest = 19;
+
     public static void Write(TextReport report, CoverageReport coverage, bool hidesSafe)
     {
         var rows = coverage.Workloads.SelectMany(workload => workload.Images, (workload, image) => (Workload: workload, Image: image))
@@ -52,7 +55,7 @@ internal static class CoverageTable
         [
             workload.Namespace.Length > 0 ? workload.Namespace : "-",
             $"{workload.Kind.ToLowerInvariant()}/{workload.Name}",
-            image.Image,
+            isWide ? image.Image : ShortenDigest(image.Image),
             image.Platform,
             image.Copies is null ? "-" : $"{image.Copies.Count}{(image.IsSample ? "+" : "")}",
             Join(zones),
@@ -61,6 +64,9 @@ internal static class CoverageTable
             .. If(isWide, Join(image.Copies?.Select(copy => copy.Node)), image.Digest ?? "-"),
         ];
     }
+
+    private static string ShortenDigest(string image) =>
+        image.Split('@') is [var name, { Length: > ShortDigest } digest] ? $"{name}@{digest[..ShortDigest]}" : image;
 
     private static Cell[] If(bool isShown, params Cell[] cells) => isShown ? cells : [];
 

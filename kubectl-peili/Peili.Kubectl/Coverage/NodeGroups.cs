@@ -67,13 +67,20 @@ internal sealed class NodeGroups
 
     /// <summary>
     /// The operator may hear from a new agent before its pod is ready. A node that is down gets no pods, and its agent returns with it.
+    /// A ready agent that the operator cannot reach may be cut off from its peers too.
     /// </summary>
     private static AgentHealth HealthOf(Node node, IEnumerable<Pod> pods, NodeMirrorStatusStatus? status)
     {
         var live = pods.Where(pod => pod.Metadata.DeletionTimestamp is null).ToList();
-        if (node.IsUnreachable || live.Exists(pod => pod.IsReady))
+        var reachable = status?.Conditions.FirstOrDefault(condition => condition.Type == "AgentReachable");
+        if (node.IsUnreachable)
         {
             return AgentHealth.Serving;
+        }
+
+        if (live.Exists(pod => pod.IsReady))
+        {
+            return reachable?.Status == "False" ? AgentHealth.Unconfirmed : AgentHealth.Serving;
         }
 
         if (live.Exists(pod => pod.Trouble is not null))
@@ -81,8 +88,7 @@ internal sealed class NodeGroups
             return AgentHealth.Failing;
         }
 
-        var answers = status?.Conditions.Any(condition => condition is { Type: "AgentReachable", Reason: "Answers" }) == true;
-        return live.Count > 0 && answers ? AgentHealth.Serving : AgentHealth.Starting;
+        return live.Count > 0 && reachable?.Reason == "Answers" ? AgentHealth.Serving : AgentHealth.Unconfirmed;
     }
 
     /// <summary>An agent that only inspects is no obstacle: the verdicts then show what mirroring would give.</summary>

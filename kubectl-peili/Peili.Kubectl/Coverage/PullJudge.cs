@@ -26,8 +26,8 @@ internal static class PullJudge
                 "Run the command as a user who may create pods in the namespace, or repair what the API server names.");
         }
 
-        return nodes.Health == AgentHealth.Starting && ofImage.Verdict < CoverageVerdict.Unknown
-            ? CoverageFinding.OfStartingAgents(nodes)
+        return nodes.Health == AgentHealth.Unconfirmed && ofImage.Verdict < CoverageVerdict.Unknown
+            ? CoverageFinding.OfUnconfirmedAgents(nodes)
             : ofImage;
     }
 
@@ -41,6 +41,11 @@ internal static class PullJudge
         if (copies is null)
         {
             return CoverageFinding.OfSilentPool(pool);
+        }
+
+        if (workload.Kind == CoveragePlan.SandboxKind && copies.Obstacle == PullObstacle.PlatformNotBuilt)
+        {
+            return CoverageFinding.OfForeignSandbox(platform);
         }
 
         var ofCopies = CoverageFinding.Of(copies, pool.Mirror, platform);

@@ -7,7 +7,7 @@ namespace Peili.Kubectl.Workloads;
 /// <summary>Reads the fields that count from an object of any kind, and drops the rest: a large cluster has 150,000 pods.</summary>
 internal static class WorkloadFields
 {
-    private const int MaxTemplateDepth = 5;
+    private const int MaxTemplateDepth = 7;
 
     /// <param name="item">The object as it was read.</param>
     /// <param name="apiVersion">Its group and version, which the items of a list may lack.</param>
@@ -17,19 +17,12 @@ internal static class WorkloadFields
         var spec = item.Field("spec");
         var status = item.Field("status");
         var isCustom = !WorkloadKinds.IsBuiltIn(apiVersion, kind);
-        var template = isCustom || kind != "Pod" ? FindTemplate(spec, MaxTemplateDepth) : null;
-        var podSpec = ReadPodSpec(isCustom || kind != "Pod" ? template?.Field("spec") : spec);
         var isManaged = item.Controller is { } owner && WorkloadKinds.IsBuiltIn(owner.ApiVersion, owner.Kind);
-
-        // An operator completes a template that lacks images, so it says nothing about the pods.
-        var isUsable = podSpec is { Containers: [_, ..] containers } && containers.All(container => container?.Image?.Length > 0);
-        return new WorkloadObject
+        var read = new WorkloadObject
         {
             ApiVersion = apiVersion,
             Kind = kind,
             Metadata = item.Metadata with { Labels = null, Annotations = null, Unknown = null },
-            PodSpec = isUsable ? podSpec : null,
-            Template = isUsable && !isManaged ? template?.Clone() : null,
             Claims = [.. spec.Items("volumeClaimTemplates").Select(claim => claim.Field("metadata").Text("name")).OfType<string>()],
             IsCustom = isCustom,
             IsScaledToZero = NumberOf(spec, "replicas") == 0,
@@ -37,37 +30,45 @@ internal static class WorkloadFields
             HasOldPods = !isCustom && HasOldPods(status, kind),
             Revision = RevisionOf(item),
         };
+        if (read.IsPod)
+        {
+            return read with { PodSpec = ReadPodSpec(spec) };
+        }
+
+        var variants = FindTemplates(spec, MaxTemplateDepth)
+            .Select((template, index) => read with
+            {
+                PodSpec = ReadPodSpec(template.Field("spec")),
+                Template = isManaged ? null : template.Clone(),
+                TemplateIndex = index,
+            })
+            .Where(variant => variant.PodSpec is not null).ToArray();
+        return variants is [var first, .. var others] ? first with { OtherTemplates = others } : read;
     }
 
     private static long? NumberOf(JsonElement element, string name) =>
         element.Field(name) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var number) ? number : null;
 
-    /// <summary>Finds a field such as <c>template</c> or <c>podTemplate</c> that has containers, also below other fields.</summary>
-    private static JsonElement? FindTemplate(JsonElement element, int depth)
+    /// <summary>Finds the fields such as <c>template</c> or <c>podTemplate</c> that have containers, also in lists and objects.</summary>
+    private static IEnumerable<JsonElement> FindTemplates(JsonElement element, int depth) => element.ValueKind switch
     {
-        if (depth == 0 || element.ValueKind != JsonValueKind.Object)
-        {
-            return null;
-        }
+        _ when depth == 0 => [],
+        JsonValueKind.Array => element.EnumerateArray().SelectMany(entry => FindTemplates(entry, depth - 1)),
+        JsonValueKind.Object =>
+            element.EnumerateObject().SelectMany(field => IsTemplate(field) ? [field.Value] : FindTemplates(field.Value, depth - 1)),
+        _ => [],
+    };
 
-        foreach (var field in element.EnumerateObject())
-        {
-            var isTemplate = field.Name.EndsWith("template", StringComparison.OrdinalIgnoreCase)
-                && field.Value.Field("spec").Field("containers").ValueKind == JsonValueKind.Array;
-            if ((isTemplate ? field.Value : FindTemplate(field.Value, depth - 1)) is { } found)
-            {
-                return found;
-            }
-        }
+    private static bool IsTemplate(JsonProperty field) => field.Name.EndsWith("template", StringComparison.OrdinalIgnoreCase)
+        && field.Value.Field("spec").Field("containers").ValueKind == JsonValueKind.Array;
 
-        return null;
-    }
-
-    private static WorkloadSpec? ReadPodSpec(JsonElement? element)
+    /// <summary>Returns null if an image is missing: an operator completes such a template, so it says nothing about the pods.</summary>
+    private static WorkloadSpec? ReadPodSpec(JsonElement element)
     {
         try
         {
-            return element is { ValueKind: JsonValueKind.Object } json && json.Deserialize(WorkloadJson.Default.WorkloadSpec) is { } spec
+            var spec = element.ValueKind == JsonValueKind.Object ? element.Deserialize(WorkloadJson.Default.WorkloadSpec) : null;
+            return spec is { Containers: [_, ..] containers } && containers.All(container => container?.Image?.Length > 0)
                 ? spec with { Volumes = spec.Volumes?.Where(volume => volume?.Image is not null).ToArray() }
                 : null;
         }

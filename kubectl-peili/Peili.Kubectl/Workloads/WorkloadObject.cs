@@ -15,6 +15,14 @@ internal sealed record WorkloadObject : ApiObject
     [JsonIgnore]
     public JsonElement? Template { get; init; }
 
+    /// <summary>The position of the template among those of the object.</summary>
+    [JsonIgnore]
+    public int TemplateIndex { get; init; }
+
+    /// <summary>The same object with each further template, such as those of a leader and its workers.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<WorkloadObject>? OtherTemplates { get; init; }
+
     /// <summary>The volumes that a StatefulSet adds to its template.</summary>
     [JsonIgnore]
     public IReadOnlyList<string>? Claims { get; init; }

@@ -37,7 +37,7 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
     /// <summary>The replicas of one owner count once.</summary>
     private static string KeyOf(WorkloadObject origin) => origin.IsPod
         ? $"{origin.PodSpec!.ToImagesKey()} {Placement.OfPod(origin.PodSpec).ToKey()}"
-        : $"{origin.Kind}/{origin.Metadata.Name}";
+        : $"{origin.Kind}/{origin.Metadata.Name}/{origin.TemplateIndex}";
 
     private static bool IsLive(WorkloadObject item) => item is { IsFinished: false, PodSpec: not null, Metadata.DeletionTimestamp: null };
 
@@ -66,14 +66,23 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
         return earlier.Select(pod => source with { Origin = pod }).Prepend(WithTemplate(source));
     }
 
-    /// <summary>Its own template counts only if it has made no other. Its pods count too, because its controller may add containers.</summary>
+    /// <summary>Its own templates count only if it has made no other. Its pods count too: its controller may add containers.</summary>
     private IEnumerable<PodSource> SourcesOfCustom(WorkloadObject item)
     {
         var source = new PodSource(item.Kind!, item.Metadata.Name!, item);
         var descendants = Descendants(item).Where(child => child.PodSpec is not null).ToList();
         var hasOwnTemplate = IsLive(item) && descendants.TrueForAll(child => child.IsPod);
         var managed = _children[item.Metadata.Uid ?? ""].Where(child => !child.IsCustom).SelectMany(SourcesOfBuiltIn);
-        return hasOwnTemplate ? managed.Prepend(WithTemplate(source)) : managed;
+        if (!hasOwnTemplate)
+        {
+            return managed;
+        }
+
+        // With several templates, nothing tells which of them made a pod.
+        IEnumerable<PodSource> own = item.OtherTemplates is [_, ..] others
+            ? others.Prepend(item).Select(variant => source with { Origin = variant, PodOwner = ReferenceTo(item) })
+            : [WithTemplate(source)];
+        return own.Concat(managed);
     }
 
     /// <summary>A custom controller at zero replicas has only empty revisions, and would scale up the newest.</summary>

@@ -7,6 +7,7 @@ using Peili.Kubectl.Workloads;
 using Peili.Kubernetes.Models;
 using Peili.NodeAgent.Operations.Copies;
 using Peili.Operator.Resources;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Tests.Coverage;
 
@@ -68,6 +69,7 @@ public sealed class CoveragePlanTests
     [InlineData("crashing", null, "NotMirrored")]
     [InlineData("starting", null, "Unknown")]
     [InlineData("without-agent", null, "Unknown")]
+    [InlineData("cut-off", null, "Unknown")]
     [InlineData("crashing", "node.kubernetes.io/unschedulable", "Safe")]
     [InlineData("starting", Node.StartupTaint, "Safe")]
     [InlineData("crashing", "node.kubernetes.io/unreachable", "Safe")]
@@ -103,6 +105,30 @@ public sealed class CoveragePlanTests
         $"{image.Grant} {image.Verdict}".ShouldBe($"{grant} {expected}");
     }
 
+    [Fact]
+    public void A_sandbox_image_of_another_platform_is_a_setting_of_the_nodes()
+    {
+        var sandbox = s_web with { Kind = CoveragePlan.SandboxKind };
+        var nodes = new NodeGroup("linux", "arm64", new AgentPool("default", "kubeadm"), null, []);
+
+        var finding = PullJudge.Judge(sandbox, sandbox.Images[0], nodes, ImageCopies.Of("pause:1", PullObstacle.PlatformNotBuilt));
+
+        finding.Remedy.ShouldNotBeNull().ShouldContain("sandbox_image");
+    }
+
+    [Theory]
+    [InlineData(false, 12)]
+    [InlineData(true, 64)]
+    public void The_table_shortens_digests_unless_it_is_wide(bool isWide, int digits)
+    {
+        var report = Evaluate(s_web with { Images = [new ImageUse("web", $"web@sha256:{new string('a', 64)}")] }, s_nodes);
+        var text = new TextReport(color: false, width: null) { IsWide = isWide };
+
+        CoverageTable.Write(text, report, hidesSafe: false);
+
+        text.ToString().ShouldContain($"web@sha256:{new string('a', digits)} ");
+    }
+
     private static CoverageReport Evaluate(Placement placement, string kind, Node[] nodes) =>
         Evaluate(s_web with { Kind = kind, Placement = placement }, nodes);
 
@@ -113,7 +139,12 @@ public sealed class CoveragePlanTests
             new() { Metadata = new ObjectMeta { Name = "default" } },
             new() { Metadata = new ObjectMeta { Name = "inspect" }, Spec = new RegistryMirrorSpec { Mode = MirrorMode.Inspect } },
         ];
-        NodeMirrorStatus[] statuses = [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning)];
+        var cutOff = new NodeMirrorStatus
+        {
+            Metadata = new ObjectMeta { Name = "cut-off" },
+            Status = new() { Conditions = [new Condition { Type = "AgentReachable", Status = "False", Reason = "Unreachable" }] },
+        };
+        NodeMirrorStatus[] statuses = [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning), cutOff];
         var agents = nodes.Where(node => node.Name != "without-agent").Select(AgentOf);
         var plan = new CoveragePlan([workload], new NodeGroups(nodes, mirrors, statuses, agents), hasSandbox: false);
         return plan.Evaluate(plan.ListQuestions().Distinct().GroupBy(entry => entry.Pool, entry => entry.Question)

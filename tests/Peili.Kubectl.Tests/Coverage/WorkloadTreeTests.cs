@@ -45,6 +45,16 @@ public sealed class WorkloadTreeTests
             """{"spec": {"jobTargetRef": {"template": {"spec": {"containers": [{"image": "queue:1"}]}}}}}"""))
         .ShouldBe("CloneSet idle: idle:1; Rollout api: api:1; ScaledJob queue: queue:1");
 
+    [Fact]
+    public void Every_template_of_a_custom_resource_counts() => Describe(
+        Create("ray.io/v1 RayCluster train", null, "", """
+            {"spec": {
+              "headGroupSpec": {"template": {"spec": {"containers": [{"image": "head:1"}]}}},
+              "workerGroupSpecs": [{"replicas": 0, "template": {"spec": {"containers": [{"image": "worker:1"}]}}}]}}
+            """),
+        Create("v1 Pod train-head", "ray.io/v1 RayCluster train", "head:1 scaler:1"))
+        .ShouldBe("RayCluster train: head:1; RayCluster train: worker:1; RayCluster train: head:1 scaler:1");
+
     [Theory]
     [InlineData("""{"spec": {"podTemplate": {"spec": {"containers": [{"name": "completed-by-an-operator"}]}}}}""")]
     [InlineData("""{"spec": {"template": {"spec": {"containers": [null, 7], "nodeSelector": "text"}}}}""")]

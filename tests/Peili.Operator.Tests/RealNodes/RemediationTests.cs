@@ -78,8 +78,12 @@ public sealed class RemediationTests(ITestOutputHelper output)
             row.Contains("Compatible", StringComparison.Ordinal) && row.Contains(" false ", StringComparison.Ordinal)
             && row.Contains("write /etc/containerd/certs.d/_default/hosts.toml", StringComparison.Ordinal)
             && row.Contains("label manifests", StringComparison.Ordinal));
+        await IsTrueAsync(cluster, PredictsMirroringAsync, "coverage predicts what mirroring would give");
         cluster.ReadHosts().ShouldBe(before);
         (await ListFilesAsync()).ShouldBe(filesBefore);
+
+        async Task<bool> PredictsMirroringAsync() => (await cluster.PluginAsync("coverage", "-n", "peili-system")).Output
+            .Contains("and the mode were Mirror (1 Safe)", StringComparison.Ordinal);
 
         async Task<string> ListFilesAsync() =>
             (await cluster.Nodes[0].Machine.RunAsync("find", ["/etc/containerd", "/etc/docker", "/var/lib/peili"], Cancellation)).Output;

@@ -1,7 +1,10 @@
+using System.Net;
+using Peili.AgentApi;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Upstream;
 
 namespace Peili.Pulls.Tests.Layers;
 
@@ -59,6 +62,40 @@ public sealed class KeptLayersTests2_1(DiscardingCluster2_1 nodes) : KeptLayersT
         image.Image.Blobs.Where(blob => !Node.Containerd.Content.Has(blob)).ShouldBe([ours]);
         (await CtrAsync("content", "ls")).ShouldNotContain(OurLabels);
         await (isCleanup ? Task.CompletedTask : AsOperatorAsync(Node, (client, agent) => client.AcquireAsync(agent, Cancelled)));
+    }
+
+    [Fact]
+    public async Task Discarded_layers_of_the_images_for_new_nodes_come_from_the_registry_from_the_remedy_or_from_a_peer()
+    {
+        await PrepareAsync();
+        var open = await SmallImageAsync();
+        var closed = await Nodes.Cluster.PublishAsync(
+            new ImageRecipe { Seed = MirroredCluster.NextSeed() }, $"{UpstreamRegistry.PrivateRepositories}agent", "1", Cancelled);
+        foreach (var node in Nodes.Cluster.Nodes)
+        {
+            await node.Agent.KillAsync();
+            await PullAsync(node, open.ByDigest);
+            var pull = await node.Containerd.PullAsync(closed.ByDigest, new NetworkCredential("node", "secret"), timeout: null, Cancelled);
+            pull.Succeeded.ShouldBeTrue(pull.Error);
+            (await CountLayersAsync(node, open, closed)).ShouldBe(0, "the control without an agent");
+        }
+
+        var options = Nodes.OptionsOf($"--bootstrap-image={open.ByDigest}", $"--bootstrap-image={closed.ByDigest}");
+        await Node.Agent.StartAsync(options, Cancelled);
+        await WaitForAsync(Node, state => state.Error.Contains("without pull secrets", StringComparison.Ordinal));
+        (await CountLayersAsync(Node, open, closed)).ShouldBe(2);
+
+        await CtrAsync("content", "fetch", "--plain-http", "--user", "node:secret", closed.ByDigest);
+        await WaitForAsync(Node, state => state.Complete);
+
+        await Nodes.Cluster.Upstream.StopAsync();
+        await Nodes.Second.Agent.StartAsync(options, Cancelled);
+        await WaitForAsync(Nodes.Second, state => state.Complete);
+        (await CountLayersAsync(Nodes.Second, open, closed)).ShouldBe(4);
+
+        Task WaitForAsync(ClusterNode node, Func<BootstrapImage, bool> isExpectedOfClosed) => AsOperatorAsync(node, (client, agent) =>
+            EventuallyAsync(async () => (await client.StatusAsync(agent, Cancelled)).BootstrapImages is [{ Complete: true }, var second]
+                && isExpectedOfClosed(second)));
     }
 
     [Fact]
