@@ -68,13 +68,17 @@ internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes 
             }
 
             if (response.StatusCode != HttpStatusCode.Unauthorized || tokenHost is not null
-                || BearerChallenge.Find(response.Headers.WwwAuthenticate) is not { } challenge
-                || !RegistryTrust.MayIssueTokens(url, challenge.Realm))
+                || BearerChallenge.Find(response.Headers.WwwAuthenticate) is not { } challenge)
             {
                 return response;
             }
 
             response.Dispose();
+            if (!RegistryTrust.MayIssueTokens(url, challenge.Realm))
+            {
+                throw new IOException($"its tokens come from {challenge.Realm.Host}, and agents fetch none from another domain");
+            }
+
             using var issued = await connection.RequestTokenAsync(challenge, cancellationToken);
             token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
             tokenHost = url.Authority;

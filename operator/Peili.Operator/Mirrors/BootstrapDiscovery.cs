@@ -88,7 +88,7 @@ internal static class BootstrapDiscovery
         }
 
         return (false, $"No {platform.Key} node has all layers of {image}. On {failed[0].Name}, {failed[0].State!.Error}. "
-            + "If no node has the image, list it in an ImageSet. If its registry needs credentials, run on one node: "
-            + $"ctr --namespace k8s.io content fetch --user USER {image}");
+            + "If no node has the image, list it in an ImageSet. Otherwise run this on one node, with --user for a private image: "
+            + $"ctr --namespace k8s.io content fetch {image}");
     }
 }
