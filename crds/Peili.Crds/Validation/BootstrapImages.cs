@@ -31,7 +31,7 @@ public static class BootstrapImages
             : Parse(spec, agentImage).Select(image => FindExclusion(spec, image)).FirstOrDefault(exclusion => exclusion is not null);
     }
 
-    /// <summary>Returns the arguments for <see cref="Of"/> and <see cref="FindObstacle"/> with the images that the operator found.</summary>
+    /// <summary>Returns the arguments for <see cref="Of"/> and <see cref="FindObstacle"/> with the images that were found.</summary>
     public static (RegistryMirrorSpec Spec, string AgentImage) Resolve(RegistryMirrorSpec spec, string agentImage, BootstrapStatus? found)
     {
         ArgumentNullException.ThrowIfNull(spec);

@@ -64,7 +64,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         // A sandbox image of localhost is part of the machine image.
         return needsSandbox && _resolved.Spec.Bootstrap.SandboxImage.Length == 0
             && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
-            ? NotServed("the agents serve no sandbox image", "Set spec.bootstrap.sandboxImage, or use --skip-sandbox if nodes come with it.")
+            ? NotServed("the agents serve no sandbox image", "Set spec.bootstrap.sandboxImage, or use --skip-sandbox if nodes have it.")
             : null;
 
         static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);

@@ -3,7 +3,7 @@ using Peili.NodeAgent.Operations.Copies;
 
 namespace Peili.Kubectl.Coverage;
 
-/// <summary>Follows one pull of a pod on a group of nodes: through admission, kubelet, the node's agent, the grant and the copies.</summary>
+/// <summary>Follows one pull of a pod on a group of nodes: through admission, kubelet, the agent, the grant and the copies.</summary>
 internal static class PullJudge
 {
     /// <param name="workload">The pod.</param>
@@ -52,12 +52,13 @@ internal static class PullJudge
         return OfGrant(workload, copies.Grant, pool) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
     }
 
-    /// <summary>The plugin reads no Secrets. A pod that exists is the evidence that the pull secret is one that the registry accepted.</summary>
+    /// <summary>The plugin reads no Secrets. A pod that exists is the evidence that the registry accepted the pull secret.</summary>
     private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentPool pool) => grant switch
     {
         ImageGrant.None => new(
             CoverageVerdict.RefusedByPolicy, "privateImages is Verified, and its repository has no grant",
-            $"Pull it once while the registry is up. If every pod may use it, add it to spec.publicImages of RegistryMirror {pool.Mirror}."),
+            "Pull it once while the registry is up. "
+            + $"If every pod may use it, add it to spec.publicImages of RegistryMirror {pool.Mirror}."),
         ImageGrant.Credentials when !workload.HasPullSecrets => new(
             CoverageVerdict.RefusedByPolicy, "its grant is for certain credentials, and the pod has no pull secret",
             "Give the pod or its service account the pull secret."),

@@ -23,7 +23,7 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
             .ThenBy(source => source.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>Returns the custom objects without a template and without pods, of kinds that can be scaled or own pods elsewhere.</summary>
+    /// <summary>Returns the custom objects without a template or pods, of kinds that can be scaled or own pods elsewhere.</summary>
     public IEnumerable<WorkloadObject> ListOpaque(IEnumerable<(string ApiVersion, string Kind)> scalable)
     {
         var custom = all.Where(item => item.IsCustom).ToList();

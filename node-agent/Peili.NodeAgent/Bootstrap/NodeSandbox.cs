@@ -4,7 +4,7 @@ using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Bootstrap;
 
-/// <summary>The sandbox image of this node. A node that runs pods has it: if it lacks the configured one, containerd uses another.</summary>
+/// <summary>This node's sandbox image. A node that runs pods has it: if it lacks the configured one, containerd uses another.</summary>
 internal sealed class NodeSandbox(NodeChecker checker, ImageStoreWatcher watcher)
 {
     /// <summary>Returns its name in containerd's configuration, and the same with registry and digest; null if it is unknown.</summary>

@@ -6,7 +6,7 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Bootstrap;
 
-/// <summary>Downloads a layer into containerd from the hosts of its registry, as containerd would for a pod without a pull secret.</summary>
+/// <summary>Downloads a layer into containerd from the hosts of its registry, as for a pod without a pull secret.</summary>
 internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes routes, ContainerdProxy proxy, TimeProvider time)
 {
     private const int MaxRequests = 6;

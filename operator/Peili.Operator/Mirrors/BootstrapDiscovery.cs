@@ -46,7 +46,7 @@ internal static class BootstrapDiscovery
         };
     }
 
-    /// <summary>kubelet reports a digest under the pod's name only if the node pulled that name. An imported image is in no registry.</summary>
+    /// <summary>kubelet reports a digest under the pod's name only if the node pulled that name. An imported image has none.</summary>
     private static PinnedImage? FindImageOf(Pod pod)
     {
         var name = pod.Spec?.Containers?.FirstOrDefault(container => container.Name == AgentDaemonSet.ContainerName)?.Image ?? "";

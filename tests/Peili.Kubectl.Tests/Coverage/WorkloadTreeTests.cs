@@ -93,7 +93,8 @@ public sealed class WorkloadTreeTests
     private static WorkloadObject Create(string identity, string? owner, string images, params string[] additions)
     {
         var parts = identity.Split(' ');
-        var pod = new JsonObject { ["containers"] = new JsonArray([.. images.Split(' ').Select(one => new JsonObject { ["image"] = one })]) };
+        var containers = new JsonArray([.. images.Split(' ').Select(one => new JsonObject { ["image"] = one })]);
+        var pod = new JsonObject { ["containers"] = containers };
         var item = new JsonObject { ["metadata"] = new JsonObject { ["name"] = parts[2], ["namespace"] = "shop", ["uid"] = parts[2] } };
         if (images.Length > 0)
         {

@@ -75,7 +75,7 @@ internal sealed record AdmittedWorkload(string Name, string Kind, JsonObject Tem
         }
     }
 
-    /// <summary>Returns the object. The owner of a ReplicaSet is of a kind that the cluster does not know, so nothing collects it.</summary>
+    /// <summary>Returns the object. The owner of a ReplicaSet is of an unknown kind, so nothing collects it.</summary>
     public JsonObject Manifest(int replicas)
     {
         var metadata = new JsonObject { ["name"] = Name };

@@ -65,7 +65,8 @@ public sealed class DrawnClusterTests
             {
                 var output = (await cluster.PluginAsync("coverage", "-o", "json")).Output;
                 report = output.Length > 0 ? JsonNode.Parse(output) : null;
-                verdicts = (report?["workloads"]!.AsArray() ?? []).ToDictionary(one => (string)one!["name"]!, one => (string)one!["verdict"]!);
+                verdicts = (report?["workloads"]!.AsArray() ?? [])
+                    .ToDictionary(one => (string)one!["name"]!, one => (string)one!["verdict"]!);
                 return workloads.All(workload => Starts(verdicts.GetValueOrDefault(workload.Name)) == workload.HasAllItNeeds)
                     && !verdicts.ContainsValue("Unknown");
             },
