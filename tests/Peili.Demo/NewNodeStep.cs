@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Upstream;
@@ -20,6 +21,11 @@ internal sealed class NewNodeStep(KubernetesCluster cluster, Kubectl kubectl, Sc
         await kubectl.ReadAsync($$"""patch registrymirror default --type=merge -p {"spec":{{spec.ToJsonString()}}}""", cancellationToken);
         await kubectl.RunAsync("wait --for=condition=Ready registrymirror/default --timeout=300s", cancellationToken);
         await kubectl.ReadAsync("rollout status -n peili-system daemonset --timeout=300s", cancellationToken);
+        const string ReadComplete = "get registrymirror default -o jsonpath={.status.bootstrap.complete}";
+        await new Poll(TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(1)).UntilAsync(
+            async () => await kubectl.ReadAsync(ReadComplete, cancellationToken) == "true",
+            () => "an agent has all layers of both images",
+            cancellationToken);
         screen.Step("kubectl peili bootstrap --flavor kubeadm");
         _userData = (await BootstrapSetup.PrintUserDataAsync(cluster, cancellationToken)).OutputOrThrow("kubectl peili bootstrap");
     }

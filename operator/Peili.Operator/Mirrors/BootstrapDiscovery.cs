@@ -81,13 +81,12 @@ internal static class BootstrapDiscovery
             return (true, null);
         }
 
-        var failed = states.FindAll(entry => entry.State is not null);
-        if (failed.Count == 0 || failed.Exists(entry => entry.State!.Error.Length == 0))
+        if (states.Exists(entry => entry.State is not { Error.Length: > 0 }))
         {
             return (false, null);
         }
 
-        return (false, $"No {platform.Key} node has all layers of {image}. On {failed[0].Name}, {failed[0].State!.Error}. "
+        return (false, $"No {platform.Key} node has all layers of {image}. On {states[0].Name}, {states[0].State!.Error}. "
             + "If no node has the image, list it in an ImageSet. Otherwise run this on one node, with --user for a private image: "
             + $"ctr --namespace k8s.io content fetch {image}");
     }

@@ -119,6 +119,18 @@ public sealed class BootstrapTests
     }
 
     [Fact]
+    public void An_agent_that_has_not_restarted_with_the_images_yet_may_have_their_layers()
+    {
+        var spec = s_on with { Bootstrap = new BootstrapSpec { Address = "lb.test" } };
+        var image = new BootstrapImage { Image = $"{PinnedImage.Parse(s_agent)}", Error = "answered 401" };
+        var lacking = new StatusReply { BootstrapImages = { image } };
+
+        var found = BootstrapDiscovery.Of(MirrorOf(spec), s_agent, [], [(new Node(), lacking), (new Node(), new StatusReply())])!;
+
+        (found.Complete, found.Message).ShouldBe((false, ""));
+    }
+
+    [Fact]
     public void An_agent_that_inspects_mounts_no_folder_that_most_nodes_lack()
     {
         Container(new RegistryMirrorSpec(), s_agent).ToJsonString().ShouldContain("/etc/docker");
