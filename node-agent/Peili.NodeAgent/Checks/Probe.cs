@@ -1,5 +1,4 @@
 using System.Net;
-using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;

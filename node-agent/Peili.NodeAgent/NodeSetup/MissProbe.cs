@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
