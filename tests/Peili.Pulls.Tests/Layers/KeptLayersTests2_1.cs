@@ -4,7 +4,6 @@ using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
-using Peili.LocalCluster.Upstream;
 
 namespace Peili.Pulls.Tests.Layers;
 
@@ -70,7 +69,7 @@ public sealed class KeptLayersTests2_1(DiscardingCluster2_1 nodes) : KeptLayersT
         await PrepareAsync();
         var open = await SmallImageAsync();
         var closed = await Nodes.Cluster.PublishAsync(
-            new ImageRecipe { Seed = MirroredCluster.NextSeed() }, $"{UpstreamRegistry.PrivateRepositories}agent", "1", Cancelled);
+            new ImageRecipe { Seed = MirroredCluster.NextSeed() }, "private/agent", "1", Cancelled);
         foreach (var node in Nodes.Cluster.Nodes)
         {
             await node.Agent.KillAsync();
