@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
-using Peili.LocalCluster.Images;
 using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
