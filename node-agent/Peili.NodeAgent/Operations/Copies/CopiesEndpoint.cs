@@ -1,5 +1,5 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Bootstrap;
+using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;

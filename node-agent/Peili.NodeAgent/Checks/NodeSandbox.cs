@@ -1,8 +1,7 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Protocol;
 
-namespace Peili.NodeAgent.Bootstrap;
+namespace Peili.NodeAgent.Checks;
 
 /// <summary>This node's sandbox image. A node that runs pods has it: if it lacks the configured one, containerd uses another.</summary>
 internal sealed class NodeSandbox(NodeChecker checker, ImageStoreWatcher watcher)
