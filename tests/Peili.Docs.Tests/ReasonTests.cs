@@ -14,11 +14,12 @@ public sealed partial class ReasonTests
     [
         // Types and values of conditions, and actions of events
         "Ready", "Stalled", "Progressing", "Degraded", "Conflicted", "PodSecurityReady", "UpstreamAvailable", "AgentReachable",
-        "PeersReachable", "ContainerdCompatible", "True", "False", "Unknown",
+        "PeersReachable", "ContainerdCompatible", "LayersKept", "True", "False", "Unknown",
         "Pull", "Reconcile", "Release", "Remediate", "RemoveStartupTaint", "Rotate",
 
         // Kinds and values of Kubernetes
         "ConfigMap", "DaemonSet", "Event", "Namespace", "Node", "NodeMirrorStatus", "Pod", "Secret", "Service", "ServiceAccount",
+        "Job", "ReplicaSet", "StatefulSet", "OutOf",
         "Always", "IfNotPresent", "Never", "InternalIP", "ExternalIP", "Opaque", "Helm", "ToBeDeletedByClusterAutoscaler",
 
         // States and reasons of pods

@@ -42,7 +42,7 @@ internal sealed partial class GrantRecorder(
             if (answer.IsProof)
             {
                 // The registry hides the image from anonymous clients.
-                await RevokeAsync(request with { Credentials = PullCredentials.Anonymous }, cancellationToken);
+                await RemoveAsync(request with { Credentials = PullCredentials.Anonymous }, cancellationToken);
             }
         }
 
@@ -72,27 +72,30 @@ internal sealed partial class GrantRecorder(
         {
             await GrantAsync(request.Repository, id, cancellationToken);
         }
-        else if (proof.IsDenied)
+        else if (proof is { IsDenied: true, IsRemembered: false })
         {
-            await RevokeAsync(request, cancellationToken);
+            await RemoveAsync(request, cancellationToken);
         }
     }
 
-    /// <summary>Removes the grant of credentials that the registry has refused.</summary>
-    public async Task RevokeAsync(ProbeRequest request, CancellationToken cancellationToken)
+    /// <summary>Probes a pull that may have failed at the registry, if a grant says that it should not.</summary>
+    public async Task ReviewAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
-        if (request.Credentials.HasSecret && !list.HasCredentials())
+        await ReviewPublicAsync(list, request, cancellationToken);
+        if (request.Credentials.HasSecret && list.HasCredentials()
+            && list.FindValid(await hashes.ComputeAsync(request, cancellationToken)) is not null
+            && await ProbeAsync(request, cancellationToken) is { IsDenied: true, IsRemembered: false })
         {
-            return;
+            await RemoveAsync(request, cancellationToken);
         }
+    }
 
-        var id = await hashes.ComputeAsync(request, cancellationToken);
-        if (list.FindValid(id) is not null)
-        {
-            LogRevoked(request.Repository, request.Credentials.HasSecret ? "credentials that it accepted before" : "anonymous pulls");
-            await exchange.ExchangeAsync(list.With(id, isRevoked: true, time.GetUtcNow()), Reach.All, cancellationToken);
-        }
+    /// <summary>Removes the grant of credentials that the registry has refused. The repository may have become private too.</summary>
+    public async Task RevokeAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        var list = await RemoveAsync(request, cancellationToken);
+        await ReviewPublicAsync(list, request, cancellationToken);
     }
 
     /// <summary>Renews the grant by which a pull got an image that the registry has deleted.</summary>
@@ -132,7 +135,7 @@ internal sealed partial class GrantRecorder(
         }
         else if (answer.IsDenied)
         {
-            await RevokeAsync(anonymous, cancellationToken);
+            await RemoveAsync(anonymous, cancellationToken);
         }
 
         _recentChecks.Set(request.Repository, true);
@@ -140,6 +143,36 @@ internal sealed partial class GrantRecorder(
     }
 
     public void Dispose() => _recentChecks.Dispose();
+
+    private async Task ReviewPublicAsync(GrantList list, ProbeRequest request, CancellationToken cancellationToken)
+    {
+        var anonymous = request with { Credentials = PullCredentials.Anonymous };
+        if (list.IsPublic() && (await ProbeAsync(anonymous, cancellationToken)).IsDenied)
+        {
+            await RemoveAsync(anonymous, cancellationToken);
+        }
+    }
+
+    /// <summary>Removes the grant of a request's credentials, if they have one. Returns the list as it is then.</summary>
+    private async Task<GrantList> RemoveAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
+        if (request.Credentials.HasSecret && !list.HasCredentials())
+        {
+            return list;
+        }
+
+        var id = await hashes.ComputeAsync(request, cancellationToken);
+        if (list.FindValid(id) is null)
+        {
+            return list;
+        }
+
+        // The refusal may concern one image alone, so the next pull that succeeds checks again.
+        _recentChecks.Remove(request.Repository);
+        LogRevoked(request.Repository, request.Credentials.HasSecret ? "credentials that it accepted before" : "anonymous pulls");
+        return await exchange.ExchangeAsync(list.With(id, isRevoked: true, time.GetUtcNow()), Reach.All, cancellationToken);
+    }
 
     private async Task GrantAsync(string repository, ByteString id, CancellationToken cancellationToken)
     {

@@ -22,6 +22,9 @@ internal sealed partial class GrantWriter(
 
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The time in which a pull that succeeds usually downloads a manifest.</summary>
+    private static readonly TimeSpan s_downloadTime = TimeSpan.FromSeconds(1);
+
     /// <summary>The time in which containerd comes back from a registry that refuses a pull.</summary>
     private static readonly TimeSpan s_refusalTime = TimeSpan.FromSeconds(2);
 
@@ -32,19 +35,44 @@ internal sealed partial class GrantWriter(
     private enum JobKind
     {
         Await,
+        Review,
         Accept,
         Revoke,
         Count,
     }
 
-    /// <summary>Called for a pull that goes to the registry without a probe. It is probed once it seems to succeed.</summary>
-    public void OnPull(ProbeRequest request) => Start(JobKind.Await, request, async cancellationToken =>
+    /// <summary>
+    /// Called for a pull that goes to the registry without a probe. It is probed once it seems to succeed, or if it seems to fail although
+    /// it has a grant.
+    /// </summary>
+    public void OnPull(ProbeRequest request)
     {
-        if (await WaitForSuccessAsync(request, cancellationToken))
+        var start = time.GetTimestamp();
+        Start(JobKind.Await, request, async cancellationToken =>
         {
-            await recorder.AcceptAsync(request, answer: null, cancellationToken);
+            if (await WaitForSuccessAsync(request, start, cancellationToken))
+            {
+                await recorder.AcceptAsync(request, answer: null, cancellationToken);
+            }
+        });
+        Start(JobKind.Review, request, async cancellationToken =>
+        {
+            await Task.Delay(s_downloadTime, time, cancellationToken);
+            if (!HasDownloaded(request, start) || logins.IsInDoubt(request))
+            {
+                await recorder.ReviewAsync(request, cancellationToken);
+            }
+        });
+    }
+
+    /// <summary>Called when a pull succeeds with a secret that was in doubt.</summary>
+    public void OnSuccess(ProbeRequest request)
+    {
+        if (known.Contains(request.Registry))
+        {
+            Start(JobKind.Accept, request, cancellationToken => recorder.AcceptAsync(request, answer: null, cancellationToken));
         }
-    });
+    }
 
     /// <summary>Called when containerd downloads a manifest, so that some pull of the repository has been resolved.</summary>
     public void OnDownload(string repository) => _downloads.Set(repository, time.GetTimestamp());
@@ -85,27 +113,28 @@ internal sealed partial class GrantWriter(
     }
 
     /// <summary>A download shows that a pull goes on. A pull of an image that is already here shows nothing unless it fails.</summary>
-    private async Task<bool> WaitForSuccessAsync(ProbeRequest request, CancellationToken cancellationToken)
+    private async Task<bool> WaitForSuccessAsync(ProbeRequest request, long start, CancellationToken cancellationToken)
     {
-        var start = time.GetTimestamp();
         while (time.GetElapsedTime(start) < ProbeTiming.CredentialsLifetime)
         {
             await Task.Delay(s_pollInterval, time, cancellationToken);
-            var hasDownloaded = _downloads.TryGet(request.Repository, out var downloadedAt) && downloadedAt >= start;
-            var seemsDone = time.GetElapsedTime(start) >= s_refusalTime && store.Holds(request.Repository);
-            if (hasDownloaded && known.Contains(request.Registry))
+            if (logins.IsInDoubt(request))
             {
-                return true;
+                return false;
             }
 
-            if (seemsDone)
+            var seemsDone = time.GetElapsedTime(start) >= s_refusalTime && store.Holds(request.Repository);
+            if (seemsDone || (HasDownloaded(request, start) && known.Contains(request.Registry)))
             {
-                return !logins.IsSuspected(request);
+                return true;
             }
         }
 
         return false;
     }
+
+    private bool HasDownloaded(ProbeRequest request, long since) =>
+        _downloads.TryGet(request.Repository, out var downloadedAt) && downloadedAt >= since;
 
     private void Start(JobKind kind, ProbeRequest request, Func<CancellationToken, Task> job)
     {

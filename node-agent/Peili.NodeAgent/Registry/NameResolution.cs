@@ -16,6 +16,7 @@ internal sealed class NameResolution(
     Resolver resolver,
     ManifestCheck manifests,
     GrantWriter grants,
+    FailedLogins logins,
     KeptImages kept,
     Referrals referrals,
     RegistryHealth health,
@@ -71,6 +72,20 @@ internal sealed class NameResolution(
     private async Task<Answer?> LeaveDownloadAsync(MirrorRequest request)
     {
         var content = request.Content;
+        if (logins.Concerns(content.QualifiedRepository))
+        {
+            if (challenge.ReadOrChallenge(request.Http) is not { } credentials)
+            {
+                return null;
+            }
+
+            var download = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials };
+            if (logins.Forget(download))
+            {
+                grants.OnSuccess(download);
+            }
+        }
+
         grants.OnDownload(content.QualifiedRepository);
         if (manifests.IsReported(content))
         {

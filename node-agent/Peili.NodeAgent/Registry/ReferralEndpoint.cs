@@ -136,13 +136,17 @@ internal sealed class ReferralEndpoint(
         {
             TimeOut(http, question, $"{question.Registry} does not answer");
         }
-        else if (outage is null && (logins.IsSuspected(request) || logins.FindRefusal(request) is not null))
+        else if (outage is null && logins.IsInDoubt(request))
         {
             Deny(http, question, $"{question.Registry} refused these credentials less than a minute ago");
         }
         else if (await mirrors.IsFirstSilentAsync(request, http.RequestAborted))
         {
             TimeOut(http, question, $"the first mirror of {question.Registry} does not answer");
+        }
+        else if (outage is null && !logins.TryRedirect(request))
+        {
+            Deny(http, question, $"{question.Registry} may have refused these credentials; see the error of the pull before this one");
         }
         else
         {

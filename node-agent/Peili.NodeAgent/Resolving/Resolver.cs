@@ -124,7 +124,11 @@ internal sealed class Resolver(
             kept.ReportNotFound(question);
         }
 
-        writer.OnAnswer(request, answer);
+        if (!answer.IsRemembered)
+        {
+            writer.OnAnswer(request, answer);
+        }
+
         if (!await NodesResolveAsync(request, evidence, cancellationToken))
         {
             return new Resolution(ResolutionOutcome.Registry, answer);

@@ -14,6 +14,9 @@ internal sealed class FailedLogins(TimeProvider time) : IDisposable
 
     private readonly ExpiringMap<(string Repository, Guid Credentials), HostAnswer> _refused = new(MaxEntries, s_lifetime, time);
     private readonly ExpiringMap<(string Repository, Guid Credentials), bool> _suspected = new(MaxEntries, s_lifetime, time);
+    private readonly ExpiringMap<(string Repository, Guid Credentials), bool> _redirected = new(MaxEntries, s_lifetime, time);
+    private readonly ExpiringMap<string, bool> _repositories = new(MaxEntries, s_lifetime, time);
+    private readonly Lock _lock = new();
 
     /// <summary>Returns the answer that refused a request's secret; null if there is none.</summary>
     public HostAnswer? FindRefusal(ProbeRequest request) => _refused.TryGet(KeyOf(request), out var answer) ? answer : null;
@@ -21,12 +24,16 @@ internal sealed class FailedLogins(TimeProvider time) : IDisposable
     /// <summary>Returns true if a pull with this secret has failed at the registry, for a reason that the agent has not seen.</summary>
     public bool IsSuspected(ProbeRequest request) => _suspected.Contains(KeyOf(request));
 
+    /// <summary>Returns true if a secret was refused, or is suspected.</summary>
+    public bool IsInDoubt(ProbeRequest request) => IsSuspected(request) || _refused.Contains(KeyOf(request));
+
     /// <summary>Records the answer to a probe.</summary>
     public void Record(ProbeRequest request, HostAnswer answer)
     {
         if (request.Credentials.HasSecret && answer is { Outcome: HostOutcome.Refused, IsBlockedByPolicy: false })
         {
-            _refused.Set(KeyOf(request), answer);
+            _refused.Set(KeyOf(request), answer with { IsRemembered = true });
+            _repositories.Set(request.Repository, true);
         }
     }
 
@@ -36,13 +43,47 @@ internal sealed class FailedLogins(TimeProvider time) : IDisposable
         if (request.Credentials.HasSecret && !IsSuspected(request))
         {
             _suspected.Set(KeyOf(request), true);
+            _repositories.Set(request.Repository, true);
         }
+    }
+
+    /// <summary>Records a redirect to the registry. Returns false if the last one with this secret has not led to a download yet.</summary>
+    public bool TryRedirect(ProbeRequest request)
+    {
+        lock (_lock)
+        {
+            if (_redirected.Contains(KeyOf(request)))
+            {
+                return false;
+            }
+
+            if (request.Credentials.HasSecret)
+            {
+                _redirected.Set(KeyOf(request), true);
+                _repositories.Set(request.Repository, true);
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Returns true if anything may be recorded for a repository.</summary>
+    public bool Concerns(string repository) => _repositories.Contains(repository);
+
+    /// <summary>Records that a pull with this secret has succeeded. Returns true if the secret was in doubt.</summary>
+    public bool Forget(ProbeRequest request)
+    {
+        _redirected.Remove(KeyOf(request));
+        var wasRefused = _refused.Remove(KeyOf(request));
+        return _suspected.Remove(KeyOf(request)) || wasRefused;
     }
 
     public void Dispose()
     {
         _refused.Dispose();
         _suspected.Dispose();
+        _redirected.Dispose();
+        _repositories.Dispose();
     }
 
     private static (string, Guid) KeyOf(ProbeRequest request) => (request.Repository, request.Credentials.Fingerprint);

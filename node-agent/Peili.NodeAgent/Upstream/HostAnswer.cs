@@ -22,6 +22,9 @@ internal sealed record HostAnswer(HostOutcome Outcome, string Message)
     /// <summary>True if the host has confirmed a manifest to the request's credentials, and to nothing else that it carried.</summary>
     public bool IsProof { get; init; }
 
+    /// <summary>True for an earlier refusal of the same secret, which stands in for a probe.</summary>
+    public bool IsRemembered { get; init; }
+
     /// <summary>True if the host is the one that containerd asks first.</summary>
     public bool IsFromFirstHost { get; init; }
 

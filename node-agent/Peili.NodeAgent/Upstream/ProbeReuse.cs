@@ -6,8 +6,11 @@ internal enum ProbeReuse
     /// <summary>A probe for the same content with the same credentials.</summary>
     SameRequest,
 
-    /// <summary>The same, unless it found the content at the first host: containerd has just failed there.</summary>
+    /// <summary>The same request, unless it found the content at the first host: containerd has just failed there.</summary>
     UnlessContradicted,
+
+    /// <summary>The same request, or a pending one with the same credentials for the same repository.</summary>
+    SameLogin,
 
     /// <summary>Any probe of the registry, as for the many layers of one image.</summary>
     AnyRequest,

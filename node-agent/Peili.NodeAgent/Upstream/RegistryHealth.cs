@@ -73,6 +73,16 @@ internal sealed partial class RegistryHealth(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
+            // Pulls that start together present their secret once, until the registry has accepted it.
+            if (request.Credentials.HasSecret && reuse == ProbeReuse.SameRequest && !state.GeneralOutage.IsCompleted)
+            {
+                var first = await WaitAsync(state, request, ProbeReuse.SameLogin, wait, either.Token);
+                if (first is null || (first.Outcome == HostOutcome.Refused && logins.FindRefusal(request) is not null))
+                {
+                    return first;
+                }
+            }
+
             return await WaitAsync(state, request, reuse, wait, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -156,11 +156,14 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
 
     private static bool CanReuse(RegistryProbe probe, ProbeRequest request, ProbeReuse reuse)
     {
-        var isSame = probe.Path == request.Path && probe.CredentialsFingerprint == request.Credentials.Fingerprint;
+        var isSameLogin =
+            probe.Path?.Repository == request.Path?.Repository && probe.CredentialsFingerprint == request.Credentials.Fingerprint;
+        var isSame = isSameLogin && probe.Path == request.Path;
         return reuse switch
         {
             ProbeReuse.SameRequest => isSame,
             ProbeReuse.UnlessContradicted => isSame && probe.Answer is not { Outcome: HostOutcome.Found, IsFromFirstHost: true },
+            ProbeReuse.SameLogin => isSame || (isSameLogin && probe.EndedAt is null),
             ProbeReuse.AnyPending => probe.EndedAt is null,
             _ => true,
         };

@@ -63,7 +63,8 @@ internal static class NodeFileSystem
     /// <param name="options">The node's options.</param>
     /// <param name="cancellationToken">Gives up.</param>
     internal static async Task<ContainerdPaths> PrepareAsync(
-        Machine machine, string directory, string hostsFile, string group, KubernetesNodeOptions options, CancellationToken cancellationToken)
+        Machine machine, string directory, string hostsFile, string group, KubernetesNodeOptions options,
+        CancellationToken cancellationToken)
     {
         var diskSize = options.ImageDiskSize?.ToString(CultureInfo.InvariantCulture) ?? "";
         var prepared = await machine.RunAsync("sh", ["-c", Script, "prepare", directory, hostsFile, group, diskSize], cancellationToken);

@@ -78,7 +78,7 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
         OutageCluster.RemoveHosts(node, other);
     });
 
-    /// <summary>The pulls take a few seconds. Each further minute that they take allows one more.</summary>
+    /// <summary>Three pulls start together, and one follows. Each further minute that they take allows one more.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -92,9 +92,10 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
         var ofOnePull = registry.FailedLogins;
         var elapsed = TimeSpan.Zero;
 
-        for (var count = 0; count < Pulls; count++)
+        var references = Enumerable.Range(0, Pulls).Select(number => number % 2 == 0 ? image.ByTag : image.ByDigest).ToList();
+        var pulls = await Task.WhenAll(references.Skip(1).Select(reference => PullAsync(node, reference, wrong)));
+        foreach (var pull in pulls.Append(await PullAsync(node, references[0], wrong)))
         {
-            var pull = await PullAsync(node, image.ByTag, wrong);
             elapsed += pull.Elapsed;
             pull.Error.ShouldNotBeNull().ShouldMatch("401|pull access denied");
         }

@@ -76,6 +76,29 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
         await OutageCluster.WaitForGrantAsync(asker, deleted, "Credentials");
     }
 
+    [Fact]
+    public Task Any_refusal_removes_a_grant_and_the_next_success_restores_it() => OnEachReleaseAsync(
+        async node =>
+        {
+            var registry = Nodes.Internet.Add(Behavior.DockerHub);
+            var image = await Nodes.PushHeldAsync(registry, Private, node);
+            var closed = await Nodes.PushHeldAsync(registry, "team/app", node);
+            await OutageCluster.WaitForGrantAsync(node, image, "Credentials");
+            await OutageCluster.WaitForGrantAsync(node, closed, "Everybody");
+            registry.IsOwnerRevoked = true;
+            registry.MakePrivate(closed.Repository);
+
+            await PullAsync(node, $"{registry.Name}/{Private}:not-held", FakeRegistry.Owner);
+            await PullAsync(node, closed.ByTag, FakeRegistry.Stranger);
+
+            await OutageCluster.WaitForGrantAsync(node, image, "None");
+            await OutageCluster.WaitForGrantAsync(node, closed, "None");
+            registry.IsOwnerRevoked = false;
+            await ShouldPullAsync(node, registry, image, FakeRegistry.Owner);
+            await OutageCluster.WaitForGrantAsync(node, image, "Credentials");
+        },
+        Policy.VerifyPrivateImages);
+
     private static bool Stores(ClusterNode node, FakeRegistry registry, string repository)
     {
         var name = SHA256.HashData(Encoding.UTF8.GetBytes($"{registry.Name}/{repository}"));

@@ -114,6 +114,9 @@ public sealed partial class FakeRegistry
     /// <summary>Deletes the images of a repository.</summary>
     public void Delete(string repository) => _repositories[repository].Content.Clear();
 
+    /// <summary>Makes a repository need <see cref="Owner"/>, whatever its name.</summary>
+    public void MakePrivate(string repository) => _repositories[repository].IsPrivate = true;
+
     /// <summary>Denies a repository to everybody with 403, as a policy does.</summary>
     public void Block(string repository) => _repositories[repository].IsBlocked = true;
 
@@ -197,7 +200,8 @@ public sealed partial class FakeRegistry
 
     /// <summary>A registry with authentication does not reveal which repositories exist.</summary>
     private bool NeedsOwner(string repository) => Behavior.Authentication != Authentication.None
-        && (repository.StartsWith(PrivatePrefix, StringComparison.Ordinal) || !_repositories.ContainsKey(repository));
+        && (repository.StartsWith(PrivatePrefix, StringComparison.Ordinal)
+            || _repositories.GetValueOrDefault(repository) is not { IsPrivate: false });
 
     private Task RouteAsync(HttpContext context, string host, string path)
     {
@@ -338,6 +342,8 @@ public sealed partial class FakeRegistry
         public ConcurrentDictionary<string, (BlobDescriptor Blob, string Path)> Content { get; } = [];
 
         public bool IsBlocked { get; set; }
+
+        public bool IsPrivate { get; set; }
 
         public (BlobDescriptor Blob, string Path)? Find(string reference, bool isManifest) =>
             Content.TryGetValue(reference, out var found) && isManifest == IsManifest(found.Blob.MediaType) ? found : null;
