@@ -30,7 +30,8 @@ public sealed class NodeTests
         {
             var node = await cluster.AddNodeAsync(
                 new NodeOptions(),
-                (machine, directory) => NodeFileSystem.PrepareAsync(machine, directory, cluster.HostsFile, $"peili-{cluster.Id}-{machine.Name}", Cancellation),
+                (machine, directory) => NodeFileSystem.PrepareAsync(
+                    machine, directory, cluster.HostsFile, $"peili-{cluster.Id}-{machine.Name}", new KubernetesNodeOptions(), Cancellation),
                 Cancellation);
             await PrepareAsync(cluster, node, page, blocks.Key);
             if (blocks.Any(block => block.Words.Contains("agent")))
