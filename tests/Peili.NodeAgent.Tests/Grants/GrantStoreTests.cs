@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.AgentApi;
 using Peili.Containerd.Cri;
-using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
