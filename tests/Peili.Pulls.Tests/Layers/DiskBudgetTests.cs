@@ -23,8 +23,13 @@ public sealed class DiskBudgetTests(DiskBudgetTests.SmallDisk nodes) : ClusterTe
         await Node.Containerd.StartAsync(Cancelled);
         await PrepareAsync();
         var (a, b, c, d) = (await PullLayerAsync(3), await PullLayerAsync(3), await PullLayerAsync(3), await OneLayerAsync(3 * Megabyte));
-        await Nodes.Cluster.WaitAnnouncedAsync(Node, a.Image, Cancelled);
-        await PullAsync(Nodes.Second, a.ByTag);
+
+        // The agent may record pulls in another order than they ended, so both images that are to stay are served.
+        foreach (var served in new[] { c, a })
+        {
+            await Nodes.Cluster.WaitAnnouncedAsync(Node, served.Image, Cancelled);
+            await PullAsync(Nodes.Second, served.ByTag);
+        }
 
         await PullAsync(Node, d.ByTag);
         await KeepsOnlyAsync(a, c, d);
