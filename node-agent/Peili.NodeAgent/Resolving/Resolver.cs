@@ -98,7 +98,9 @@ internal sealed class Resolver(
         }
 
         var request = new ProbeRequest(registry, question.Path) { Credentials = credentials };
-        var reuse = stage == PullStage.AfterReferral ? ProbeReuse.UnlessContradicted : ProbeReuse.SameRequest;
+
+        // After a redirect containerd comes back if the registry has just failed. After the agent's own 404 it does not.
+        var reuse = stage == PullStage.Referral ? ProbeReuse.SameRequest : ProbeReuse.UnlessContradicted;
         var answer = await health.ProbeAsync(request, reuse, evidence.IsTag ? ProbeWait.Full : ProbeWait.UntilSilent, cancellationToken);
         if (answer is null)
         {

@@ -6,11 +6,11 @@ internal enum ProbeReuse
     /// <summary>A probe for the same content with the same credentials.</summary>
     SameRequest,
 
-    /// <summary>The same request, unless it found the content at the first host: containerd has just failed there.</summary>
+    /// <summary>
+    /// The same request, unless it found the content at the first host. That result is of an earlier pull, or containerd has failed there
+    /// since.
+    /// </summary>
     UnlessContradicted,
-
-    /// <summary>The same request, or a pending one with the same credentials for the same repository.</summary>
-    SameLogin,
 
     /// <summary>Any probe of the registry, as for the many layers of one image.</summary>
     AnyRequest,

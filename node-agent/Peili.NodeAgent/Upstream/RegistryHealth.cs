@@ -74,16 +74,27 @@ internal sealed partial class RegistryHealth(
         try
         {
             // Pulls that start together present their secret once, until the registry has accepted it.
-            if (request.Credentials.HasSecret && reuse == ProbeReuse.SameRequest && !state.GeneralOutage.IsCompleted)
+            if (state.FindPendingLogin(request) is { } other)
             {
-                var first = await WaitAsync(state, request, ProbeReuse.SameLogin, wait, either.Token);
-                if (first is null || (first.Outcome == HostOutcome.Refused && logins.FindRefusal(request) is not null))
+                await WaitAsync(state, other, wait, either.Token);
+                if (logins.FindRefusal(request) is { } refused)
                 {
-                    return first;
+                    return refused;
                 }
             }
 
-            return await WaitAsync(state, request, reuse, wait, either.Token);
+            RegistryProbe? probe;
+            while ((probe = Start(state, request, reuse)) is null)
+            {
+                if (state.GeneralOutage.IsCompleted && state.Outage is { } outage)
+                {
+                    return outage.Failure;
+                }
+
+                await Task.Delay(ProbeTiming.IngestPoll, time, either.Token);
+            }
+
+            return await WaitAsync(state, probe, wait, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -94,21 +105,9 @@ internal sealed partial class RegistryHealth(
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
 
-    private async Task<HostAnswer?> WaitAsync(
-        UpstreamState state, ProbeRequest request, ProbeReuse reuse, ProbeWait wait, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> WaitAsync(UpstreamState state, RegistryProbe probe, ProbeWait wait, CancellationToken cancellationToken)
     {
         var patience = state.Patience;
-        RegistryProbe? probe;
-        while ((probe = Start(state, request, reuse)) is null)
-        {
-            if (state.GeneralOutage.IsCompleted && state.Outage is { } outage)
-            {
-                return outage.Failure;
-            }
-
-            await Task.Delay(ProbeTiming.IngestPoll, time, cancellationToken);
-        }
-
         var result = probe.Result.Task;
         var silence = wait == ProbeWait.Full ? result : probe.Silent.Task;
         while (!result.IsCompleted)

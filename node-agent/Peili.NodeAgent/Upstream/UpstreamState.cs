@@ -114,6 +114,13 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
         }
     }
 
+    /// <summary>
+    /// Returns a pending probe that presents a request's secret for other content of its repository; null if there is none.
+    /// </summary>
+    public RegistryProbe? FindPendingLogin(ProbeRequest request) => Read(() => _probes.Find(probe =>
+        probe is { EndedAt: null, HasSecret: true } && probe.CredentialsFingerprint == request.Credentials.Fingerprint
+        && probe.Path != request.Path && probe.Path?.Repository == request.Path?.Repository));
+
     /// <summary>Records that the registry has responded to nothing since a probe began.</summary>
     public void RecordSilence(RegistryProbe probe)
     {
@@ -156,14 +163,11 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
 
     private static bool CanReuse(RegistryProbe probe, ProbeRequest request, ProbeReuse reuse)
     {
-        var isSameLogin =
-            probe.Path?.Repository == request.Path?.Repository && probe.CredentialsFingerprint == request.Credentials.Fingerprint;
-        var isSame = isSameLogin && probe.Path == request.Path;
+        var isSame = probe.Path == request.Path && probe.CredentialsFingerprint == request.Credentials.Fingerprint;
         return reuse switch
         {
             ProbeReuse.SameRequest => isSame,
             ProbeReuse.UnlessContradicted => isSame && probe.Answer is not { Outcome: HostOutcome.Found, IsFromFirstHost: true },
-            ProbeReuse.SameLogin => isSame || (isSameLogin && probe.EndedAt is null),
             ProbeReuse.AnyPending => probe.EndedAt is null,
             _ => true,
         };
