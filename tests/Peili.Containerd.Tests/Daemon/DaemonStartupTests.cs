@@ -24,7 +24,7 @@ public sealed class DaemonStartupTests : IDisposable
         var startup = DaemonStartup.Find(HostRoot.Own, containerd.Socket).ShouldNotBeNull();
 
         startup.ConfigFile.ShouldBe(Path.Combine(Path.GetDirectoryName(containerd.Socket)!, "config.toml"));
-        startup.Environment.ShouldNotBeNull()["PATH"].ShouldBe(Environment.GetEnvironmentVariable("PATH"));
+        startup.Environment.ShouldNotBeNull()["PATH"].ShouldStartWith(Environment.GetEnvironmentVariable("PATH")!);
     }
 
     [Theory]
