@@ -1,0 +1,74 @@
+using System.Text.Json;
+
+namespace Peili.Kubectl.Archives;
+
+/// <summary>Finds the blobs of an archive by their digests.</summary>
+/// <param name="files">The archive.</param>
+/// <param name="folder">The folder with the layout: empty, or with a final slash.</param>
+internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
+{
+    private const int MaxJsonLength = 4 * 1024 * 1024;
+
+    /// <summary>Indexes can refer to each other so often that a small archive would never be read to its end.</summary>
+    private const int MaxJsonTotal = 64 * 1024 * 1024;
+
+    private readonly Dictionary<string, string> _paths = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, byte[]> _generated = new(StringComparer.Ordinal);
+    private long _jsonTotal;
+
+    /// <summary>Adds a blob that is not at its place in an OCI layout.</summary>
+    public void Add(Blob blob, string path) => _paths[blob.Digest] = path;
+
+    /// <summary>Adds a blob that the archive does not contain.</summary>
+    public void Add(Blob blob, byte[] content) => _generated[blob.Digest] = content;
+
+    public Stream? TryOpenFile(string path) => files.TryOpen(ArchivePath.Resolve(folder, path));
+
+    public Stream OpenFile(string path) =>
+        TryOpenFile(path) ?? throw new InvalidDataException($"it lacks the file {ArchivePath.Printable(path)}");
+
+    /// <exception cref="InvalidDataException">The file has another size than the descriptor.</exception>
+    public bool Contains(Blob blob)
+    {
+        using var stream = TryOpen(blob);
+        return stream is null || stream.Length == blob.Size
+            ? stream is not null
+            : throw new InvalidDataException($"{blob.Digest} has {stream.Length} bytes instead of {blob.Size}");
+    }
+
+    public Stream Open(Blob blob) => TryOpen(blob) ?? throw new InvalidDataException($"it lacks {blob.Digest}");
+
+    /// <summary>Reads a manifest, an index or a config, and verifies its digest.</summary>
+    public JsonElement ReadJson(Blob blob)
+    {
+        using var stream = Open(blob);
+        var bytes = ReadSmall(stream, blob.Digest);
+        return Blob.Of(blob.MediaType, bytes) == blob
+            ? JsonElement.Parse(bytes)
+            : throw new InvalidDataException($"the content of {blob.Digest} does not match its digest");
+    }
+
+    /// <summary>Reads a small file, such as index.json.</summary>
+    public byte[] ReadFile(string path)
+    {
+        using var stream = OpenFile(path);
+        return ReadSmall(stream, ArchivePath.Printable(path));
+    }
+
+    private Stream? TryOpen(Blob blob) => _generated.TryGetValue(blob.Digest, out var content)
+        ? new MemoryStream(content, writable: false)
+        : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.Path));
+
+    private byte[] ReadSmall(Stream stream, string name)
+    {
+        _jsonTotal += stream.Length;
+        if (stream.Length > MaxJsonLength || _jsonTotal > MaxJsonTotal)
+        {
+            throw new InvalidDataException($"{name} is too large: manifests and configs may have 4 MiB each, and 64 MiB together");
+        }
+
+        var bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        return bytes;
+    }
+}

@@ -1,0 +1,30 @@
+using System.Text.Json;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.Kubectl.Archives;
+
+/// <summary>Reads index.json, which Docker 25 and later, ctr, skopeo, oras and BuildKit write.</summary>
+internal static class OciLayout
+{
+    public const string IndexFile = "index.json";
+    public const string ContainerdName = "io.containerd.image.name";
+    public const string ReferenceName = "org.opencontainers.image.ref.name";
+
+    public static IEnumerable<ArchiveImage> Read(ArchiveBlobs blobs) => JsonElement.Parse(blobs.ReadFile(IndexFile))
+        .Field("manifests").Items()
+        .Where(entry => entry.Field("annotations").Field("io.containerd.manifest.subject").Text() == "")
+        .Select(entry => new PlatformReader(blobs).Read(NameOf(entry.Field("annotations")), entry.ToBlob()))
+        .OfType<ArchiveImage>();
+
+    /// <summary>The standard's annotation is a whole name for some tools, and only a tag for others.</summary>
+    private static string? NameOf(JsonElement annotations)
+    {
+        var name = annotations.Field(ContainerdName).Text();
+        if (name == "" && annotations.Field(ReferenceName).Text() is var reference && reference.AsSpan().ContainsAny('/', ':'))
+        {
+            name = reference;
+        }
+
+        return name == "" || Blob.IsDigest(name) ? null : ImageName.SpellOut(ArchivePath.Printable(name));
+    }
+}

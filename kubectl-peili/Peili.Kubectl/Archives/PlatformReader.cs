@@ -1,0 +1,92 @@
+using System.Text.Json;
+
+namespace Peili.Kubectl.Archives;
+
+/// <summary>Finds the complete platforms of one image. Docker and ctr save a whole index, but only some of its platforms.</summary>
+internal sealed class PlatformReader(ArchiveBlobs blobs)
+{
+    private const int MaxIndexDepth = 4;
+
+    private readonly List<ArchivePlatform> _platforms = [];
+    private readonly HashSet<string> _visited = new(StringComparer.Ordinal);
+    private Blob? _missingPart;
+    private Blob? _missingManifest;
+
+    /// <summary>Returns null for an artifact, such as an attestation or a signature.</summary>
+    /// <exception cref="InvalidDataException">No platform is complete.</exception>
+    public ArchiveImage? Read(string? name, Blob target)
+    {
+        Visit(target, []);
+        if (_platforms.Count > 0)
+        {
+            return new ArchiveImage(name, target, _platforms);
+        }
+
+        return (_missingPart ?? _missingManifest) is { } missing
+            ? throw new InvalidDataException($"it lacks {missing.Digest}, a part of {name ?? "the image"}")
+            : null;
+    }
+
+    private void Visit(Blob blob, Blob[] indexes)
+    {
+        if (!_visited.Add(blob.Digest))
+        {
+            return;
+        }
+
+        if (!blobs.Contains(blob))
+        {
+            _missingManifest ??= blob;
+            return;
+        }
+
+        var json = blobs.ReadJson(blob);
+        if (json.Field("config").ValueKind == JsonValueKind.Object)
+        {
+            VisitManifest(blob, json, indexes);
+            return;
+        }
+
+        if (indexes.Length == MaxIndexDepth)
+        {
+            throw new InvalidDataException($"its indexes are nested more than {MaxIndexDepth} deep");
+        }
+
+        foreach (var child in json.Field("manifests").Items())
+        {
+            Visit(child.ToBlob(), [.. indexes, blob]);
+        }
+    }
+
+    private void VisitManifest(Blob manifest, JsonElement json, Blob[] indexes)
+    {
+        var config = json.Field("config").ToBlob();
+        Blob[] layers = [.. json.Field("layers").Items().Select(layer => layer.ToBlob())];
+        var isImage = config.MediaType is "application/vnd.oci.image.config.v1+json" or "application/vnd.docker.container.image.v1+json";
+        if (!isImage || !layers.All(layer => layer.MediaType.Contains(".tar", StringComparison.Ordinal)))
+        {
+            return;
+        }
+
+        if (layers.Prepend(config).FirstOrDefault(part => !blobs.Contains(part)) is { } missing)
+        {
+            _missingPart ??= missing;
+            return;
+        }
+
+        var settings = blobs.ReadJson(config);
+        var os = ArchivePath.Printable(settings.Field("os").Text());
+        var architecture = ArchivePath.Printable(settings.Field("architecture").Text());
+        if (os == "unknown")
+        {
+            return;
+        }
+
+        if (settings.Field("rootfs").Field("diff_ids").Items().Length != layers.Length)
+        {
+            throw new InvalidDataException($"the manifest {manifest.Digest} and its config list different numbers of layers");
+        }
+
+        _platforms.Add(new ArchivePlatform(os, architecture, indexes, manifest, config, layers));
+    }
+}

@@ -1,0 +1,108 @@
+using System.IO.Compression;
+using Peili.Terminal;
+using ZstdSharp;
+
+namespace Peili.Kubectl.Archives;
+
+/// <summary>Turns pipes and compressed archives into temporary files. An archive's index comes last, so one pass is not enough.</summary>
+internal static class Spool
+{
+    private const int BlockSize = 256 * 1024;
+
+    /// <summary>Images compress to between a half and a fifth. Zeros compress to a thousandth with gzip, and far less with zstd.</summary>
+    private const int MaxExpansion = 100;
+
+    private const long MinLimit = 512L * 1024 * 1024;
+
+    /// <summary>Reads the first bytes of a seekable stream, and rewinds it.</summary>
+    public static Compression Detect(Stream stream)
+    {
+        Span<byte> magic = stackalloc byte[4];
+        stream.Position = 0;
+        var count = stream.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false);
+        stream.Position = 0;
+        return magic[..count] switch
+        {
+            [0x1f, 0x8b, ..] => Compression.Gzip,
+
+            // The second is a skippable frame, which pzstd writes first.
+            [0x28, 0xb5, 0x2f, 0xfd] or [>= 0x50 and <= 0x5f, 0x2a, 0x4d, 0x18] => Compression.Zstd,
+            _ => Compression.None,
+        };
+    }
+
+    /// <summary>Copies a stream into a temporary file.</summary>
+    public static Task<FileStream> CopyAsync(Stream source, CancellationToken cancellationToken) =>
+        CopyAsync(source, long.MaxValue, cancellationToken);
+
+    /// <summary>Decompresses a file into a temporary file.</summary>
+    /// <exception cref="InvalidDataException">It is corrupt, or expands as only a decompression bomb does.</exception>
+    public static async Task<FileStream> DecompressAsync(FileStream file, CancellationToken cancellationToken)
+    {
+        await using Stream plain = Detect(file) == Compression.Gzip
+            ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true)
+            : new DecompressionStream(file);
+        return await CopyAsync(plain, Math.Max(MinLimit, file.Length * MaxExpansion), cancellationToken);
+    }
+
+    private static async Task<FileStream> CopyAsync(Stream source, long limit, CancellationToken cancellationToken)
+    {
+        var file = CreateFile();
+        try
+        {
+            var block = new byte[BlockSize];
+            while (await ReadAsync(source, block, cancellationToken) is > 0 and var count)
+            {
+                if (file.Position + count > limit)
+                {
+                    throw new InvalidDataException($"it expands to more than {ByteCount.Format(limit)}, like a decompression bomb. "
+                        + "If you trust it, decompress it first");
+                }
+
+                Write(file, block.AsSpan(0, count));
+            }
+
+            return file;
+        }
+        catch
+        {
+            await file.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task<int> ReadAsync(Stream source, byte[] block, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // A read of standard input ignores its token.
+            return await source.ReadAsync(block, cancellationToken).AsTask().WaitAsync(cancellationToken);
+        }
+        catch (Exception failure) when (failure is ZstdException or EndOfStreamException or InvalidDataException)
+        {
+            throw new InvalidDataException($"its compressed data is cut off or corrupt ({failure.Message})", failure);
+        }
+    }
+
+    private static void Write(FileStream file, ReadOnlySpan<byte> block)
+    {
+        try
+        {
+            file.Write(block);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"cannot buffer the archive in {Path.GetTempPath()}: {failure.Message}. Set TMPDIR to a directory with more space", failure);
+        }
+    }
+
+    /// <summary>The file is unlinked at once, so even a killed process leaves nothing.</summary>
+    private static FileStream CreateFile()
+    {
+        var path = Path.GetTempFileName();
+        var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0);
+        File.Delete(path);
+        return file;
+    }
+}
