@@ -69,7 +69,9 @@ internal sealed class ApiConnection : IDisposable
         _configuration.Impersonation?.AddTo(message.Headers);
         try
         {
-            return await client.SendAsync(message, cancellationToken);
+            return request.WebSocketProtocol is null
+                ? await client.SendAsync(message, cancellationToken)
+                : await client.UpgradeAsync(message, cancellationToken);
         }
         catch (HttpOperationException exception)
         {

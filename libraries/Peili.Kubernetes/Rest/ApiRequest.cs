@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Cryptography;
 
 namespace Peili.Kubernetes.Rest;
 
@@ -13,6 +14,9 @@ internal sealed record ApiRequest(HttpMethod Method, string Path)
     public byte[]? Body { get; init; }
 
     public string ContentType { get; init; } = "application/json";
+
+    /// <summary>The subprotocol of the WebSocket that the request opens; null for a plain request.</summary>
+    public string? WebSocketProtocol { get; init; }
 
     public ApiRequest With(string name, string? value)
     {
@@ -34,6 +38,17 @@ internal sealed record ApiRequest(HttpMethod Method, string Path)
             Content = Body is null ? null : new ByteArrayContent(Body) { Headers = { ContentType = new MediaTypeHeaderValue(ContentType) } },
         };
         message.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
+        if (WebSocketProtocol is not null)
+        {
+            message.Version = HttpVersion.Version11;
+            message.Headers.Accept.Clear(); // kubelet offers no JSON here
+            message.Headers.Add("Connection", "Upgrade");
+            message.Headers.Add("Upgrade", "websocket");
+            message.Headers.Add("Sec-WebSocket-Version", "13");
+            message.Headers.Add("Sec-WebSocket-Key", Convert.ToBase64String(RandomNumberGenerator.GetBytes(16)));
+            message.Headers.Add("Sec-WebSocket-Protocol", WebSocketProtocol);
+        }
+
         return message;
     }
 }

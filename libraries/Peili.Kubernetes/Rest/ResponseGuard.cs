@@ -15,7 +15,7 @@ internal sealed class ResponseGuard(ApiClientOptions options) : DelegatingHandle
         {
             var response = await base.SendAsync(request, cancellationToken);
             code = response.StatusCode;
-            if (!response.IsSuccessStatusCode)
+            if (!response.IsSuccessStatusCode && code != HttpStatusCode.SwitchingProtocols)
             {
                 await response.Content.LoadIntoBufferAsync(options.MaxAnswerBytes, cancellationToken);
             }

@@ -1,8 +1,6 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using Peili.Kubernetes.Serialization;
 using Peili.Operator.Cluster;
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
 
 namespace Peili.Operator.Manifests;
 
@@ -11,13 +9,7 @@ internal static class Manifest
 {
     /// <summary>Reads one.</summary>
     /// <param name="name">The file's name.</param>
-    public static JsonObject Read(string name)
-    {
-        using var reader = new StreamReader(typeof(Manifest).Assembly.GetManifestResourceStream(name)!);
-        var stream = new YamlStream();
-        stream.Load(reader);
-        return Json(stream.Documents[0].RootNode)!.AsObject();
-    }
+    public static JsonObject Read(string name) => ManifestYaml.Read(typeof(Manifest).Assembly, name)[0];
 
     /// <summary>Names it, and says that it is ours.</summary>
     /// <param name="manifest">What <see cref="Read"/> returned.</param>
@@ -50,18 +42,4 @@ internal static class Manifest
 
         return labels;
     }
-
-    private static JsonNode? Json(YamlNode node) => node switch
-    {
-        YamlMappingNode mapping => new JsonObject(mapping.Children.Select(child => KeyValuePair.Create(((YamlScalarNode)child.Key).Value!, Json(child.Value)))),
-        YamlSequenceNode sequence => new JsonArray([.. sequence.Children.Select(Json)]),
-        YamlScalarNode { Style: ScalarStyle.Plain, Value: { } text } => Plain(text),
-        _ => JsonValue.Create(((YamlScalarNode)node).Value),
-    };
-
-    private static JsonValue Plain(string text) =>
-        text is "true" or "false" ? JsonValue.Create(text == "true")
-        : text is ['0', _, ..] && text.All(char.IsAsciiDigit) ? JsonValue.Create(Convert.ToInt32(text, 8))
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? JsonValue.Create(number)
-        : JsonValue.Create(text);
 }

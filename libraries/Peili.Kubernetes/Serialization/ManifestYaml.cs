@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json.Nodes;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
+
+namespace Peili.Kubernetes.Serialization;
+
+/// <summary>
+/// Reads the manifests that a program embeds. They are Peili's own files, so there are no limits, and no floats or nulls.
+/// </summary>
+public static class ManifestYaml
+{
+    /// <summary>Returns each document of an embedded file.</summary>
+    public static IReadOnlyList<JsonObject> Read(Assembly assembly, string name)
+    {
+        ArgumentNullException.ThrowIfNull(assembly);
+        using var reader = new StreamReader(assembly.GetManifestResourceStream(name) ?? throw new FileNotFoundException(null, name));
+        var stream = new YamlStream();
+        stream.Load(reader);
+        return [.. stream.Documents.Select(document => ToJson(document.RootNode)!.AsObject())];
+    }
+
+    private static JsonNode? ToJson(YamlNode node) => node switch
+    {
+        YamlMappingNode mapping => new JsonObject(
+            mapping.Children.Select(child => KeyValuePair.Create(((YamlScalarNode)child.Key).Value!, ToJson(child.Value)))),
+        YamlSequenceNode sequence => new JsonArray([.. sequence.Children.Select(ToJson)]),
+        YamlScalarNode { Style: ScalarStyle.Plain, Value: { } text } => ParsePlain(text),
+        _ => JsonValue.Create(((YamlScalarNode)node).Value),
+    };
+
+    private static JsonValue ParsePlain(string text) => text switch
+    {
+        "true" or "false" => JsonValue.Create(text == "true"),
+        ['0', _, ..] when text.All(char.IsAsciiDigit) => JsonValue.Create(Convert.ToInt32(text, 8)),
+        _ when int.TryParse(text, CultureInfo.InvariantCulture, out var number) => JsonValue.Create(number),
+        _ when long.TryParse(text, CultureInfo.InvariantCulture, out var number) => JsonValue.Create(number),
+        _ => JsonValue.Create(text),
+    };
+}
