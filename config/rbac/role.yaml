@@ -18,6 +18,10 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, create, patch, delete]
+# Copies the agents' image to nodes that cannot pull it. A WebSocket needs get, and in newer releases of Kubernetes also create.
+- apiGroups: [""]
+  resources: [pods/exec]
+  verbs: [get, create]
 # The namespace itself, which counts as within it: its Pod Security labels, when spec.podSecurity is Apply.
 - apiGroups: [""]
   resources: [namespaces]

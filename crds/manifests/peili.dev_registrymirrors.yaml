@@ -508,6 +508,15 @@ spec:
                         self.matches(r'^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$')
                       message: >-
                         must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...
+                  imageDelivery:
+                    description: >-
+                      Copying of the agents' image to a node that cannot pull it, such as a new node during an outage. OnPullFailure copies it
+                      from another node, through the API server. Images that kubectl peili install brought are always copied. Defaults to Never.
+                    type: string
+                    enum:
+                    - Never
+                    - OnPullFailure
+                    default: Never
                   resources:
                     description: >-
                       Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
@@ -756,6 +765,7 @@ spec:
                         self.all(name, name.size() <= 317 && name.matches(r'^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                       message: "must be the name of a label, such as kubernetes.io/arch"
                 default:
+                  imageDelivery: Never
                   logLevel: Information
               ports:
                 description: "Host ports of the agents."
@@ -1107,6 +1117,7 @@ spec:
               tolerations:
               - operator: Exists
               agent:
+                imageDelivery: Never
                 logLevel: Information
               ports:
                 registry: 29950

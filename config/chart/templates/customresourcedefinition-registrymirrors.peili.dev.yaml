@@ -519,6 +519,15 @@ spec:
                         self.matches(r'^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$')
                       message: >-
                         must be an image's name, such as registry.example.com/peili-agent:0.1.0 or one with @sha256:...
+                  imageDelivery:
+                    description: >-
+                      Copying of the agents' image to a node that cannot pull it, such as a new node during an outage. OnPullFailure copies it
+                      from another node, through the API server. Images that kubectl peili install brought are always copied. Defaults to Never.
+                    type: string
+                    enum:
+                    - Never
+                    - OnPullFailure
+                    default: Never
                   resources:
                     description: >-
                       Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
@@ -767,6 +776,7 @@ spec:
                         self.all(name, name.size() <= 317 && name.matches(r'^(([a-z0-9]([-a-z0-9]*[a-z0-9])?)(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                       message: "must be the name of a label, such as kubernetes.io/arch"
                 default:
+                  imageDelivery: Never
                   logLevel: Information
               ports:
                 description: "Host ports of the agents."
@@ -1118,6 +1128,7 @@ spec:
               tolerations:
               - operator: Exists
               agent:
+                imageDelivery: Never
                 logLevel: Information
               ports:
                 registry: 29950
@@ -1809,6 +1820,15 @@ spec:
                     type: string
                     maxLength: 512
                     pattern: "^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$"
+                  imageDelivery:
+                    description: >-
+                      Copying of the agents' image to a node that cannot pull it, such as a new node during an outage. OnPullFailure copies it
+                      from another node, through the API server. Images that kubectl peili install brought are always copied. Defaults to Never.
+                    type: string
+                    enum:
+                    - Never
+                    - OnPullFailure
+                    default: Never
                   resources:
                     description: >-
                       Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
@@ -2013,6 +2033,7 @@ spec:
                       type: string
                       maxLength: 1024
                 default:
+                  imageDelivery: Never
                   logLevel: Information
               ports:
                 description: "Host ports of the agents."
@@ -2300,6 +2321,7 @@ spec:
               tolerations:
               - operator: Exists
               agent:
+                imageDelivery: Never
                 logLevel: Information
               ports:
                 registry: 29950

@@ -11,6 +11,12 @@ public sealed record AgentSpec
     public string Image { get; init => field = value ?? ""; } = "";
 
     /// <summary>
+    /// Copying of the agents' image to a node that cannot pull it, such as a new node during an outage. OnPullFailure copies it from
+    /// another node, through the API server. Images that kubectl peili install brought are always copied. Defaults to Never.
+    /// </summary>
+    public ImageDeliveryMode ImageDelivery { get; init; }
+
+    /// <summary>
     /// Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi and no CPU
     /// limit. A default is adjusted so that no request exceeds its limit.
     /// </summary>

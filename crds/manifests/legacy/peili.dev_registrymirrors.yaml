@@ -409,6 +409,15 @@ spec:
                     type: string
                     maxLength: 512
                     pattern: "^$|^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha256:[0-9a-f]{64})?$"
+                  imageDelivery:
+                    description: >-
+                      Copying of the agents' image to a node that cannot pull it, such as a new node during an outage. OnPullFailure copies it
+                      from another node, through the API server. Images that kubectl peili install brought are always copied. Defaults to Never.
+                    type: string
+                    enum:
+                    - Never
+                    - OnPullFailure
+                    default: Never
                   resources:
                     description: >-
                       Resource requests and limits of the agent container. Defaults to requests of 100m CPU and 64Mi, a memory limit of 256Mi
@@ -613,6 +622,7 @@ spec:
                       type: string
                       maxLength: 1024
                 default:
+                  imageDelivery: Never
                   logLevel: Information
               ports:
                 description: "Host ports of the agents."
@@ -900,6 +910,7 @@ spec:
               tolerations:
               - operator: Exists
               agent:
+                imageDelivery: Never
                 logLevel: Information
               ports:
                 registry: 29950

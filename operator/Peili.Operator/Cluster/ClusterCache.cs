@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Crds;
+using Peili.Delivery;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
@@ -26,7 +27,7 @@ internal sealed class ClusterCache
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
         Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), Trim));
         Secrets = Add(new Informer<Secret>(client, Kinds.Secret, Of(new ListOptions { Namespace = options.Namespace }), Trim));
-        ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), Trim));
+        ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), TrimConfigMap));
         Services = Add(new Informer<ApiObject>(client, Kinds.Service, Of(ours), Trim));
         ServiceAccounts = Add(new Informer<ApiObject>(client, Kinds.ServiceAccount, Of(ours), Trim));
         Namespaces = Add(new Informer<ApiObject>(client, Kinds.Namespace, Of(new ListOptions { FieldSelector = $"metadata.name={options.Namespace}" }), Trim));
@@ -94,6 +95,8 @@ internal sealed class ClusterCache
             _agentPods[node] = key;
         }
     }
+
+    private static ApiObject TrimConfigMap(ApiObject item) => item.Metadata.Name == OwnImages.ConfigMap ? item : Trim(item);
 
     // What the records name is enough, for nobody writes these objects back. The managed fields alone are half of a node.
     private static T Trim<T>(T item)

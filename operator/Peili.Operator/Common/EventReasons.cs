@@ -36,6 +36,13 @@ internal static class EventReasons
     /// <remarks><c>kubectl describe nodemirrorstatus NODE</c> has the reason.</remarks>
     public const string WaitedLongEnough = nameof(WaitedLongEnough);
 
+    /// <summary>On a Node: the operator <see href="install.md#new-nodes">copied</see> Peili's images to it from another node.</summary>
+    public const string ImagesDelivered = nameof(ImagesDelivered);
+
+    /// <summary>On a Node: the operator cannot copy Peili's images to it, and retries.</summary>
+    /// <remarks>The message has the cause. See <see href="install.md#limits">the limits</see>.</remarks>
+    public const string DeliveryFailed = nameof(DeliveryFailed);
+
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
     public const string CleanedUp = nameof(CleanedUp);
 

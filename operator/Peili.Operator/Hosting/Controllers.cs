@@ -7,6 +7,7 @@ using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Delivery;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Metrics;
@@ -23,6 +24,7 @@ internal sealed partial class Controllers(
     InstallationController installation,
     MirrorController mirrors,
     NodeController nodes,
+    DeliveryController delivery,
     ImageSetController images,
     WorkloadCache workloads,
     AgentReports reports,
@@ -75,6 +77,7 @@ internal sealed partial class Controllers(
             Work("imageset", _imageSets, 1, key => (ImageSetController.SubjectOf(key.Name), null), images.ReconcileAsync),
             workloads.RunAsync,
             PollAsync,
+            delivery.RunAsync,
             TellWhenCaughtUpAsync);
     }
 

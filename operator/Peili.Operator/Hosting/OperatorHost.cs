@@ -12,6 +12,7 @@ using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Delivery;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Metrics;
@@ -147,6 +148,8 @@ internal static class OperatorHost
         services.AddSingleton<NodeReassignment>();
         services.AddSingleton<NodeStatusWriter>();
         services.AddSingleton<NodeController>();
+        services.AddSingleton<ImageCopier>();
+        services.AddSingleton<DeliveryController>();
         services.AddSingleton<Remediation>();
         services.AddSingleton<MissingPods>();
         services.AddSingleton<MirrorController>();

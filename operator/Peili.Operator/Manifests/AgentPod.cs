@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Crds;
+using Peili.Delivery;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Manifests;
@@ -33,6 +34,16 @@ internal static class AgentPod
         if (agent.ImagePullSecrets.Count > 0)
         {
             spec["imagePullSecrets"] = new JsonArray([.. agent.ImagePullSecrets.Select(secret => new JsonObject { ["name"] = secret.Name })]);
+        }
+    }
+
+    /// <summary>Sets a container's image. No registry has those of <c>kubectl peili install</c>, so kubelet must not ask one.</summary>
+    public static void SetImage(JsonNode container, string image)
+    {
+        container["image"] = image;
+        if (OwnImages.IsOwn(image))
+        {
+            container["imagePullPolicy"] = "Never";
         }
     }
 

@@ -36,7 +36,7 @@ internal static class HostPod
         AgentPod.Fill(rendered, agent);
         var container = spec["containers"]![0]!;
         container["name"] = command;
-        container["image"] = image;
+        AgentPod.SetImage(container, image);
         var arguments = new JsonArray(command, "--host-root=/host");
         foreach (var option in options)
         {

@@ -114,7 +114,7 @@ internal static class AgentDaemonSet
         var container = pod["containers"]![0]!.AsObject();
         var volumes = pod["volumes"]!.AsArray();
         var mounts = container["volumeMounts"]!.AsArray();
-        container["image"] = image;
+        AgentPod.SetImage(container, image);
         var arguments = AgentArguments.Of(spec, flavor, paths, inNamespace, configuration is not null);
         container["args"] = new JsonArray([.. arguments.Select(argument => JsonValue.Create(argument))]);
         container["ports"] = new JsonArray(

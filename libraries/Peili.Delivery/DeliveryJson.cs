@@ -1,0 +1,11 @@
+using System.Text.Json.Serialization;
+using Peili.Operator.Resources;
+
+namespace Peili.Delivery;
+
+/// <summary>Serializers that need no reflection.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(Pod))]
+[JsonSerializable(typeof(Node))]
+internal sealed partial class DeliveryJson : JsonSerializerContext;
