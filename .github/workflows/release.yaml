@@ -133,6 +133,15 @@ jobs:
       run: |
         helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
         helm push "dist/peili-$VERSION.tgz" "oci://$REGISTRY/charts"
+    - name: Give every archive of the plugin the images of both architectures
+      run: |
+        for archive in dist/kubectl-peili-*-linux-*.tar.gz; do tar -xzf "$archive" -C "$RUNNER_TEMP" ./images; done
+        for archive in dist/kubectl-peili-*.tar.gz; do
+          folder=$(mktemp -d)
+          tar -xzf "$archive" -C "$folder"
+          cp -r "$RUNNER_TEMP/images" "$folder/"
+          tar -czf "$archive" -C "$folder" --owner=0 --group=0 .
+        done
     - name: Publish the release
       run: |
         downloads=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME
@@ -142,5 +151,5 @@ jobs:
         echo "$sums" >dist/SHA256SUMS
         prerelease=false
         [[ $VERSION != *-* ]] || prerelease=true
-        notes=$(printf '%s\n' 'Install:' '' "    kubectl apply -f $downloads/install.yaml" "    kubectl apply -f $downloads/registrymirror.yaml")
+        notes=$(printf '%s\n' 'Install:' '' "    tar -xzf kubectl-peili-$VERSION-OS-ARCH.tar.gz" '    ./kubectl-peili install')
         gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --generate-notes --notes "$notes" dist/*

@@ -7,7 +7,7 @@ namespace Peili.Kubectl.Api;
 internal static class Advice
 {
     /// <summary>The command that installs Peili. The kustomize bases alone would pull from a domain that the project does not own.</summary>
-    public const string Install = "make deploy REGISTRY=YOUR_REGISTRY; see docs/quick-start.md";
+    public const string Install = "kubectl peili install";
 
     /// <summary>What it said, and what to do next.</summary>
     public static string For(ApiException exception) => exception.StatusCode switch

@@ -46,6 +46,10 @@ internal static class PluginCommandLine
         {
             return Refuse(exception.Message, ExitStatus.CouldNotTell);
         }
+        catch (TimeoutException exception)
+        {
+            return Refuse(exception.Message, ExitStatus.CouldNotTell);
+        }
         catch (OperationCanceledException)
         {
             return ExitStatus.Interrupted;
@@ -61,6 +65,8 @@ internal static class PluginCommandLine
             "Show the status of Peili and its nodes, and remedies for problems. "
             + "Exit status 0: no problem; 1: a problem, or not found; 2: unsupported node; 3: unknown; 64: invalid option.")
         {
+            InstallCommand.Create(),
+            UninstallCommand.Create(),
             StatusCommand.Create(),
             NodesCommand.Create(),
             CheckCommand.Create(),

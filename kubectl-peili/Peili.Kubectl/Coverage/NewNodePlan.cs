@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Delivery;
 using Peili.Kubectl.Workloads;
 using Peili.NodeAgent.Operations.Copies;
 
@@ -44,6 +45,13 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     private CoverageFinding? FindObstacle(PoolAnswer? answer)
     {
+        if (!HasBootstrap && OwnImages.IsOwn(mirror.Status?.AgentImage ?? ""))
+        {
+            return needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
+                ? NotServed("the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.")
+                : new CoverageFinding(CoverageVerdict.Safe, "the operator copies the agent's image to it", "");
+        }
+
         if (!HasBootstrap)
         {
             return NotServed("spec.bootstrap.address is not set, so it needs the agent's image from its machine image", Setup);

@@ -37,7 +37,7 @@ public sealed class ProblemFinderTests
     public void An_operator_that_is_not_there_or_does_not_lead_comes_first()
     {
         var wrong = Node("a", Verdict.Compatible, "False", "NoPeers");
-        Find(s_operator with { Replicas = null }, [s_mirror], wrong)[0].ShouldSatisfyAllConditions(problem => problem.What.ShouldStartWith("There is no operator"), problem => problem.Next.ShouldContain("make deploy REGISTRY="));
+        Find(s_operator with { Replicas = null }, [s_mirror], wrong)[0].ShouldSatisfyAllConditions(problem => problem.What.ShouldStartWith("There is no operator"), problem => problem.Next.ShouldContain("kubectl peili install"));
         Find(s_operator with { Renewed = s_now.AddMinutes(-5) }, [s_mirror], wrong)[0].What.ShouldStartWith("The operator has no leader");
         Find(s_operator with { Leader = null }, [s_mirror], wrong)[0].What.ShouldStartWith("The operator has no leader");
         var down = Find(s_operator with { Ready = 1, Troubles = ["peili-operator-b: CrashLoopBackOff: exit status 1"] }, [s_mirror], wrong)[0];

@@ -7,7 +7,7 @@ using System.Text.Json.Nodes;
 namespace Peili.LocalCluster.Images;
 
 /// <summary>Makes an image from its recipe. Layers of any size pass through, none is held in memory.</summary>
-internal sealed class ImageBuilder
+public sealed class ImageBuilder
 {
     private readonly string _directory;
     private readonly string _blobs;
@@ -19,7 +19,8 @@ internal sealed class ImageBuilder
         Directory.CreateDirectory(_blobs);
     }
 
-    internal static async Task<BuiltImage> BuildAsync(ImageRecipe recipe, string directory, CancellationToken cancellationToken)
+    /// <summary>Writes the image into a folder.</summary>
+    public static async Task<BuiltImage> BuildAsync(ImageRecipe recipe, string directory, CancellationToken cancellationToken)
     {
         var builder = new ImageBuilder(directory);
         var platforms = new List<BuiltPlatform>();

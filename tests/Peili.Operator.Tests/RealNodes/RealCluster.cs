@@ -25,7 +25,7 @@ internal sealed class RealCluster : IAsyncDisposable
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>Starts the nodes. Where there can be none, the test is skipped.</summary>
-    public static async Task<RealCluster> StartAsync(KubernetesNodeOptions? node = null, int nodes = 3)
+    public static async Task<RealCluster> StartAsync(KubernetesNodeOptions? node = null, int nodes = 3, bool importsImages = true)
     {
         Assert.SkipWhen(KubernetesCluster.WhyNot() is not null, KubernetesCluster.WhyNot() ?? "");
 
@@ -33,7 +33,7 @@ internal sealed class RealCluster : IAsyncDisposable
         var images = await PackedImages.PackAsync(Cancellation);
         Assert.SkipWhen(images.WhyNot is not null, images.WhyNot ?? "");
         var cluster = new RealCluster(await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = nodes, Node = node ?? new KubernetesNodeOptions() }, Cancellation));
-        foreach (var archive in images.Archives)
+        foreach (var archive in importsImages ? images.Archives : [])
         {
             await cluster.Kubernetes.ImportAsync(archive, Cancellation);
         }

@@ -1,0 +1,146 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Peili.Crds;
+using Peili.Kubectl.Install;
+using Peili.Kubectl.Nodes;
+using Peili.NodeAgent.Common;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Commands;
+
+/// <summary><c>kubectl peili install</c>: installs or upgrades Peili, by default without a registry.</summary>
+internal static partial class InstallCommand
+{
+    private const int MaxSocketLength = 107;
+    private const int MaxRemedies = 10;
+
+    private static readonly Option<string?> s_mode = new("--mode")
+    {
+        Description = "Mode of the RegistryMirror default. With Inspect, agents only report (default: Mirror; in an upgrade, unchanged).",
+        HelpName = "Mirror|Inspect",
+        CompletionSources = { nameof(MirrorMode.Mirror), nameof(MirrorMode.Inspect) },
+    };
+
+    private static readonly Option<string?> s_registry = new("--registry")
+    {
+        Description = "Registry and path from which the nodes pull peili-agent and peili-operator, such as registry.example/team.",
+        HelpName = "REGISTRY",
+    };
+
+    private static readonly Option<string?> s_images = new("--images")
+    {
+        Description = "Folder with the archives of both images (default: the folder images beside this plugin).",
+        HelpName = "FOLDER",
+    };
+
+    private static readonly Option<string?> s_socket = new("--containerd-socket")
+    {
+        Description = "Path of containerd's socket on the nodes, for the RegistryMirror default (default: that of each node's flavor).",
+        HelpName = "PATH",
+    };
+
+    public static Command Create()
+    {
+        var command = new HelpfulCommand(
+            "install",
+            "Install or upgrade Peili, and print the verdict of each node. The images go to the nodes through the API server, so no "
+            + "registry is needed. Run it again after an interruption. "
+            + "Exit status 0: ready; 1: installed, but a node is not ready; 3: failed.",
+            """
+            kubectl peili install --mode Inspect   # agents only report
+            kubectl peili install --mode Mirror
+            kubectl peili install --registry registry.example/team
+            """)
+        {
+            s_mode, s_registry, s_images, s_socket, SetupOptions.DryRun, SetupOptions.Timeout,
+        };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var options = ReadOptions(parsed);
+        using var installation = ClusterOptions.Connect(parsed);
+        using var progress = Progress.Start();
+        var steps = new Steps(progress, SetupOptions.TimeoutOf(parsed));
+        if (await new Installer(installation, options, steps).RunAsync(cancellationToken) is not { } agentImage)
+        {
+            return ExitStatus.Success;
+        }
+
+        var watch = new RolloutWatch(installation, steps);
+        var isSettled = true;
+        try
+        {
+            await watch.WaitAsync(agentImage, options.Version, cancellationToken);
+        }
+        catch (TimeoutException exception) when (watch.Last is not null)
+        {
+            isSettled = false;
+            steps.Report($"{exception.Message}. The operator goes on; kubectl peili status shows the remedies");
+        }
+
+        progress.Dispose();
+        WriteVerdicts(watch.Last!);
+        return isSettled && watch.Last!.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
+    }
+
+    private static void WriteVerdicts(Rollout rollout)
+    {
+        var report = TextReport.ForStandardOutput();
+        report.Line();
+        NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, DateTimeOffset.UtcNow);
+        foreach (var node in rollout.WrongNodes.Take(MaxRemedies))
+        {
+            report.Paragraph(new Cell($"{node.Key}: {NodeRow.ReadyOf(node)?.Message}", Tint.Yellow));
+        }
+
+        if (rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
+        {
+            report.Line("The agents only report. To mirror: kubectl peili install --mode Mirror");
+        }
+
+        Console.Write(report);
+    }
+
+    private static InstallOptions ReadOptions(ParseResult parsed)
+    {
+        var registry = parsed.GetValue(s_registry)?.TrimEnd('/');
+        if (registry is not null && !RegistryPattern().IsMatch(registry))
+        {
+            throw new UsageException(
+                $"--registry must be a host and a path in lower case, such as registry.example:5000/team, not \"{registry}\"");
+        }
+
+        var images = parsed.GetValue(s_images);
+        if (registry is not null && images is not null)
+        {
+            throw new UsageException("--registry and --images exclude each other");
+        }
+
+        var socket = parsed.GetValue(s_socket);
+        if (socket is not null && (socket.Length > MaxSocketLength || !SocketPattern().IsMatch(socket)))
+        {
+            throw new UsageException(
+                $"--containerd-socket must be an absolute path, such as /run/containerd/containerd.sock, not \"{socket}\"");
+        }
+
+        MirrorMode? mode = parsed.GetValue(s_mode)?.ToUpperInvariant() switch
+        {
+            null => null,
+            "MIRROR" => MirrorMode.Mirror,
+            "INSPECT" => MirrorMode.Inspect,
+            _ => throw new UsageException($"--mode must be Mirror or Inspect, not \"{parsed.GetValue(s_mode)}\""),
+        };
+        var version = PluginVersion.Current.Split('+')[0];
+        return new InstallOptions(
+            version, registry, images ?? ReleaseImages.DefaultFolder, mode, socket, parsed.GetValue(SetupOptions.DryRun));
+    }
+
+    [GeneratedRegex(@"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*\z", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex RegistryPattern();
+
+    [GeneratedRegex(@"^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}\z", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex SocketPattern();
+}

@@ -1,0 +1,31 @@
+using System.CommandLine;
+using Peili.Kubectl.Install;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Commands;
+
+/// <summary><c>kubectl peili uninstall</c>: restores the nodes, and removes Peili.</summary>
+internal static class UninstallCommand
+{
+    public static Command Create()
+    {
+        var command = new HelpfulCommand(
+            "uninstall",
+            "Remove Peili: its resources, its changes on the nodes, its images, the operator and the CRDs. Run it again after an "
+            + "interruption. Exit status 0: removed; 1: removed, but a node keeps the images; 3: failed.",
+            "kubectl peili uninstall --dry-run")
+        {
+            SetupOptions.DryRun, SetupOptions.Timeout,
+        };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        using var installation = ClusterOptions.Connect(parsed);
+        using var progress = Progress.Start();
+        var uninstaller = new Uninstaller(installation, new Steps(progress, SetupOptions.TimeoutOf(parsed)));
+        return await uninstaller.RunAsync(parsed.GetValue(SetupOptions.DryRun), cancellationToken) ? ExitStatus.Success : ExitStatus.Wrong;
+    }
+}

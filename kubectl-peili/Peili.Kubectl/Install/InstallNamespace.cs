@@ -1,0 +1,85 @@
+using System.Text.Json.Nodes;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+using Peili.Operator.Resources;
+
+namespace Peili.Kubectl.Install;
+
+/// <summary>
+/// The installation's namespace. One that existed before Peili only gets the labels of Pod Security, and is never deleted.
+/// </summary>
+internal sealed class InstallNamespace(ApiClient client, IEnumerable<Manifest> manifests, Steps steps)
+{
+    private const string NameLabel = "app.kubernetes.io/name";
+
+    private readonly Manifest _manifest = manifests.Single(manifest => manifest.Kind.Kind == "Namespace");
+    private bool _isCreated;
+    private string[] _addedLabels = [];
+
+    public Task<ApiObject?> ReadAsync(CancellationToken cancellationToken) =>
+        client.GetAsync(_manifest.Kind, _manifest.Key, cancellationToken);
+
+    /// <summary>Returns true if the namespace exists and admits privileged pods by its own label.</summary>
+    /// <exception cref="IOException">Its label forbids them. That is somebody's decision, so it is not overwritten.</exception>
+    public async Task<bool> CheckAsync(CancellationToken cancellationToken)
+    {
+        var level = (await ReadAsync(cancellationToken))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce);
+        return level is null or PodSecurity.Privileged
+            ? level is not null
+            : throw new IOException(
+                $"Pod Security enforces {level} in the namespace {_manifest.Key}, and agents need {PodSecurity.Privileged}. To allow that: "
+                + $"kubectl label namespace {_manifest.Key} {PodSecurity.Enforce}={PodSecurity.Privileged} --overwrite");
+    }
+
+    /// <summary>Creates the namespace, or adds the labels of Pod Security that it lacks.</summary>
+    public async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        await WaitWhileTerminatingAsync(cancellationToken);
+        if (await ReadAsync(cancellationToken) is not { } existing)
+        {
+            _isCreated = true;
+            await _manifest.ApplyAsync(client, cancellationToken);
+            return;
+        }
+
+        _addedLabels =
+        [
+            .. _manifest.Json["metadata"]!["labels"]!.AsObject().Select(label => label.Key)
+                .Where(key => key.StartsWith("pod-security.", StringComparison.Ordinal))
+                .Where(key => existing.Metadata.Labels?.ContainsKey(key) != true),
+        ];
+        await LabelAsync(PodSecurity.Privileged, cancellationToken);
+    }
+
+    /// <summary>Undoes <see cref="PrepareAsync"/>.</summary>
+    public Task RestoreAsync(CancellationToken cancellationToken) =>
+        _isCreated ? DeleteIfOwnAsync(cancellationToken) : LabelAsync(null, cancellationToken);
+
+    public async Task<bool> IsOwnAsync(CancellationToken cancellationToken) =>
+        (await ReadAsync(cancellationToken))?.Metadata.Labels?.GetValueOrDefault(NameLabel) == "peili";
+
+    /// <summary>Deletes the namespace if Peili's manifests created it, and waits until it is gone.</summary>
+    public async Task DeleteIfOwnAsync(CancellationToken cancellationToken)
+    {
+        await WaitWhileTerminatingAsync(cancellationToken);
+        if (await IsOwnAsync(cancellationToken))
+        {
+            await client.DeleteAsync(_manifest.Kind, _manifest.Key, cancellationToken);
+            await WaitWhileTerminatingAsync(cancellationToken);
+        }
+    }
+
+    private Task WaitWhileTerminatingAsync(CancellationToken cancellationToken) => steps.WaitAsync(
+        async token => (await ReadAsync(token))?.Metadata.DeletionTimestamp is null ? null : $"the deletion of {_manifest}",
+        cancellationToken);
+
+    private async Task LabelAsync(string? level, CancellationToken cancellationToken)
+    {
+        if (_addedLabels.Length > 0)
+        {
+            var labels = new JsonObject(_addedLabels.Select(key => KeyValuePair.Create(key, (JsonNode?)level)));
+            var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } });
+            await client.PatchAsync(_manifest.Kind, _manifest.Key, patch, cancellationToken);
+        }
+    }
+}

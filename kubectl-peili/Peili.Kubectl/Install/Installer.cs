@@ -1,0 +1,170 @@
+using Peili.Delivery;
+using Peili.Delivery.Pipes;
+using Peili.Flavors;
+using Peili.Kubectl.Api;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+
+namespace Peili.Kubectl.Install;
+
+/// <summary>Installs or upgrades Peili. Checks come before the first write, and every write can be repeated.</summary>
+internal sealed class Installer(Installation installation, InstallOptions options, Steps steps)
+{
+    /// <summary>Marks the pipe pods of the plugin.</summary>
+    public const string PipeOwner = "plugin";
+
+    private readonly ApiClient _client = installation.Client;
+
+    /// <summary>Returns the image that agents will run; null after a dry run.</summary>
+    /// <exception cref="IOException">Peili cannot be installed this way. A first installation leaves nothing behind then.</exception>
+    public async Task<string?> RunAsync(CancellationToken cancellationToken)
+    {
+        using var release = options.Registry is null
+            ? await ReleaseImages.OpenAsync(options.Images, options.Version, cancellationToken)
+            : null;
+        steps.Progress.Say($"querying {installation.Server}");
+        var manifests = Manifests.For((await _client.GetVersionAsync(cancellationToken)).GitVersion, installation.Namespace);
+        var isUpgrade = await Ownership.CheckAsync(installation, "upgrade", cancellationToken);
+        var mirror = await DefaultMirror.ReadAsync(_client, options, cancellationToken);
+        var space = new InstallNamespace(_client, manifests, steps);
+        var isPrivileged = await space.CheckAsync(cancellationToken);
+        var candidates = release is null ? [] : await FindCandidatesAsync(release, manifests, mirror, cancellationToken);
+        var agentImage = UseImages(manifests, release);
+        if (options.IsDryRun)
+        {
+            await ShowPlanAsync(manifests, candidates, isPrivileged, cancellationToken);
+            steps.Report($"would run agents of {agentImage}");
+            steps.Report($"would {mirror.Description ?? "leave the RegistryMirrors as they are"}");
+            return null;
+        }
+
+        steps.Report($"{(isUpgrade ? "upgrading to" : "installing")} Peili {options.Version} in {installation.Server}");
+        await space.PrepareAsync(cancellationToken);
+        if (release is null)
+        {
+            await _client.DeleteAsync(
+                CoreKinds.ConfigMap, new NamespacedName(installation.Namespace, OwnImages.ConfigMap), cancellationToken);
+        }
+        else
+        {
+            await SeedAsync(release, candidates, isUpgrade ? null : space, cancellationToken);
+        }
+
+        steps.Progress.Say("applying the manifests");
+        foreach (var manifest in manifests.Where(manifest => manifest.Kind.Kind != "Namespace"))
+        {
+            await manifest.ApplyAsync(_client, cancellationToken);
+        }
+
+        await steps.WaitAsync(mirror.TryWriteAsync, cancellationToken);
+        steps.Report("applied the manifests");
+        return agentImage;
+    }
+
+    /// <summary>Puts the images into the manifests, and returns the agent's.</summary>
+    private string UseImages(IReadOnlyList<Manifest> manifests, ReleaseImages? release)
+    {
+        var pod = Manifests.OperatorPodOf(manifests);
+        if (release is not null)
+        {
+            Manifests.UseImages(pod, release.Names);
+            return release.Names.NameOf(OwnImages.Agent);
+        }
+
+        var agent = $"{options.Registry}/{OwnImages.Agent}:{options.Version}";
+        Manifests.UseImages(pod, $"{options.Registry}/{OwnImages.Operator}:{options.Version}", agent);
+        return agent;
+    }
+
+    /// <summary>Returns the candidates for the first copies, one list for each architecture.</summary>
+    private async Task<List<List<PipeTarget>>> FindCandidatesAsync(
+        ReleaseImages release, IReadOnlyList<Manifest> manifests, DefaultMirror mirror, CancellationToken cancellationToken)
+    {
+        var flavors = FlavorCatalog.Load();
+        var nodes = await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
+        var groups = SeedNodes.Choose(nodes.Items, Manifests.OperatorPodOf(manifests), flavors);
+        if (groups.FirstOrDefault(group => !release.Has(group.Key)) is { } lacking)
+        {
+            throw new IOException(
+                $"{lacking.First().Name} is an {lacking.Key} node, and {release.Folder} lacks the images for {lacking.Key}. "
+                + $"Copy those of the {lacking.Key} release into a folder below it");
+        }
+
+        return
+        [
+            .. groups.Select(group =>
+                group.Select(node => PipeTarget.Of(installation.Namespace, PipeOwner, node, mirror.SpecOf(node.Mirror), flavors)).ToList()),
+        ];
+    }
+
+    /// <summary>Copies the images to the first nodes, and then tells the operator of them.</summary>
+    /// <param name="release">The images.</param>
+    /// <param name="candidates">The nodes of each architecture.</param>
+    /// <param name="newNamespace">The namespace of a first installation, which is rolled back after a failure; null for an upgrade.</param>
+    /// <param name="cancellationToken">Cancels the copies.</param>
+    private async Task SeedAsync(
+        ReleaseImages release, List<List<PipeTarget>> candidates, InstallNamespace? newNamespace, CancellationToken cancellationToken)
+    {
+        await PipePod.DeleteLeftoversAsync(_client, installation.Namespace, PipeOwner, cancellationToken);
+        var seeder = new Seeder(_client, release, steps);
+        var seeds = new List<PipeTarget>();
+        try
+        {
+            foreach (var nodes in candidates)
+            {
+                seeds.AddRange(await seeder.SeedAsync(nodes, cancellationToken));
+            }
+        }
+        catch (DeliveryException exception)
+        {
+            if (newNamespace is not null)
+            {
+                await RollBackAsync(seeder, newNamespace, cancellationToken);
+            }
+
+            throw new IOException($"{exception.Message}. With --registry, the nodes pull the images instead", exception);
+        }
+
+        // In this order, because a running operator restores the images that the ConfigMap names.
+        await new Manifest(release.Names.ToConfigMap(installation.Namespace)).ApplyAsync(_client, cancellationToken);
+        foreach (var seed in seeds)
+        {
+            await _client.PatchAsync(CoreKinds.Node, seed.Node.Key, OwnImages.MarkNode(release.Names.Tag, seed.Socket), cancellationToken);
+        }
+    }
+
+    /// <summary>A failure in here must not hide the one that caused it.</summary>
+    private async Task RollBackAsync(Seeder seeder, InstallNamespace space, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ImageRemoval.RunAsync(_client, seeder.Touched, steps, cancellationToken);
+            await space.RestoreAsync(cancellationToken);
+        }
+        catch (Exception exception) when (exception is ApiException or TimeoutException)
+        {
+            steps.Report($"warning: the cleanup failed ({exception.Message}). kubectl peili uninstall completes it");
+        }
+    }
+
+    private async Task ShowPlanAsync(
+        IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, bool isPrivileged, CancellationToken cancellationToken)
+    {
+        foreach (var nodes in candidates)
+        {
+            if (isPrivileged)
+            {
+                await PipeAdmission.FindAsync(_client, nodes[0], CarrierImages.Placeholder, cancellationToken);
+            }
+
+            var names = string.Join(" and ", nodes.Take(SeedNodes.Wanted).Select(target => target.Node.Name));
+            steps.Report($"would copy the {nodes[0].Node.Architecture} images to {names}, and from there to the other nodes");
+        }
+
+        foreach (var manifest in manifests)
+        {
+            var exists = await _client.GetAsync(manifest.Kind, manifest.Key, cancellationToken) is not null;
+            steps.Report($"would {(exists ? "update" : "create")} {manifest}");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using System.Security.Cryptography;
+using System.Text;
+using Peili.Delivery;
+using Peili.Delivery.Images;
+using Peili.Kubectl.Archives;
+
+namespace Peili.Kubectl.Install;
+
+/// <summary>The archives of the agent's and the operator's image, which a release has in the folder images beside the plugin.</summary>
+internal sealed class ReleaseImages : IDisposable
+{
+    private const int TagHashLength = 12;
+
+    private readonly List<ImageArchive> _archives = [];
+    private readonly SortedDictionary<string, (ImageContent Content, ReadBlob Read)> _images = new(StringComparer.Ordinal);
+
+    private ReleaseImages(string folder, string version)
+    {
+        Folder = folder;
+        Version = version;
+    }
+
+    /// <summary>The folder beside the plugin. krew and package managers put a link to the plugin on the PATH.</summary>
+    public static string DefaultFolder
+    {
+        get
+        {
+            var program = new FileInfo(Environment.ProcessPath!);
+            return Path.Combine(Path.GetDirectoryName((program.ResolveLinkTarget(returnFinalTarget: true) ?? program).FullName)!, "images");
+        }
+    }
+
+    public string Folder { get; }
+
+    public string Version { get; }
+
+    /// <summary>Their names in a cluster. The tag follows the content, so that nodes run each new build of one version.</summary>
+    public OwnImages Names
+    {
+        get
+        {
+            var digests = _images.ToDictionary(image => image.Key, image => image.Value.Content.Target.Digest);
+            var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(_images.Keys.Select(key => digests[key]))));
+            return new OwnImages($"{Version}-{Convert.ToHexStringLower(hash)[..TagHashLength]}", digests);
+        }
+    }
+
+    /// <summary>Opens all tar files in and below a folder.</summary>
+    /// <param name="folder">The folder.</param>
+    /// <param name="version">The plugin's version. Its manifests fit no other.</param>
+    /// <param name="cancellationToken">Cancels the reading.</param>
+    /// <exception cref="IOException">There are no images, or they are of another version.</exception>
+    public static async Task<ReleaseImages> OpenAsync(string folder, string version, CancellationToken cancellationToken)
+    {
+        var release = new ReleaseImages(folder, version);
+        try
+        {
+            var search = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 2 };
+            string[] paths = Directory.Exists(folder) ? Directory.GetFiles(folder, "*.tar", search) : [];
+            foreach (var path in paths.Order(StringComparer.Ordinal))
+            {
+                release._archives.Add(await ImageArchive.OpenAsync(path, cancellationToken));
+                release.Add(release._archives[^1], path);
+            }
+
+            return release._images.Count > 0
+                ? release
+                : throw new IOException(
+                    $"{folder} has no images of Peili. Unpack the whole release archive and run the plugin from there, or use --images "
+                    + "or --registry");
+        }
+        catch
+        {
+            release.Dispose();
+            throw;
+        }
+    }
+
+    public bool Has(string architecture) => OwnImages.Programs.All(program => _images.ContainsKey(OwnImages.KeyOf(program, architecture)));
+
+    public (ImageContent Content, ReadBlob Read) Get(string program, string architecture) =>
+        _images[OwnImages.KeyOf(program, architecture)];
+
+    public void Dispose() => _archives.ForEach(archive => archive.Dispose());
+
+    private static Descriptor ToDescriptor(Blob blob) => new(blob.MediaType, blob.Digest, blob.Size);
+
+    private static async Task ReadAsync(ImageArchive archive, Descriptor blob, long offset, Memory<byte> buffer, CancellationToken token)
+    {
+        await using var stream = archive.Open(new Blob(blob.MediaType, blob.Digest, blob.Size));
+        stream.Position = offset;
+        await stream.ReadExactlyAsync(buffer, token);
+    }
+
+    private void Add(ImageArchive archive, string path)
+    {
+        foreach (var image in archive.Images)
+        {
+            if (Path.GetFileName(image.Name ?? "").Split(':') is not [var program, var tag] || !OwnImages.Programs.Contains(program))
+            {
+                continue;
+            }
+
+            if (tag != Version && !tag.StartsWith($"{Version}-", StringComparison.Ordinal))
+            {
+                throw new IOException($"{path} has {image.Name}, and this plugin installs {Version}. Use the plugin of the same release");
+            }
+
+            foreach (var platform in image.Platforms.Where(platform => platform.Os == "linux"))
+            {
+                var content = new ImageContent(
+                    Index: null, ToDescriptor(platform.Manifest), ToDescriptor(platform.Config), [.. platform.Layers.Select(ToDescriptor)]);
+                _images[OwnImages.KeyOf(program, platform.Architecture)] =
+                    (content, (blob, offset, buffer, token) => ReadAsync(archive, blob, offset, buffer, token));
+            }
+        }
+    }
+}

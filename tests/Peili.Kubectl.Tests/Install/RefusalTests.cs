@@ -1,0 +1,99 @@
+using Peili.Kubectl.Commands;
+using Peili.Kubectl.Tests.Support;
+using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Kubernetes;
+using Peili.NodeAgent.Tests.Support;
+using RealKubectl = Peili.Crds.Tests.Support.Kubectl;
+
+namespace Peili.Kubectl.Tests.Install;
+
+/// <summary>What <c>install</c> and <c>uninstall</c> refuse, on a real API server without nodes.</summary>
+[Tier(Tier.Integration)]
+public sealed class RefusalTests : IDisposable
+{
+    private const string Objects = """
+        {"apiVersion": "v1", "kind": "Namespace",
+         "metadata": {"name": "strict", "labels": {"pod-security.kubernetes.io/enforce": "baseline"}}}
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shared"}}
+        {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "shared"}}
+        {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none", "namespace": "shared"}, "spec": {"hard": {"pods": "0"}}}
+        {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "pi"}, "status": {"nodeInfo": {"architecture": "arm64"}}}
+        """;
+
+    private readonly TestDirectory _folder = new();
+
+    private static string Version => PluginVersion.Current.Split('+')[0];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("--registry https://registry.example", "--registry must be")]
+    [InlineData("--registry registry.example --images .", "exclude each other")]
+    [InlineData("--mode Dry", "Mirror or Inspect")]
+    [InlineData("--containerd-socket ../containerd.sock", "absolute path")]
+    [InlineData("--timeout 0s", "positive duration")]
+    public async Task Invalid_option_is_named(string options, string message)
+    {
+        var result = await Plugin.RunAsync(_folder.PathOf("none"), null, ["peili", "install", .. options.Split(' ')]);
+
+        result.ExitCode.ShouldBe(ExitStatus.Usage);
+        result.Error.ShouldContain(message);
+    }
+
+    [Fact]
+    public async Task Each_obstacle_is_named_and_the_cluster_stays_as_it_was()
+    {
+        Assert.SkipWhen(ControlPlanePrograms.WhyNot is not null, ControlPlanePrograms.WhyNot ?? "");
+        await using var server = await ControlPlane.StartAsync(Cancellation);
+        var kubectl = new RealKubectl(server.KubeConfig);
+        await kubectl.RunWithAsync(Objects, "apply", "--validate=false", "-f", "-");
+        var arm64 = await WriteImagesAsync("arm64", Version);
+        var before = await SnapshotAsync();
+
+        await RefusesAsync("has no images of Peili", "install", "--images", _folder.PathOf("none"));
+        await RefusesAsync("this plugin installs", "install", "--images", await WriteImagesAsync("arm64", "0.3.0"));
+        await RefusesAsync("pi is an arm64 node", "install", "--images", await WriteImagesAsync("amd64", Version));
+        await RefusesAsync("Pod Security enforces baseline", "install", "--images", arm64, "--namespace", "strict");
+        await RefusesAsync("the cluster rejects the pod", "install", "--images", arm64, "--namespace", "shared");
+        (await SnapshotAsync()).ShouldBe(before);
+
+        await kubectl.RunAsync("create", "deployment", "peili-operator", "--image=none", "--namespace=shared");
+        string[] deployment = ["deployment", "peili-operator", "--namespace=shared"];
+        await kubectl.RunAsync(["label", .. deployment, "app.kubernetes.io/name=peili", "app.kubernetes.io/component=operator"]);
+        await RefusesAsync("add --namespace shared", "install", "--images", arm64);
+        await kubectl.RunAsync(["annotate", .. deployment, "meta.helm.sh/release-name=mirror"]);
+        await RefusesAsync("the Helm release mirror manages Peili", "install", "--registry", "registry.example");
+        await RefusesAsync("use helm uninstall", "uninstall", "--namespace", "shared");
+        (await SnapshotAsync()).ShouldBe(before);
+
+        async Task<string[]> SnapshotAsync() =>
+        [
+            .. (await kubectl.RunAsync(
+                "get", "namespaces,nodes,crds,pods", "-A", "-o", """jsonpath={range .items[*]}{.metadata['name','labels']}{"\n"}{end}"""))
+                .Split('\n').Where(
+                    line => !line.StartsWith("kube-", StringComparison.Ordinal) && !line.StartsWith("default", StringComparison.Ordinal)),
+        ];
+
+        async Task RefusesAsync(string message, params string[] arguments)
+        {
+            var result = await Plugin.RunAsync(server.KubeConfig, null, ["peili", .. arguments]);
+            result.Error.ShouldContain(message);
+            result.ExitCode.ShouldBe(ExitStatus.CouldNotTell);
+        }
+    }
+
+    private async Task<string> WriteImagesAsync(string architecture, string version)
+    {
+        var folder = Directory.CreateDirectory(_folder.PathOf($"{architecture}-{version}")).FullName;
+        var recipe = new ImageRecipe { Seed = 1, Layers = [new LayerRecipe(1000)], Platforms = [$"linux/{architecture}"] };
+        var image = await ImageBuilder.BuildAsync(recipe, Path.Combine(folder, "layout"), Cancellation);
+        foreach (var program in new[] { "peili-agent", "peili-operator" })
+        {
+            await image.WriteOciArchiveAsync(Path.Combine(folder, $"{program}.tar"), $"peili.dev/{program}:{version}", Cancellation);
+        }
+
+        return folder;
+    }
+}
