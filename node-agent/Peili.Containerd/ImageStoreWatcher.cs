@@ -156,6 +156,23 @@ public sealed partial class ImageStoreWatcher
         }
     }
 
+    /// <summary>
+    /// Asks containerd whether an image has this name and target, because the snapshot lags behind a pull that has just ended. Returns
+    /// false also when containerd does not answer within half a second.
+    /// </summary>
+    public async Task<bool> HasImageAsync(string name, Digest target, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _state.Connected && await _client.GetImageUpdateTimeAsync(name, target, s_infoTimeout, cancellationToken) is not null;
+        }
+        catch (RpcException failed)
+        {
+            LogUnanswered(failed, target);
+            return false;
+        }
+    }
+
     private static TimeSpan NextRetry(int failures)
     {
         var delay = Math.Min(s_firstRetry.TotalMilliseconds * Math.Pow(2, failures), s_lastRetry.TotalMilliseconds);

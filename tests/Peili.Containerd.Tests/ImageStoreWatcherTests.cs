@@ -159,6 +159,21 @@ public sealed class ImageStoreWatcherTests
     }
 
     [Fact]
+    public async Task An_image_is_found_only_by_its_own_name_and_target()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var running = await RunningWatcher.StartAsync(containerd, s_onEventsOnly);
+        await containerd.ImportAsync(TestImage.Create("example.com/app:1"));
+        Digest target = default;
+        await Eventually.IsTrueAsync(() => running.Watcher.Current!.TryResolve("example.com/app:1", out target), "the image is listed");
+
+        await Eventually.IsTrueAsync(() => running.Watcher.HasImageAsync("example.com/app:1", target, Cancellation), "the image is found");
+
+        (await running.Watcher.HasImageAsync("example.com/other:1", target, Cancellation)).ShouldBeFalse();
+        (await running.Watcher.HasImageAsync("example.com/app:1", Digest.Of(new byte[32]), Cancellation)).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task A_restart_of_containerd_keeps_the_snapshot_and_is_followed_by_a_new_list()
     {
         await using var containerd = await ContainerdProcess.StartAsync();

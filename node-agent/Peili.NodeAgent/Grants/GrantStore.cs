@@ -15,6 +15,7 @@ internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposa
     private readonly ExpiringMap<string, GrantList> _awaited = new(MaxAwaited, TimeSpan.FromHours(3), time);
 
     private bool _isLoaded;
+    private bool _isDisposed;
 
     /// <summary>Returns the list of each repository that this node holds.</summary>
     public IReadOnlyList<GrantList> Snapshot()
@@ -49,7 +50,8 @@ internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposa
     {
         lock (_lock)
         {
-            if (Find(list.Repository) is null && !isAwaited)
+            // Probes and exchanges may end after the agent has stopped, when its state path is no longer its own.
+            if (_isDisposed || (Find(list.Repository) is null && !isAwaited))
             {
                 return false;
             }
@@ -111,7 +113,15 @@ internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposa
         }
     }
 
-    public void Dispose() => _awaited.Dispose();
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+        }
+
+        _awaited.Dispose();
+    }
 
     private GrantList? Find(string repository) =>
         _held.TryGetValue(repository, out var list) || _awaited.TryGet(repository, out list) ? list : null;

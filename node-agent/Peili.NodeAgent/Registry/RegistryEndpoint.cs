@@ -279,7 +279,7 @@ internal sealed partial class RegistryEndpoint(
     /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
     private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
     {
-        var hasName = request.Content.Digest is null || local.HasName(request.Content, found.Digest);
+        var hasName = request.Content.Digest is null || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
         if (oldAgents.Check(request, hasName) is { } refusal)
         {
             return refusal;

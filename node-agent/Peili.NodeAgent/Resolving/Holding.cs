@@ -9,6 +9,9 @@ internal enum Holding
     /// <summary>Nodes hold it, but from other registries or repositories.</summary>
     OtherName,
 
+    /// <summary>A holder has not answered in time, and none of the others has the name.</summary>
+    Unanswered,
+
     /// <summary>An agent before 0.4.0 holds it, which does not report names.</summary>
     Unconfirmed,
 

@@ -12,13 +12,24 @@ namespace Peili.NodeAgent.Resolving;
 /// </summary>
 internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders all)
 {
+    /// <summary>The time that a busy holder gets when the pull depends on its answer.</summary>
+    private static readonly TimeSpan s_longTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Gives each holder the time in which a healthy one responds.</summary>
     /// <param name="question">The manifest, by tag or by digest.</param>
     /// <param name="isLastChance">True if the pull may fail unless a holder is found.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
-    public async Task<Holding> FindAsync(ContentRequest question, bool isLastChance, CancellationToken cancellationToken)
+    public Task<Holding> FindAsync(ContentRequest question, bool isLastChance, CancellationToken cancellationToken) =>
+        FindAsync(question, isLastChance, ProbeTiming.Prompt, cancellationToken);
+
+    /// <summary>Waits for busy holders too.</summary>
+    public Task<Holding> FindInOutageAsync(ContentRequest question, CancellationToken cancellationToken) =>
+        FindAsync(question, isLastChance: true, s_longTimeout, cancellationToken);
+
+    private async Task<Holding> FindAsync(ContentRequest question, bool isLastChance, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var found = await local.OpenAsync(question, cancellationToken);
-        if (found is not null && (question.Digest is null || local.HasName(question, found.Digest)))
+        if (found is not null && (question.Digest is null || await local.HasNameAsync(question, found.Digest, cancellationToken)))
         {
             return Holding.Named;
         }
@@ -34,21 +45,22 @@ internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders 
             return Holding.Named;
         }
 
-        var holding = await AskAsync(holders, question, cancellationToken);
+        var head = new PeerRequest(HttpMethod.Head, question, timeout);
+        var holding = await AskAsync(holders, head, cancellationToken);
         if (holding == Holding.Named || !isLastChance)
         {
             return holding;
         }
 
         var others = (await all.FindAsync(question, cancellationToken)).Except(holders);
-        var further = await AskAsync(others, question, cancellationToken);
+        var further = await AskAsync(others, head, cancellationToken);
         return further > holding ? further : holding;
     }
 
-    private async Task<Holding> AskAsync(IEnumerable<Peer> holders, ContentRequest question, CancellationToken cancellationToken)
+    private async Task<Holding> AskAsync(IEnumerable<Peer> holders, PeerRequest head, CancellationToken cancellationToken)
     {
         var best = Holding.OtherName;
-        await foreach (var asked in Task.WhenEach(holders.Select(holder => AskAsync(holder, question, cancellationToken))))
+        await foreach (var asked in Task.WhenEach(holders.Select(holder => AskAsync(holder, head, cancellationToken))))
         {
             var holding = await asked;
             if (holding == Holding.Named)
@@ -62,12 +74,12 @@ internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders 
         return best;
     }
 
-    private async Task<Holding> AskAsync(Peer holder, ContentRequest question, CancellationToken cancellationToken)
+    private async Task<Holding> AskAsync(Peer holder, PeerRequest head, CancellationToken cancellationToken)
     {
-        var head = new PeerRequest(HttpMethod.Head, question, ProbeTiming.Prompt);
         using var answer = (await peers.SendAsync(head, holder, cancellationToken)).Answer;
         return answer switch
         {
+            { Outcome: PeerOutcome.Cancelled } => Holding.Unanswered,
             { Outcome: not PeerOutcome.Found } => Holding.None,
             { HasName: true } => Holding.Named,
             { HasName: null } => Holding.Unconfirmed,

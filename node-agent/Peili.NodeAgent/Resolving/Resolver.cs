@@ -87,6 +87,12 @@ internal sealed class Resolver(
             return new Resolution(holding == Holding.None ? ResolutionOutcome.NotHeld : ResolutionOutcome.Nodes);
         }
 
+        var request = new ProbeRequest(registry, question.Path) { Credentials = credentials };
+        if (holding == Holding.Unanswered && await IsOutageAsync(request, stage, cancellationToken))
+        {
+            holding = await holdings.FindInOutageAsync(question, cancellationToken);
+        }
+
         if (holding < policy.RequiredHolding)
         {
             return new Resolution(ResolutionOutcome.NotHeld);
@@ -96,8 +102,6 @@ internal sealed class Resolver(
         {
             return new Resolution(stage == PullStage.Referral ? ResolutionOutcome.Deferred : ResolutionOutcome.Registry);
         }
-
-        var request = new ProbeRequest(registry, question.Path) { Credentials = credentials };
 
         // After a redirect containerd comes back if the registry has just failed. After the agent's own 404 it does not.
         var reuse = stage == PullStage.Referral ? ProbeReuse.SameRequest : ProbeReuse.UnlessContradicted;
@@ -116,6 +120,11 @@ internal sealed class Resolver(
             ? new Resolution(ResolutionOutcome.Registry)
             : await DecideAsync(question, request, answer, stage, cancellationToken);
     }
+
+    /// <summary>A silent holder is worth waiting for only if the registry cannot serve the pull.</summary>
+    private async Task<bool> IsOutageAsync(ProbeRequest request, PullStage stage, CancellationToken cancellationToken) =>
+        permits.TryAcquire(request.Registry, Holding.Unanswered, stage)
+        && await health.ProbeAsync(request, ProbeReuse.UnlessContradicted, ProbeWait.Full, cancellationToken) is { IsOutage: true };
 
     private async Task<Resolution> DecideAsync(
         ContentRequest question, ProbeRequest request, HostAnswer answer, PullStage stage, CancellationToken cancellationToken)

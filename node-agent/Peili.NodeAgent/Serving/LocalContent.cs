@@ -37,10 +37,11 @@ internal sealed partial class LocalContent(
 
     /// <summary>Returns true if an image of the request's registry and repository has a digest as its part.</summary>
     /// <remarks>containerd's labels of a blob do not count: they omit the registry's port.</remarks>
-    public bool HasName(ContentRequest request, Digest digest)
+    public async Task<bool> HasNameAsync(ContentRequest request, Digest digest, CancellationToken cancellationToken)
     {
         var repository = request.QualifiedRepository;
-        return watcher.Current?.ImagesOf(digest).Any(IsOfRepository) == true;
+        return watcher.Current?.ImagesOf(digest).Any(IsOfRepository) == true
+            || await watcher.HasImageAsync($"{repository}@{digest}", digest, cancellationToken);
 
         bool IsOfRepository(string name) => name.Length > repository.Length && name[repository.Length] is ':' or '@'
             && name.StartsWith(repository, StringComparison.OrdinalIgnoreCase);

@@ -51,6 +51,17 @@ public sealed class GrantStoreTests : IDisposable
         Files.ShouldBeEmpty();
     }
 
+    [Fact]
+    public void A_stopped_agent_writes_no_grant()
+    {
+        var store = Open(App);
+        store.Dispose();
+
+        store.Merge(s_public).ShouldBeFalse();
+
+        Files.ShouldBeEmpty();
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -76,8 +76,10 @@ public sealed class RemediationTests(ITestOutputHelper output)
         output.WriteLine(table);
         table.Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..].ShouldAllBe(row =>
             row.Contains("Compatible", StringComparison.Ordinal) && row.Contains(" false ", StringComparison.Ordinal)
-            && row.Contains("write /etc/containerd/certs.d/_default/hosts.toml", StringComparison.Ordinal)
-            && row.Contains("label manifests", StringComparison.Ordinal));
+            && row.Contains("write /etc/containerd/certs.d/", StringComparison.Ordinal));
+        var pending = await StatusesAsync(cluster, "pendingChanges");
+        pending.ShouldContain("write /etc/containerd/certs.d/_default/hosts.toml");
+        pending.ShouldContain("label manifests");
         await IsTrueAsync(cluster, PredictsMirroringAsync, "coverage predicts what mirroring would give");
         cluster.ReadHosts().ShouldBe(before);
         (await ListFilesAsync()).ShouldBe(filesBefore);

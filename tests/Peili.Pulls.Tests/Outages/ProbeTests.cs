@@ -83,11 +83,12 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
             // containerd 2 repeats a request after 503, but not after a reset: there each request is one probe.
             if (failure == Failure.RequestReset)
             {
-                // No pull asks for these probes. Without backoff, or if a probe triggered the next, there would be more.
+                // No pull asks for these probes. One may be the daily check of a grant; backoff puts three others at 1, 3 and 7 s.
+                var expected = CountProbes(node, registry) + 4;
                 await OutageCluster.EventuallyAsync(
-                    () => Task.FromResult(CountProbes(node, registry) >= 5), () => $"5 probes\n{OutageCluster.Describe(node, registry)}");
-                var most = 3 + (int)(Stopwatch.GetElapsedTime(started).TotalSeconds / 2);
-                CountProbes(node, registry).ShouldBeLessThanOrEqualTo(most, OutageCluster.Describe(node, registry));
+                    () => Task.FromResult(CountProbes(node, registry) >= expected),
+                    () => $"{expected} probes\n{OutageCluster.Describe(node, registry)}");
+                Stopwatch.GetElapsedTime(started).TotalSeconds.ShouldBeGreaterThan(6, OutageCluster.Describe(node, registry));
             }
 
             var moved = registry.Push(second.Repository, await Nodes.BuildAsync());
@@ -96,6 +97,32 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
 
             await ShouldPullAsync(node, registry, moved);
         })));
+
+    [Fact]
+    public async Task Busy_holder_is_waited_for_when_a_digest_is_pulled_in_an_outage()
+    {
+        await Nodes.PrepareAsync();
+        var node = Nodes.WithAgent(ContainerdRelease.V2_1);
+        var holder = Nodes.Holders[0];
+        var registry = Nodes.Internet.Add(new Behavior());
+        var image = registry.Push("team/app", await Nodes.BuildAsync());
+        await OutageCluster.HoldAsync(holder, image, node);
+        registry.Fault = new Fault(Step.Registry, Failure.ConnectionRefused);
+
+        holder.Agent.Pause();
+        var pull = PullAsync(node, $"{registry.Name}/{image.Repository}@{image.Image.Root.Digest}");
+        try
+        {
+            // Longer than the second that a holder gets at each of the two hosts.
+            await Task.Delay(TimeSpan.FromSeconds(3.5), Cancelled);
+        }
+        finally
+        {
+            holder.Agent.Resume();
+        }
+
+        (await pull).Error.ShouldBeNull(OutageCluster.Describe(node, registry));
+    }
 
     [Fact]
     public Task Slow_registry_still_decides() => OnEachReleaseAsync(async node =>
@@ -177,6 +204,7 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
     /// </summary>
     private static int CountProbes(ClusterNode node, FakeRegistry registry) => RequestsOf(node, registry)
         .Where(request => request is { IsFromContainerd: false } or { Method: "HEAD" })
+        .Where(request => !request.Path.Contains("peili-probe/other", StringComparison.Ordinal))
         .CountBy(request => (request.IsFromContainerd, request.IsForManifest, IsBase: request.Path == "/v2/"))
         .Select(kind => kind.Value).DefaultIfEmpty().Max();
 
