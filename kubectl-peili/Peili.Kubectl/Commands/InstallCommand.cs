@@ -98,7 +98,7 @@ internal static partial class InstallCommand
 
         if (rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
         {
-            report.Line("The agents only report. To mirror: kubectl peili install --mode Mirror");
+            report.Line("The agents only report. To mirror, run this command again with --mode Mirror");
         }
 
         Console.Write(report);

@@ -115,7 +115,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
                 seeds.AddRange(await seeder.SeedAsync(nodes, cancellationToken));
             }
         }
-        catch (DeliveryException exception)
+        catch (Exception exception) when (exception is DeliveryException or ApiException { StatusCode: not null })
         {
             if (newNamespace is not null)
             {

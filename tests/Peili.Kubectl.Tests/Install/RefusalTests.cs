@@ -16,7 +16,8 @@ public sealed class RefusalTests : IDisposable
          "metadata": {"name": "strict", "labels": {"pod-security.kubernetes.io/enforce": "baseline"}}}
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shared"}}
         {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default", "namespace": "shared"}}
-        {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none", "namespace": "shared"}, "spec": {"hard": {"pods": "0"}}}
+        {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "tiny", "namespace": "shared"},
+         "spec": {"limits": [{"type": "Pod", "max": {"cpu": "1m"}}]}}
         {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "pi"}, "status": {"nodeInfo": {"architecture": "arm64"}}}
         """;
 

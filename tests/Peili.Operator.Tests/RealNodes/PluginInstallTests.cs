@@ -100,6 +100,7 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         (await cluster.KubectlAsync("get", "registrymirrors", "-o", "jsonpath={.items[*].spec.resolveTags}")).ShouldBe("Always");
         await RealCluster.IsTrueAsync(
             async () => !(await PodsAsync(cluster)).Contains("peili-pipe", StringComparison.Ordinal), "no pipe is left");
+        (await InstallAsync(cluster, release)).ShouldContain("(0 B sent)");
 
         // A node that has other content under the name is no source, not even for itself.
         var forged = await cluster.KubectlAsync("get", "deployment", "-n", "peili-system", "-o", "jsonpath={..containers[0].image}");
@@ -114,7 +115,8 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
             async () => (await cluster.KubectlAsync("get", "events", "-A", "--field-selector=reason=DeliveryFailed")).Length > 0,
             "the copy fails");
         (await cluster.KubectlAsync("get", "node", "node1", "--show-labels")).ShouldNotContain("peili.dev/images");
-        (await InstallAsync(cluster, release)).ShouldContain("(0 B sent)");
+        await InstallAsync(cluster, release);
+        (await cluster.KubectlAsync("get", "node", "node1", "--show-labels")).ShouldContain("peili.dev/images");
     }
 
     [Fact]
