@@ -34,8 +34,6 @@ ENTRYPOINT ["/usr/local/bin/peili-operator"]
 
 FROM runtime AS demo
 COPY --from=build /src/Operator.sln /src/
-COPY --from=build /src/config /src/config
-COPY --from=build /src/crds/manifests /src/crds/manifests
 COPY --from=build /src/artifacts/dotnet/bin/Peili.Kubectl/release /src/artifacts/bin
 COPY --from=build /src/artifacts/dotnet/bin/Peili.Demo.K3s/release /src/demo
 ENTRYPOINT ["/src/demo/Peili.Demo.K3s"]

@@ -6,7 +6,6 @@ using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
 using DotNet.Testcontainers.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
-using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Testcontainers.K3s;
 
@@ -19,7 +18,6 @@ internal sealed class K3sCluster : IAsyncDisposable
     internal const string MirroredRegistry = "mirrored.test";
 
     private const string ServerName = "node1";
-    private const string Manifests = "/peili";
     private const string Registries =
         $"""
         mirrors:
@@ -31,7 +29,7 @@ internal sealed class K3sCluster : IAsyncDisposable
 
     private readonly DockerEngine _engine;
     private readonly INetwork _network;
-    private readonly IVolume _archives;
+    private readonly IVolume _pluginVolume;
     private readonly List<K3sNode> _nodes = [];
 
     private K3sCluster(DockerEngine engine, K3sImages images)
@@ -39,9 +37,9 @@ internal sealed class K3sCluster : IAsyncDisposable
         (_engine, Images) = (engine, images);
         _network = new NetworkBuilder()
             .WithLogger(NullLogger.Instance).WithDockerEndpoint(engine.Endpoint).WithLabel(K3sImages.Label, K3sImages.Run).Build();
-        _archives = new VolumeBuilder()
+        _pluginVolume = new VolumeBuilder()
             .WithLogger(NullLogger.Instance).WithDockerEndpoint(engine.Endpoint).WithLabel(K3sImages.Label, K3sImages.Run).Build();
-        Upstream = new K3sRegistry(images, _network, _archives);
+        Upstream = new K3sRegistry(images, _network);
     }
 
     internal K3sImages Images { get; }
@@ -51,26 +49,23 @@ internal sealed class K3sCluster : IAsyncDisposable
     /// <summary>The nodes; the first is the server.</summary>
     internal IReadOnlyList<K3sNode> Nodes => _nodes;
 
-    /// <summary>The kubectl commands that install Peili.</summary>
-    internal IReadOnlyList<string> Installation =>
-    [
-        $"apply -k config/{Images.Manifests}",
-        "rollout status -n peili-system deployment/peili-operator --timeout=180s",
-        "apply -f config/samples/registrymirror.yaml",
-        "wait --for=condition=Ready registrymirror/default --timeout=180s",
-    ];
+    internal DockerEngine Engine => _engine;
 
-    /// <summary>Starts a cluster whose nodes have the engine's images of agent and operator, and waits until all are Ready.</summary>
+    internal string NetworkName => _network.Name;
+
+    internal string PluginVolumeName => _pluginVolume.Name;
+
+    /// <summary>Starts a cluster without Peili, and waits until all nodes are Ready.</summary>
     internal static async Task<K3sCluster> StartAsync(DockerEngine engine, int nodes, CancellationToken cancellationToken)
     {
         var cluster = new K3sCluster(engine, await K3sImages.LoadAsync(engine, cancellationToken));
         try
         {
             await cluster._network.CreateAsync(cancellationToken);
-            await cluster._archives.CreateAsync(cancellationToken);
+            await cluster._pluginVolume.CreateAsync(cancellationToken);
             await cluster.Upstream.Container.StartAsync(cancellationToken);
-            await cluster.ProvideProgramsAsync(cancellationToken);
             await cluster.StartServerAsync(cancellationToken);
+            await cluster.ProvidePluginAsync(cancellationToken);
             await Task.WhenAll(Enumerable.Range(2, nodes - 1)
                 .Select(number => cluster.JoinAsync($"node{number}", K3sNode.DefaultDataDirectory, cancellationToken)));
             return cluster;
@@ -85,7 +80,7 @@ internal sealed class K3sCluster : IAsyncDisposable
     /// <summary>Starts a k3s agent, and waits until its Node is Ready.</summary>
     internal async Task<K3sNode> JoinAsync(string name, string dataDirectory, CancellationToken cancellationToken)
     {
-        var builder = AsNode(new ContainerBuilder(Images.NodeImage), name, dataDirectory)
+        var builder = AsNode(new ContainerBuilder(Images.NodeImage), name)
             .WithPrivileged(true).WithTmpfsMount("/run").WithTmpfsMount("/var/run")
             .WithEnvironment("K3S_URL", $"https://{ServerName}:{K3sBuilder.KubeSecurePort}")
             .WithCommand("agent");
@@ -110,11 +105,10 @@ internal sealed class K3sCluster : IAsyncDisposable
         await KubectlAsync($"delete pods --all-namespaces --field-selector=spec.nodeName={node.Name} --force", cancellationToken);
     }
 
-    /// <summary>Runs kubectl on the server, which has a copy of this checkout's <c>config</c>, and returns its output.</summary>
+    /// <summary>Runs kubectl on the server, and returns its output.</summary>
     /// <exception cref="InvalidOperationException">It failed; the message has its output.</exception>
-    internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) => _nodes[0].RunAsync(
-        cancellationToken,
-        ["kubectl", .. arguments.Replace(" config/", $" {Manifests}/config/", StringComparison.Ordinal).Split(' ')]);
+    internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) =>
+        _nodes[0].RunAsync(cancellationToken, ["kubectl", .. arguments.Split(' ')]);
 
     /// <summary>Builds an image and pushes it to upstream. Returns its reference without the registry. No node keeps it.</summary>
     internal async Task<string> PublishAsync(ImageRecipe recipe, string repository, CancellationToken cancellationToken)
@@ -151,35 +145,16 @@ internal sealed class K3sCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(node => node.Container).Append(Upstream.Container).Select(one => one.DisposeAsync().AsTask()));
-        await _archives.DisposeAsync();
+        await _pluginVolume.DisposeAsync();
         await _network.DisposeAsync();
         await Images.DisposeAsync();
     }
 
-    private async Task ProvideProgramsAsync(CancellationToken cancellationToken)
-    {
-        var folder = Directory.CreateTempSubdirectory("peili-demo-");
-        try
-        {
-            var archive = Path.Combine(folder.FullName, "peili.tar");
-            await _engine.SaveAsync(K3sImages.Programs, archive, cancellationToken);
-            await _engine.CopyAsync(archive, Upstream.Container.Id, K3sRegistry.Archives, cancellationToken);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
     private async Task StartServerAsync(CancellationToken cancellationToken)
     {
-        var server = AsNode(new K3sBuilder(Images.NodeImage), ServerName, K3sNode.DefaultDataDirectory)
-            .WithCommand("--disable=local-storage,metrics-server,servicelb").Build();
+        var server = AsNode(new K3sBuilder(Images.NodeImage), ServerName)
+            .WithCommand("--disable=local-storage,metrics-server,servicelb").WithVolumeMount(_pluginVolume, K3sPlugin.Folder).Build();
         await StartNodeAsync(new K3sNode(ServerName, server, K3sNode.DefaultDataDirectory), cancellationToken);
-        foreach (var folder in new[] { "config", "crds/manifests" })
-        {
-            await server.CopyAsync(new DirectoryInfo(Checkout.PathOf(folder)), $"{Manifests}/{folder}", ct: cancellationToken);
-        }
     }
 
     private async Task StartNodeAsync(K3sNode node, CancellationToken cancellationToken)
@@ -194,7 +169,7 @@ internal sealed class K3sCluster : IAsyncDisposable
     }
 
     private TBuilder AsNode<TBuilder, TContainer, TConfiguration>(
-        ContainerBuilder<TBuilder, TContainer, TConfiguration> builder, string name, string dataDirectory)
+        ContainerBuilder<TBuilder, TContainer, TConfiguration> builder, string name)
         where TBuilder : ContainerBuilder<TBuilder, TContainer, TConfiguration>
         where TContainer : IContainer
         where TConfiguration : IContainerConfiguration =>
@@ -203,7 +178,6 @@ internal sealed class K3sCluster : IAsyncDisposable
             .WithResourceMapping(Encoding.UTF8.GetBytes(Registries), FilePath.Of("/etc/rancher/k3s/registries.yaml"))
             .WithResourceMapping(Encoding.UTF8.GetBytes(Upstream.Authority), FilePath.Of("/etc/ssl/certs/upstream.crt"))
             .WithExtraHost(K3sRegistry.Host, Upstream.Container.IpAddress) // the cluster's DNS does not resolve Docker's names
-            .WithVolumeMount(_archives, $"{dataDirectory}/agent/images") // k3s imports them at each start
             .WithCreateParameterModifier(UseOwnCgroups)
             .WithCreateParameterModifier(_engine.Adapt);
 

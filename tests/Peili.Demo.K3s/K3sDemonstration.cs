@@ -51,16 +51,9 @@ internal static class K3sDemonstration
         var publishing = cluster.PublishAsync(Shop, "demo/shop", cancellationToken);
         await screen.FollowAsync("the nodes are Ready; pushing an image of 117 MB to upstream", publishing);
         var image = $"{K3sRegistry.Name}/{await publishing}";
-        foreach (var command in cluster.Installation)
-        {
-            // On a cluster without the imported images, a base would pull from a domain that the project does not own.
-            var shown = command.StartsWith("apply -k", StringComparison.Ordinal)
-                ? "installing Peili from imported images. On your cluster: make deploy REGISTRY=YOUR_REGISTRY"
-                : $"kubectl {command}";
-            await screen.FollowAsync(shown, cluster.KubectlAsync(command, cancellationToken));
-        }
-
-        screen.Verbatim(await cluster.KubectlAsync("get registrymirror,nodemirrorstatus", cancellationToken));
+        var installing = cluster.PluginAsync("install", cancellationToken);
+        await screen.FollowAsync("kubectl peili install: no registry has Peili's images", installing);
+        screen.Verbatim(await installing);
         var first = cluster.Nodes[0];
         await screen.FollowAsync($"a pod on {first.Name} needs {image}", cluster.PullAsync(first, image, cancellationToken));
         screen.Step($"{first.Name} pulled it from upstream");

@@ -5,7 +5,6 @@ using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Demo.K3s.StandIn;
-using Peili.LocalCluster.Kubernetes;
 
 namespace Peili.Demo.K3s;
 
@@ -41,9 +40,6 @@ internal sealed class K3sImages : IAsyncDisposable
 
     /// <summary>The image of the registry.</summary>
     internal string RegistryImage => _standIn ?? Registry;
-
-    /// <summary>The kustomization below config that this k3s takes.</summary>
-    internal string Manifests => IsStandIn ? KubernetesCluster.Release.Manifests : "default";
 
     /// <summary>The reason why no cluster can run on this engine, or null.</summary>
     internal static async Task<string?> WhyNotAsync(DockerEngine engine, CancellationToken cancellationToken) =>

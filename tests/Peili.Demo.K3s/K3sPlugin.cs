@@ -3,14 +3,20 @@ using Peili.LocalCluster;
 
 namespace Peili.Demo.K3s;
 
-/// <summary>Runs the kubectl plugin in a pod of the agent's image, because the demo's plugin needs .NET and k3s has none.</summary>
+/// <summary>
+/// Runs the kubectl plugin in a container beside the nodes. It has the agent's image, because the demo's plugin needs .NET. A volume that
+/// it shares with the server holds what a user would have: the plugin, its images, kubectl and a kubeconfig.
+/// </summary>
 internal static class K3sPlugin
 {
-    private const string Folder = "/peili/plugin";
-    private const string Pod = "kubectl-peili";
+    /// <summary>The path of the volume.</summary>
+    internal const string Folder = "/files";
 
-    /// <summary>Runs <c>kubectl peili</c> as the administrator, and returns its output.</summary>
-    internal static async Task<string> PluginAsync(this K3sCluster cluster, string command, CancellationToken cancellationToken)
+    /// <summary>Higher exit statuses mean that the command failed.</summary>
+    private const int MaxAnswerStatus = 2;
+
+    /// <summary>Fills the volume.</summary>
+    internal static async Task ProvidePluginAsync(this K3sCluster cluster, CancellationToken cancellationToken)
     {
         var server = cluster.Nodes[0];
         var program = new FileInfo(Path.Combine(Checkout.Programs, "kubectl-peili"));
@@ -22,44 +28,52 @@ internal static class K3sPlugin
             "-c",
             $"""
             set -e
+            mkdir -p {Folder}/images
             cp -L "$(command -v kubectl)" {Folder}/kubectl
             chmod +x {Folder}/kubectl {Folder}/kubectl-peili
-            kubectl config view --raw --flatten >{Folder}/kubeconfig
-            printf %s "$0" | kubectl create -f -
-            """,
-            Manifest(server, command).ToJsonString());
-        await ClusterState.UntilAsync(
-            $"kubectl peili {command} has ended",
-            () => cluster.KubectlAsync($"get pod -n peili-system {Pod} -o jsonpath={{.status.phase}}", cancellationToken),
-            phase => phase is "Succeeded" or "Failed",
-            cancellationToken);
-        var output = await cluster.KubectlAsync($"logs -n peili-system {Pod}", cancellationToken);
-        await cluster.KubectlAsync($"delete pod -n peili-system {Pod}", cancellationToken);
-        return output;
+            kubectl config view --raw --flatten | sed -E 's#server: https://[^:]+#server: https://{server.Name}#' >{Folder}/kubeconfig
+            """);
+
+        var folder = Directory.CreateTempSubdirectory("peili-demo-");
+        try
+        {
+            var archive = Path.Combine(folder.FullName, "peili.tar");
+            await cluster.Engine.SaveAsync(K3sImages.Programs, archive, cancellationToken);
+            await cluster.Engine.CopyAsync(archive, server.Container.Id, $"{Folder}/images", cancellationToken);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
-    private static JsonObject Manifest(K3sNode server, string command) => new()
+    /// <summary>Runs <c>kubectl peili</c> as the administrator, and returns its output.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="command">The arguments, separated by spaces.</param>
+    /// <param name="cancellationToken">Ends the plugin.</param>
+    /// <param name="files">Files of this machine, which the plugin finds in <see cref="Folder"/>.</param>
+    /// <exception cref="InvalidOperationException">It failed; the message has its output.</exception>
+    internal static async Task<string> PluginAsync(
+        this K3sCluster cluster, string command, CancellationToken cancellationToken, params string[] files)
     {
-        ["apiVersion"] = "v1",
-        ["kind"] = "Pod",
-        ["metadata"] = new JsonObject { ["name"] = Pod, ["namespace"] = "peili-system" },
-        ["spec"] = new JsonObject
+        foreach (var file in files)
         {
-            ["nodeName"] = server.Name,
-            ["hostNetwork"] = true,
-            ["restartPolicy"] = "Never",
-            ["automountServiceAccountToken"] = false,
-            ["volumes"] = new JsonArray(new JsonObject { ["name"] = "plugin", ["hostPath"] = new JsonObject { ["path"] = Folder } }),
-            ["containers"] = new JsonArray(new JsonObject
-            {
-                ["name"] = "plugin",
-                ["image"] = K3sImages.Programs[0],
-                ["command"] = new JsonArray([.. $"{Folder}/kubectl-peili {command}".Split(' ').Select(word => JsonValue.Create(word))]),
-                ["env"] = new JsonArray(Variable("PATH", Folder), Variable("HOME", Folder), Variable("KUBECONFIG", $"{Folder}/kubeconfig")),
-                ["volumeMounts"] = new JsonArray(new JsonObject { ["name"] = "plugin", ["mountPath"] = Folder }),
-            }),
-        },
-    };
+            await cluster.Engine.CopyAsync(file, cluster.Nodes[0].Container.Id, Folder, cancellationToken);
+        }
 
-    private static JsonObject Variable(string name, string value) => new() { ["name"] = name, ["value"] = value };
+        var container = new JsonObject
+        {
+            ["Image"] = K3sImages.Programs[0],
+            ["Entrypoint"] = new JsonArray([.. $"{Folder}/kubectl-peili {command}".Split(' ').Select(word => JsonValue.Create(word))]),
+            ["Env"] = new JsonArray($"PATH={Folder}", $"HOME={Folder}", $"KUBECONFIG={Folder}/kubeconfig"),
+            ["Labels"] = new JsonObject { [K3sImages.Label] = K3sImages.Run },
+            ["HostConfig"] = new JsonObject
+            {
+                ["NetworkMode"] = cluster.NetworkName,
+                ["Binds"] = new JsonArray($"{cluster.PluginVolumeName}:{Folder}"),
+            },
+        };
+        var (status, output) = await OneShotContainer.RunAsync(cluster.Engine, container, cancellationToken);
+        return status <= MaxAnswerStatus ? output : throw new InvalidOperationException($"kubectl peili {command}: {output}");
+    }
 }

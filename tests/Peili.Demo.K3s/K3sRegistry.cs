@@ -2,7 +2,6 @@ using System.Text;
 using DotNet.Testcontainers.Builders;
 using DotNet.Testcontainers.Containers;
 using DotNet.Testcontainers.Networks;
-using DotNet.Testcontainers.Volumes;
 using Peili.LocalCluster.Security;
 
 namespace Peili.Demo.K3s;
@@ -16,10 +15,7 @@ internal sealed class K3sRegistry
     /// <summary>Its name in image references.</summary>
     internal const string Name = $"{Host}:5000";
 
-    /// <summary>The mount point of the volume with image archives, which is filled through this container.</summary>
-    internal const string Archives = "/archives";
-
-    internal K3sRegistry(K3sImages images, INetwork network, IVolume archives)
+    internal K3sRegistry(K3sImages images, INetwork network)
     {
         using var authority = new CertificateAuthority();
         var (certificate, key) = authority.Issue(identity: null, host: Host);
@@ -29,7 +25,6 @@ internal sealed class K3sRegistry
             .WithResourceMapping(Encoding.UTF8.GetBytes(key), FilePath.Of("/tls/tls.key"))
             .WithEnvironment("REGISTRY_HTTP_TLS_CERTIFICATE", "/tls/tls.crt")
             .WithEnvironment("REGISTRY_HTTP_TLS_KEY", "/tls/tls.key")
-            .WithVolumeMount(archives, Archives)
             .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("listening on", wait => wait.WithTimeout(ClusterState.Deadline)));
         Container = (images.IsStandIn ? builder.WithCommand("registry") : builder).Build();
     }

@@ -18,7 +18,7 @@ internal sealed class MirrorRollout(KubernetesCluster cluster, Kubectl kubectl, 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var release = KubernetesCluster.Release;
-        screen.Step("These nodes have imported Peili's images. On your cluster, install with make deploy REGISTRY=YOUR_REGISTRY");
+        screen.Step("These nodes have imported Peili's images. On your cluster, install with kubectl peili install");
 
         // Not shown: on a cluster without these images, the command would pull from a domain that the project does not own.
         (await cluster.KubectlAsync(["apply", "-k", Checkout.PathOf("config", release.Manifests)], cancellationToken))

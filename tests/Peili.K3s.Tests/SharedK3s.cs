@@ -34,8 +34,7 @@ public sealed class SharedK3s : IAsyncDisposable
     internal async Task UninstallAsync(CancellationToken cancellationToken)
     {
         _installing = null;
-        await _cluster!.KubectlAsync("delete registrymirrors --all --timeout=180s", cancellationToken);
-        await _cluster.KubectlAsync($"delete -k config/{_cluster.Images.Manifests} --timeout=180s", cancellationToken);
+        await _cluster!.PluginAsync("uninstall", cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
@@ -69,10 +68,7 @@ public sealed class SharedK3s : IAsyncDisposable
     {
         try
         {
-            foreach (var command in cluster.Installation)
-            {
-                await cluster.KubectlAsync(command, cancellationToken);
-            }
+            await cluster.PluginAsync("install", cancellationToken);
         }
         catch (InvalidOperationException exception)
         {
