@@ -65,7 +65,7 @@ package: ## Put a release into dist/: manifests, Helm chart, images, archives of
 	@$(MAKE) --no-print-directory programs
 	@scripts/package
 
-deploy: ## Build the images, push them to REGISTRY=registry.example/team (kind and k3d: load them), and install Peili into kubectl's current context
+deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
 	@scripts/deploy $(ARGS)
 
 # Programs that run for minutes do not earn back what the compiler spends on watching them, nor what it takes to map each page of code twice. Those in Go, such as

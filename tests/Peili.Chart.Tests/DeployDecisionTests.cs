@@ -47,6 +47,16 @@ public sealed class DeployDecisionTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_a_registry_the_plugin_installs_the_saved_images()
+    {
+        (await DeployAsync("CONTEXT=production", "MODE=Inspect")).OutputOrThrow("deploy");
+
+        Calls.ShouldMatch(@"(?s)docker save --output (\S+)/peili-agent.tar .*peili install --context production --images \1 .*Inspect\n");
+        Calls.ShouldNotContain("push");
+        Calls.ShouldNotContain("apply");
+    }
+
+    [Fact]
     public async Task Upgrade_of_an_old_cluster_uses_legacy_manifests_and_adds_no_RegistryMirror()
     {
         (await DeployAsync("CONTEXT=kind-dev", "SERVER=v1.24.17-gke.100", "MIRRORS=registrymirror.peili.dev/mine")).OutputOrThrow("deploy");
@@ -56,7 +66,6 @@ public sealed class DeployDecisionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("CONTEXT=production", "make deploy REGISTRY=")]
     [InlineData("NODES=amd64 arm64", "found: amd64 arm64")]
     [InlineData("SERVER=v1.19.0", "1.20 or newer")]
     [InlineData("HELM_RELEASE=peili", "helm upgrade")]
@@ -75,7 +84,7 @@ public sealed class DeployDecisionTests : IDisposable
 
         // A shell writes the fakes: a file that this process has open for writing cannot be executed while another test forks.
         const string script = """
-            cd "$0" && cat >fake && chmod +x fake && for name in kubectl docker kind k3d; do ln -s fake $name; done
+            cd "$0" && cat >fake && chmod +x fake && for name in kubectl kubectl-peili docker kind k3d; do ln -s fake $name; done
             PATH="$0:$PATH" exec env REGISTRY= BUILDER=docker "$@"
             """;
         return await Command.RunAsync(
