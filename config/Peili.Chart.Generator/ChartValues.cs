@@ -36,7 +36,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("leaderElection.renewDeadline", "Time for which the leader retries a renewal. Defaults to 10s.", Schemas.Text(Duration), ""),
         Own("leaderElection.retryPeriod", "Time between attempts to acquire or renew the Lease. Defaults to 2s.",
             Schemas.Text(Duration), ""),
-        Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
+        Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet, LoadedImage and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
         Own("workloads.enabled",
             "Whether the operator may read Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. "
             + "ImageSets with spec.workloads require it.",

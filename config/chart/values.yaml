@@ -48,8 +48,8 @@ leaderElection:
   retryPeriod: ""
 
 crds:
-  # Whether the chart installs the definitions of RegistryMirror, ImageSet and NodeMirrorStatus. They remain after `helm uninstall`, and if
-  # you set this to false later.
+  # Whether the chart installs the definitions of RegistryMirror, ImageSet, LoadedImage and NodeMirrorStatus. They remain after `helm
+  # uninstall`, and if you set this to false later.
   install: true
 
 workloads:

@@ -22,6 +22,13 @@ rules:
 - apiGroups: [peili.dev]
   resources: [imagesets/status]
   verbs: [patch]
+# It withdraws abandoned uploads, and deletes a LoadedImage that has nothing else.
+- apiGroups: [peili.dev]
+  resources: [loadedimages]
+  verbs: [get, list, watch, patch, delete]
+- apiGroups: [peili.dev]
+  resources: [loadedimages/status]
+  verbs: [patch]
 # The labels peili.dev/mirror and peili.dev/flavor, and the startup taint.
 - apiGroups: [""]
   resources: [nodes]

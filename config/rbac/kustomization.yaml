@@ -10,3 +10,4 @@ resources:
 - viewer_role.yaml
 - editor_role.yaml
 - imageset_editor_role.yaml
+- image_loader_role.yaml

@@ -11,3 +11,6 @@ rules:
 - apiGroups: [peili.dev]
   resources: [registrymirrors, registrymirrors/status, imagesets, imagesets/status, nodemirrorstatuses, nodemirrorstatuses/status]
   verbs: [get, list, watch]
+- apiGroups: [peili.dev]
+  resources: [loadedimages, loadedimages/status]
+  verbs: [get, list, watch]

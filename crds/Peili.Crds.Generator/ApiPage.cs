@@ -15,7 +15,7 @@ internal static partial class ApiPage
         <!-- Generated from crds/Peili.Crds by `make crds`; do not edit. -->
         # API reference
 
-        Three cluster-scoped resources in `peili.dev/v1alpha1`; `kubectl get peili` lists all of them. You write [RegistryMirrors](#registrymirror) and [ImageSets](#imageset); the operator writes a [NodeMirrorStatus](#nodemirrorstatus) for each node.
+        Four cluster-scoped resources in `peili.dev/v1alpha1`; `kubectl get peili` lists all of them. You write [RegistryMirrors](#registrymirror) and [ImageSets](#imageset); the operator writes a [NodeMirrorStatus](#nodemirrorstatus) for each node, and `kubectl peili load` a [LoadedImage](#loadedimage) for each name.
         `kubectl explain registrymirror.spec` prints the same descriptions.
 
         The API server rejects an object that violates a rule ("must ..."). Before Kubernetes 1.25 it checks only types, lengths, ranges and patterns. The operator then reports violations of the other rules in the condition `Ready`.
@@ -29,6 +29,7 @@ internal static partial class ApiPage
         .. Kind(CrdKinds.RegistryMirror, "With all defaults:", new RegistryMirror { Metadata = new ObjectMeta { Name = "default" } }),
         .. Kind(CrdKinds.NodeMirrorStatus, "For example:", Example()),
         .. Kind(CrdKinds.ImageSet, "With all defaults; only `images` has none:", new ImageSet { Metadata = new ObjectMeta { Name = "base" }, Spec = new ImageSetSpec { Images = ["docker.io/library/redis:7"] } }),
+        .. Kind(CrdKinds.LoadedImage, "Before its first upload:", LoadedImage.Of("local.peili.invalid/app:1")),
         "",
     ]);
 

@@ -11,7 +11,8 @@ internal static class Manifests
 
     /// <summary>The text of each file, by its path.</summary>
     public static IReadOnlyDictionary<string, string> All { get; } =
-        FilesOf(Of(CrdKinds.RegistryMirror)).Concat(FilesOf(Of(CrdKinds.NodeMirrorStatus))).Concat(FilesOf(Of(CrdKinds.ImageSet))).ToDictionary();
+        FilesOf(Of(CrdKinds.RegistryMirror)).Concat(FilesOf(Of(CrdKinds.NodeMirrorStatus))).Concat(FilesOf(Of(CrdKinds.ImageSet)))
+            .Concat(FilesOf(Of(CrdKinds.LoadedImage))).ToDictionary();
 
     /// <summary>The manifest of a kind.</summary>
     public static Definition Of<T>(ResourceKind<T> kind)

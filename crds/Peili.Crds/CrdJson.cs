@@ -12,4 +12,5 @@ namespace Peili.Crds;
 [JsonSerializable(typeof(RegistryMirror))]
 [JsonSerializable(typeof(NodeMirrorStatus))]
 [JsonSerializable(typeof(ImageSet))]
+[JsonSerializable(typeof(LoadedImage))]
 public sealed partial class CrdJson : JsonSerializerContext;

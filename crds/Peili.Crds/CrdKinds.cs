@@ -19,4 +19,7 @@ public static class CrdKinds
 
     /// <summary>Images that nodes are to have; users write it.</summary>
     public static ResourceKind<ImageSet> ImageSet { get; } = ResourceKinds.Of(CrdJson.Default.ImageSet);
+
+    /// <summary>Images that only the nodes store; <c>kubectl peili load</c> writes it.</summary>
+    public static ResourceKind<LoadedImage> LoadedImage { get; } = ResourceKinds.Of(CrdJson.Default.LoadedImage);
 }

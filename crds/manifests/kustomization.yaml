@@ -4,3 +4,4 @@ resources:
 - peili.dev_registrymirrors.yaml
 - peili.dev_nodemirrorstatuses.yaml
 - peili.dev_imagesets.yaml
+- peili.dev_loadedimages.yaml

@@ -897,6 +897,42 @@ spec:
                   mode: Enabled
                   maxPercent: 10
                   releasePercent: 70
+              loadedImages:
+                description: >-
+                  Names and size of the images that kubectl peili load may store on these nodes.
+                type: object
+                properties:
+                  prefixes:
+                    description: >-
+                      Registries and repositories whose names may be loaded, such as registry.example/team. Whoever may write LoadedImages can
+                      replace these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 64.
+                    type: array
+                    maxItems: 64
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 255
+                      x-kubernetes-validations:
+                      - rule: >-
+                          self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*$')
+                        message: >-
+                          must be a registry or a repository, such as registry.k8s.io or docker.io/library, without scheme, tag and digest
+                    default:
+                    - local.peili.invalid
+                  maxSize:
+                    description: >-
+                      Maximum size of all loaded images together. An image counts once, whatever its names and copies. Defaults to 20Gi.
+                    type: string
+                    maxLength: 32
+                    x-kubernetes-validations:
+                    - rule: >-
+                        self.matches(r'^[0-9]{1,15}(\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
+                      message: "must be a quantity, such as 500m, 64Mi or 1Gi"
+                    default: "20Gi"
+                default:
+                  prefixes:
+                  - local.peili.invalid
+                  maxSize: "20Gi"
               relay:
                 description: >-
                   Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from
@@ -1119,6 +1155,10 @@ spec:
                 mode: Enabled
                 maxPercent: 10
                 releasePercent: 70
+              loadedImages:
+                prefixes:
+                - local.peili.invalid
+                maxSize: "20Gi"
               relay:
                 mode: "On"
                 wait: "2s"

@@ -76,6 +76,11 @@ public sealed class AgentClient : IDisposable
     public Task StageAsync(IPEndPoint agent, StageRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Stage, request, StageReply.Parser, cancellationToken);
 
+    /// <summary>Replaces the loaded images that the agent knows. Its status reports its copies.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    public Task LoadAsync(IPEndPoint agent, LoadRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.Load, request, LoadReply.Parser, cancellationToken);
+
     /// <inheritdoc/>
     public void Dispose() => _current?.Http.Dispose();
 

@@ -103,4 +103,7 @@ public enum Finding
 
     /// <summary>A registry's credentials seem to be the node's, so <c>privateImages: Verified</c> needs it listed.</summary>
     NodeCredentials,
+
+    /// <summary>containerd is older than 1.6.22 or 1.7.3, so kubelet may delete this node's copies of loaded images.</summary>
+    PinningUnsupported,
 }

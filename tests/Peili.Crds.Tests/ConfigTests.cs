@@ -34,6 +34,7 @@ public sealed class ConfigTests(Servers servers)
                 "ResourceQuota peili-critical-pods",
                 "ClusterRole peili-operator", "ClusterRole peili-viewer", "ClusterRole peili-editor", "ClusterRoleBinding peili-operator",
                 "ClusterRole peili-imageset-editor", "Role peili-operator", "RoleBinding peili-operator",
+                "CustomResourceDefinition loadedimages.peili.dev", "ClusterRole peili-image-loader",
             ],
             ignoreOrder: true);
         Of(objects, "PodDisruptionBudget")["apiVersion"]!.GetValue<string>().ShouldBe(policy);
@@ -202,6 +203,8 @@ public sealed class ConfigTests(Servers servers)
         (true, "list imagesets.peili.dev"),
         (true, "patch imagesets.peili.dev --subresource=status"),
         (false, "patch imagesets.peili.dev"),
+        (true, "patch loadedimages.peili.dev --subresource=status"),
+        (false, "create loadedimages.peili.dev"),
         (true, "create events.events.k8s.io --namespace=default"),
         (false, "get secrets --namespace=default"),
         (false, "list secrets --all-namespaces"),

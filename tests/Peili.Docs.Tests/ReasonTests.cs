@@ -7,7 +7,7 @@ namespace Peili.Docs.Tests;
 /// <summary>The classes from which docs/reasons.md is made declare exactly the reasons that the operator reports.</summary>
 public sealed partial class ReasonTests
 {
-    private static readonly string[] s_classes = ["MirrorReasons", "NodeReasons", "ImageSetReasons", "EventReasons"];
+    private static readonly string[] s_classes = ["MirrorReasons", "NodeReasons", "ImageSetReasons", "LoadedImageReasons", "EventReasons"];
 
     /// <summary>The operator's literals in CamelCase that are no reasons of its own.</summary>
     private static readonly string[] s_otherWords =

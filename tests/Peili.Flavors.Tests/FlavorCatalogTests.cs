@@ -24,7 +24,7 @@ public sealed class FlavorCatalogTests
     [Fact]
     public void Every_finding_has_a_step_on_every_flavor_but_for_what_only_some_flavors_do()
     {
-        Finding[] withoutStep = [Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials];
+        Finding[] withoutStep = [Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {
             Catalog.Flavors.ShouldAllBe(flavor => flavor.StepFor(finding) != null, $"{finding}");

@@ -17,6 +17,7 @@ rules:
   resources:
   - registrymirrors
   - imagesets
+  - loadedimages
   verbs:
   - get
   - list
@@ -30,6 +31,7 @@ rules:
   resources:
   - registrymirrors/status
   - imagesets/status
+  - loadedimages/status
   - nodemirrorstatuses
   - nodemirrorstatuses/status
   verbs:

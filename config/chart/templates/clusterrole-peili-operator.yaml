@@ -59,6 +59,22 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - peili.dev
+  resources:
+  - loadedimages
+  verbs:
+  - get
+  - list
+  - watch
+  - patch
+  - delete
+- apiGroups:
+  - peili.dev
+  resources:
+  - loadedimages/status
+  verbs:
+  - patch
+- apiGroups:
   - ""
   resources:
   - nodes

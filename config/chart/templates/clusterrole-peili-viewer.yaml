@@ -28,3 +28,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - peili.dev
+  resources:
+  - loadedimages
+  - loadedimages/status
+  verbs:
+  - get
+  - list
+  - watch

@@ -132,6 +132,9 @@ public sealed record RegistryMirrorSpec
     /// <summary>Keeping of layers on nodes whose containerd discards them after unpacking (discard_unpacked_layers).</summary>
     public KeepLayersSpec KeepLayers { get; init => field = value ?? new KeepLayersSpec(); } = new();
 
+    /// <summary>Names and size of the images that kubectl peili load may store on these nodes.</summary>
+    public LoadedImagesSpec LoadedImages { get; init => field = value ?? new LoadedImagesSpec(); } = new();
+
     /// <summary>Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from the upstream registry.</summary>
     public RelaySpec Relay { get; init => field = value ?? new RelaySpec(); } = new();
 

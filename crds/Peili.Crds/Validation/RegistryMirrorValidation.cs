@@ -63,6 +63,8 @@ public static class RegistryMirrorValidation
             check.Holds("spec.relay.wait", GoDuration.TryParse(spec.Relay.Wait, out var wait) && wait <= s_maxWait, Messages.WaitAtMost);
         }
 
+        check.AllMatch("spec.loadedImages.prefixes", spec.LoadedImages.Prefixes, Patterns.Repository, Patterns.RepositoryMessage);
+        check.Matches("spec.loadedImages.maxSize", spec.LoadedImages.MaxSize, Patterns.Quantity, Patterns.QuantityMessage);
         check.Matches("spec.relay.minRate", spec.Relay.MinRate, Patterns.Rate, Patterns.RateMessage);
         check.MatchesIfAny("spec.uploads.rate", spec.Uploads.Rate, Patterns.PositiveRate, Patterns.PositiveRateMessage);
         check.Matches("spec.updateStrategy.maxUnavailable", spec.UpdateStrategy.MaxUnavailable, Patterns.IntOrPercent, Patterns.IntOrPercentMessage);

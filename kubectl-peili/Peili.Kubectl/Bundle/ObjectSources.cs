@@ -11,6 +11,7 @@ internal static class ObjectSources
     [
         new("registrymirrors", ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, "registrymirrors", "RegistryMirror", isNamespaced: false)),
         new("imagesets", ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, "imagesets", "ImageSet", isNamespaced: false)),
+        new("loadedimages", ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, "loadedimages", "LoadedImage", isNamespaced: false)),
         new("nodemirrorstatuses", ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, "nodemirrorstatuses", "NodeMirrorStatus", isNamespaced: false)),
         new("nodes", ResourceKinds.Any("", "v1", "nodes", "Node", isNamespaced: false)),
         new("namespace", ResourceKinds.Any("", "v1", "namespaces", "Namespace", isNamespaced: false), FieldSelector: $"metadata.name={inNamespace}"),

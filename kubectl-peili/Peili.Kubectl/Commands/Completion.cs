@@ -38,7 +38,8 @@ internal static class Completion
             Console.WriteLine(item.Detail is { Length: > 0 } detail ? $"{item.Label}\t{FirstClause(detail)}" : item.Label);
         }
 
-        Console.WriteLine($":{(words.Count > 1 && words[^2] is "--kubeconfig" or "--file" or "-f" ? Files : NoFiles)}");
+        var takesFile = words is [.., "--kubeconfig" or "--file" or "-f", _] or ["load", _];
+        Console.WriteLine($":{(takesFile ? Files : NoFiles)}");
         return ExitStatus.Success;
     }
 

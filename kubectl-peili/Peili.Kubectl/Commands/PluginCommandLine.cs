@@ -1,6 +1,7 @@
 using System.CommandLine;
 using k8s.Exceptions;
 using Peili.Kubectl.Api;
+using Peili.Kubectl.Loading;
 using Peili.Kubernetes.Rest;
 using Peili.NodeAgent.Common;
 using Peili.Terminal;
@@ -38,6 +39,11 @@ internal static class PluginCommandLine
         {
             return Refuse(exception.Message, ExitStatus.Usage);
         }
+        catch (LoadException exception)
+        {
+            await Console.Error.WriteLineAsync($"kubectl peili: {exception.Message}");
+            return ExitStatus.Wrong;
+        }
         catch (ApiException exception)
         {
             return Refuse(Advice.For(exception), ExitStatus.CouldNotTell);
@@ -67,6 +73,10 @@ internal static class PluginCommandLine
             LocateCommand.Create(),
             PullsCommand.Create(),
             CoverageCommand.Create(),
+            LoadCommand.Create(),
+            ImagesCommand.Create(),
+            UnloadCommand.Create(),
+            SaveCommand.Create(),
             BundleCommand.Create(),
             BootstrapCommand.Create(),
             version,

@@ -9,6 +9,9 @@ public sealed record Lease(string Id, DateTimeOffset CreatedAt, bool Expires)
     /// <summary>The prefix of the names of the leases that hold staged images.</summary>
     public const string StagingPrefix = "peili-stage-";
 
+    /// <summary>The prefix of the names of the leases that hold a loaded image until it is pinned.</summary>
+    public const string LoadingPrefix = "peili-load-";
+
     /// <summary>True if it holds a staged image.</summary>
     public bool IsForStaging => Id.StartsWith(StagingPrefix, StringComparison.Ordinal);
 

@@ -3,10 +3,12 @@ using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Containerd.Layers;
+using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.Terminal;
+using Peili.NodeAgent.Loading;
 
 namespace Peili.NodeAgent.Commands;
 
@@ -74,7 +76,10 @@ internal static class CleanupCommand
             var manifests = await new LayerLabels(containerd).RemoveAllAsync(cancellationToken);
             LabelRecord.Delete(statePath);
             HostsChange[] staged = leases == 0 ? [] : [new("the leases of staged images", HostsAction.Removed, $"leases: {leases}")];
-            return manifests == 0 ? staged : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}"), .. staged];
+            var pins = await new ImagePins(containerd).RemoveAllAsync(cancellationToken);
+            LoadedNames.DeleteFile(statePath);
+            HostsChange[] held = pins == 0 ? staged : [.. staged, new("the pins of loaded images", HostsAction.Removed, $"images: {pins}")];
+            return manifests == 0 ? held : [new HostsChange(Labels, HostsAction.Removed, $"manifests: {manifests}"), .. held];
         }
         catch (Exception exception) when (exception is RpcException or ArgumentException)
         {

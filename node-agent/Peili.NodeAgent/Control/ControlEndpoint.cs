@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
@@ -17,6 +18,7 @@ internal sealed partial class ControlEndpoint(
     NodeStatus status,
     WatchedImages images,
     ImageStager stager,
+    LoadKeeper loading,
     RegistryOnlyImages registryOnly,
     ClusterOverlay overlay,
     LayerKeeper layers,
@@ -26,7 +28,7 @@ internal sealed partial class ControlEndpoint(
 {
     /// <summary>Whether the path is one of these methods.</summary>
     public static bool Has(PathString path) => path.Value is AgentMethods.Status or AgentMethods.Members or AgentMethods.SetNode
-        or AgentMethods.Acquire or AgentMethods.Release or AgentMethods.Watch or AgentMethods.Stage;
+        or AgentMethods.Acquire or AgentMethods.Release or AgentMethods.Watch or AgentMethods.Stage or AgentMethods.Load;
 
     public async Task HandleAsync(HttpContext http)
     {
@@ -36,7 +38,7 @@ internal sealed partial class ControlEndpoint(
             return;
         }
 
-        var isList = http.Request.Path.Value is AgentMethods.Watch or AgentMethods.Stage;
+        var isList = http.Request.Path.Value is AgentMethods.Watch or AgentMethods.Stage or AgentMethods.Load;
         if (!ProtobufBody.IsPost(http, 0, isList ? AgentMethods.MaxWatchRequest : AgentMethods.MaxRequest, out var length))
         {
             return;
@@ -71,6 +73,7 @@ internal sealed partial class ControlEndpoint(
         AgentMethods.Acquire => Acquire(),
         AgentMethods.Watch => images.Watch(WatchRequest.Parser.ParseFrom(body)),
         AgentMethods.Stage => Stage(StageRequest.Parser.ParseFrom(body)),
+        AgentMethods.Load => await loading.LoadAsync(LoadRequest.Parser.ParseFrom(body)),
         _ => await ReleaseAsync(),
     };
 
@@ -124,6 +127,11 @@ internal sealed partial class ControlEndpoint(
         if (await stager.ReleaseAllAsync() is { } failure)
         {
             reply.Left.Add($"the leases of staged images: {failure}");
+        }
+
+        if (await loading.ReleaseAllAsync() is { } reason)
+        {
+            reply.Left.Add($"the pins of loaded images: {reason}");
         }
 
         if (await layers.ReleaseAllAsync() is { } error)

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
@@ -34,6 +35,7 @@ internal sealed class NodeStatus(
     RelayRoles roles,
     WatchedImages images,
     ImageStager stager,
+    LoadingReport loading,
     KeptLayers layers,
     LayerKeeper keeper,
     RegistryHealth health,
@@ -73,6 +75,7 @@ internal sealed class NodeStatus(
         status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        loading.AddRoomTo(status);
         status.Grants = grants.Read();
         if (status.Grants?.NodeCredentials is [_, ..] registries)
         {
@@ -112,6 +115,7 @@ internal sealed class NodeStatus(
             Staging = stager.List.Report(),
         };
         images.Report(status);
+        loading.AddTo(status);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);
         status.BootstrapImages.AddRange(bootstrap?.States ?? []);
         if (credentials?.Current is { } current)

@@ -1,5 +1,6 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
@@ -14,6 +15,7 @@ internal sealed partial class GrantKeeper(
     AgentOptions options,
     ImageStoreWatcher watcher,
     RegistryPolicy policy,
+    LoadedNames loaded,
     ClusterOverlay overlay,
     GrantStore store,
     GrantExchange exchange,
@@ -126,7 +128,7 @@ internal sealed partial class GrantKeeper(
     {
         foreach (var (name, target) in snapshot.Targets)
         {
-            if (ContentRequest.Parse(name) is { Registry: not null } image && policy.Allows(name, target))
+            if (ContentRequest.Parse(name) is { Registry: not null } image && policy.Allows(name, target) && !loaded.HasNoRegistry(image))
             {
                 yield return image.At(target);
             }

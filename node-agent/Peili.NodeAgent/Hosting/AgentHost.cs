@@ -10,6 +10,7 @@ using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Metrics;
 using Peili.NodeAgent.NodeSetup;
@@ -188,6 +189,7 @@ internal static class AgentHost
         services.AddSingleton<StagingWorker>();
         services.AddSingleton<ImageStager>();
         services.AddSingleton<LinkProbe>();
+        services.AddLoadedImages();
         services.AddSingleton<NodeChecker>();
         services.AddSingleton<NotFoundReports>();
         services.AddSingleton<WatchedImages>();

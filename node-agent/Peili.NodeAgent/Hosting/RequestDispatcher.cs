@@ -1,6 +1,7 @@
 using Peili.NodeAgent.Bootstrap;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Grants;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Operations;
@@ -15,7 +16,7 @@ namespace Peili.NodeAgent.Hosting;
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
     RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
-    GrantExchange grants, CredentialChallenge challenge,
+    GrantExchange grants, CredentialChallenge challenge, LoadEndpoint loading,
     MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
     public async Task HandleAsync(HttpContext http)
@@ -24,6 +25,7 @@ internal sealed partial class RequestDispatcher(
         {
             await (Listeners.Of(http) switch
             {
+                Listener.Operations when LoadEndpoint.Has(http.Request.Path) => loading.HandleAsync(http),
                 Listener.Operations => operations.HandleAsync(http),
                 Listener.Bootstrap => bootstrap!.HandleAsync(http),
                 Listener.Metrics => metrics.HandleAsync(http),

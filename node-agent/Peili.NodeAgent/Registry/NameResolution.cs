@@ -1,5 +1,6 @@
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Grants;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;
@@ -18,16 +19,27 @@ internal sealed class NameResolution(
     GrantWriter grants,
     FailedLogins logins,
     KeptImages kept,
+    LoadedNames loaded,
     Referrals referrals,
     RegistryHealth health,
     AdoptedTags adopted)
 {
-    /// <summary>A request as it is meant: among the blobs containerd looks for a manifest that no host gave it.</summary>
-    public MirrorRequest Read(MirrorRequest request) => !IsSecondQuestion(request) ? request
-        : request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } };
+    /// <summary>
+    /// A request as it is meant: a loaded name means its digest, and among the blobs containerd looks for a manifest that no host gave it.
+    /// </summary>
+    public MirrorRequest Read(MirrorRequest request)
+    {
+        if (request.Listener == Listener.Registry && loaded.Resolve(request.Content) is { } digest)
+        {
+            return request with { Content = request.Content.At(digest) };
+        }
+
+        return !IsSecondQuestion(request) ? request
+            : request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } };
+    }
 
     /// <summary>Returns true if a 404 would hide the registry's error, or make the operator report an image as deleted.</summary>
-    public bool WouldHideError(MirrorRequest request) => referrals.NotFoundHidesErrors
+    public bool WouldHideError(MirrorRequest request) => referrals.NotFoundHidesErrors && !loaded.HasNoRegistry(request.Content)
         && (WasReferred(request)
             || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
 
@@ -37,6 +49,12 @@ internal sealed class NameResolution(
     public async Task<Answer?> LeaveAsync(MirrorRequest request)
     {
         var question = request.Content;
+        if (request.Listener == Listener.Registry && loaded.HasNoRegistry(question))
+        {
+            var isUnknown = !loaded.Contains(question) && (question.Digest is null || IsQuestion(request));
+            return isUnknown ? Answer.Missing(question.Path, "no image of this name is loaded") : null;
+        }
+
         if (!IsQuestion(request))
         {
             var isDownload = policy.IsShared && request is { Listener: Listener.Registry, IsNamed: false }

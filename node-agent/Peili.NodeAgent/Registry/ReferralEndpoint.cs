@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.Features;
 using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
@@ -20,6 +21,7 @@ internal sealed class ReferralEndpoint(
     FailedLogins logins,
     SilentMirrors mirrors,
     KeptImages kept,
+    LoadedNames loaded,
     PullRetries retries,
     AdoptedTags adopted,
     RequestCounters requests)
@@ -31,7 +33,7 @@ internal sealed class ReferralEndpoint(
     {
         http.Response.ContentLength = 0;
         http.Response.StatusCode = StatusCodes.Status404NotFound;
-        if (Read(http, path) is not { } question)
+        if (Read(http, path) is not { } question || loaded.HasNoRegistry(question))
         {
             return;
         }

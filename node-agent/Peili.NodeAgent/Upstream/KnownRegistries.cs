@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
@@ -35,7 +36,8 @@ internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? 
     }
 
     /// <summary>Returns true if the agent may probe a registry.</summary>
-    public bool Contains(string registry) => _containerds.ContainsKey(registry) || HasImagesOf(registry) || routes.HasOwn(registry);
+    public bool Contains(string registry) => !LoadedNames.IsOwnDomain(registry)
+        && (_containerds.ContainsKey(registry) || HasImagesOf(registry) || routes.HasOwn(registry));
 
     /// <summary>Returns true if this node has an image of a registry.</summary>
     public bool HasImagesOf(string registry) => images?.Current is { } current && HasImages(current, registry);

@@ -33,6 +33,7 @@ internal sealed class ClusterCache
 
         // Nothing waits for it: an operator may be newer than the definitions that it finds.
         ImageSets = new Informer<ImageSet>(client, CrdKinds.ImageSet, Of(new ListOptions()), Trim);
+        LoadedImages = new Informer<LoadedImage>(client, CrdKinds.LoadedImage, Of(new ListOptions()), Trim);
 
         Pods.Subscribe(FindNodeOf);
 
@@ -42,6 +43,8 @@ internal sealed class ClusterCache
     public Informer<RegistryMirror> Mirrors { get; }
 
     public Informer<ImageSet> ImageSets { get; }
+
+    public Informer<LoadedImage> LoadedImages { get; }
 
     public Informer<Node> Nodes { get; }
 
@@ -71,7 +74,8 @@ internal sealed class ClusterCache
     public Task WaitForSyncAsync(CancellationToken cancellationToken) => Task.WhenAll(_informers.Select(informer => informer.WaitForSync(cancellationToken)));
 
     /// <summary>Follows everything until the token fires.</summary>
-    public Task RunAsync(CancellationToken cancellationToken) => Together.RunAsync(cancellationToken, [.. _informers.Select(informer => informer.Run), ImageSets.RunAsync]);
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        Together.RunAsync(cancellationToken, [.. _informers.Select(informer => informer.Run), ImageSets.RunAsync, LoadedImages.RunAsync]);
 
     private Informer<T> Add<T>(Informer<T> informer)
         where T : ApiObject

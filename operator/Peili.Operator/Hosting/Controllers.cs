@@ -9,6 +9,7 @@ using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
+using Peili.Operator.Loading;
 using Peili.Operator.Metrics;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Nodes;
@@ -24,6 +25,7 @@ internal sealed partial class Controllers(
     MirrorController mirrors,
     NodeController nodes,
     ImageSetController images,
+    LoadedImageController loaded,
     WorkloadCache workloads,
     AgentReports reports,
     AgentPoller poller,
@@ -73,6 +75,7 @@ internal sealed partial class Controllers(
                 key => ($"Node {key}", cache.Nodes.Items.GetValueOrDefault(key)?.Mirror),
                 (key, token) => nodes.ReconcileAsync(cache.Nodes, key, token)),
             Work("imageset", _imageSets, 1, key => (ImageSetController.SubjectOf(key.Name), null), images.ReconcileAsync),
+            loaded.RunAsync,
             workloads.RunAsync,
             PollAsync,
             TellWhenCaughtUpAsync);

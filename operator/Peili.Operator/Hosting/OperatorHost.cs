@@ -14,6 +14,7 @@ using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
+using Peili.Operator.Loading;
 using Peili.Operator.Metrics;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Nodes;
@@ -142,6 +143,9 @@ internal static class OperatorHost
         services.AddSingleton<WorkloadCache>();
         services.AddSingleton<StartupImages>();
         services.AddSingleton<ImageSetController>();
+        services.AddSingleton<LoadRequests>();
+        services.AddSingleton<AbandonedUploads>();
+        services.AddSingleton<LoadedImageController>();
         services.AddSingleton<StartupTaint>();
         services.AddSingleton<NodeCleanup>();
         services.AddSingleton<NodeReassignment>();

@@ -58,6 +58,10 @@ internal static class ReasonsPage
 
             {Table(controller.ReadNames("Peili.Operator.Common.ImageSetReasons"))}
 
+            ## LoadedImage
+
+            {Table(controller.ReadNames("Peili.Operator.Common.LoadedImageReasons"))}
+
             ## Events
 
             Events also repeat the reasons of the conditions above.

@@ -106,6 +106,7 @@ internal static class NodeConfiguration
           syncFrequency: 5s
           volumePluginDir: /var/lib/kubelet/plugins
           imageGCHighThresholdPercent: 100
+          imageMinimumGCAge: 1s
           evictionHard: { memory.available: 1Mi, nodefs.available: 0%, nodefs.inodesFree: 0%, imagefs.available: 0% }
           {{string.Join('\n', RuntimeSettings(release, endpoint))}}
           """;

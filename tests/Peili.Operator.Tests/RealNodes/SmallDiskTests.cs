@@ -112,7 +112,7 @@ public sealed class SmallDiskTests(SharedRealCluster shared)
         await RealCluster.IsTrueAsync(async () => await ReadConditionAsync(cluster, node, "LayersKept") == "", "free space is the remedy");
     }
 
-    private static async Task FillAsync(KubernetesNode node, int thousandths) =>
+    internal static async Task FillAsync(KubernetesNode node, int thousandths) =>
         (await node.Machine.RunAsync("sh", ["-ec", Fill, Root, thousandths.ToString(CultureInfo.InvariantCulture)], Cancellation))
             .OutputOrThrow("fill");
 

@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Grants;
+using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 
@@ -9,6 +10,7 @@ internal sealed class OutageRules(
     RegistryPolicy policy,
     ResolutionPolicy resolution,
     Resolver resolver,
+    LoadedNames loaded,
     Holdings holdings,
     GrantReader grants,
     GrantStatistics statistics)
@@ -24,7 +26,7 @@ internal sealed class OutageRules(
     public PullObstacle CheckResolution(ContentRequest request)
     {
         var evidence = resolver.InOutage(request, Access.Granted);
-        if (resolution.NodesResolve(evidence))
+        if (loaded.Contains(request) || resolution.NodesResolve(evidence))
         {
             return PullObstacle.None;
         }
@@ -34,14 +36,14 @@ internal sealed class OutageRules(
 
     /// <summary>Returns true if the cluster holds a digest, but only from other registries or repositories.</summary>
     public async Task<bool> HasOtherNameAsync(ContentRequest request, CancellationToken cancellationToken) =>
-        resolution.IsShared && request.Digest is not null
+        resolution.IsShared && request.Digest is not null && !loaded.Contains(request)
         && await holdings.FindAsync(request, isLastChance: true, cancellationToken) is var holding and not Holding.None
         && holding < resolution.RequiredHolding;
 
     /// <summary>Returns who has a grant for the image; null if a pull needs none.</summary>
     public async Task<ImageGrant?> FindGrantAsync(ContentRequest request, CancellationToken cancellationToken)
     {
-        if (resolution.PrivateImages != PrivateImages.Verified)
+        if (resolution.PrivateImages != PrivateImages.Verified || loaded.Contains(request))
         {
             return null;
         }

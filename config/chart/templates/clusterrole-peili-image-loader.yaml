@@ -1,0 +1,33 @@
+{{- /* Made by `make chart` from the kustomizations below config; do not edit. */ -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: peili-image-loader
+  {{- with .Values.commonLabels }}
+  labels:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .Values.commonAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+rules:
+- apiGroups:
+  - peili.dev
+  resources:
+  - loadedimages
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - update
+  - patch
+  - delete
+- apiGroups:
+  - peili.dev
+  resources:
+  - registrymirrors
+  verbs:
+  - get
+  - list

@@ -1,0 +1,34 @@
+using k8s.Models;
+using Peili.Crds.Schema;
+using Peili.Kubernetes.Models;
+
+namespace Peili.Crds;
+
+/// <summary>
+/// LoadedImage is a name of an image that no registry has. kubectl peili load creates it and uploads the image. Nodes keep pinned copies,
+/// and every agent resolves the name. Deleting it unloads the image.
+/// </summary>
+[KubernetesEntity(Group = CrdKinds.Group, ApiVersion = CrdKinds.Version, Kind = nameof(LoadedImage), PluralName = "loadedimages")]
+[EntityScope(EntityScope.Cluster)]
+[ShortName("limg")]
+[PrinterColumn("Image", ".spec.image", Description = "Name that pods use.")]
+[PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the image has its copies.")]
+[PrinterColumn("Copies", ".status.copies", Type = "integer", Description = "Number of pinned copies.")]
+[PrinterColumn("Digest", ".spec.content.digest", Wide = true, Description = "Digest that the name resolves to.")]
+[PrinterColumn("Message", """.status.conditions[?(@.type=="Ready")].message""", Wide = true, Description = "Message of the condition Ready.")]
+[PrinterColumn("Age", ".metadata.creationTimestamp", Type = "date", Description = "Creation time.")]
+public sealed record LoadedImage : ApiObject
+{
+    /// <summary>The plugin changes this annotation during an upload. The operator withdraws an upload if that stops.</summary>
+    public const string HeartbeatAnnotation = "peili.dev/upload-heartbeat";
+
+    /// <summary>Name, content and number of copies.</summary>
+    public LoadedImageSpec Spec { get; init => field = value ?? new LoadedImageSpec(); } = new();
+
+    /// <summary>Observed state of the LoadedImage, written by the operator.</summary>
+    public LoadedImageStatus? Status { get; init; }
+
+    /// <summary>Returns the object for a name, without content.</summary>
+    public static LoadedImage Of(string image) =>
+        new() { Metadata = new ObjectMeta { Name = LoadedImageNames.ObjectNameOf(image) }, Spec = new LoadedImageSpec { Image = image } };
+}

@@ -1,0 +1,41 @@
+using Peili.Crds.Schema;
+using Peili.Kubernetes.Models;
+
+namespace Peili.Crds;
+
+/// <summary>Observed state of a LoadedImage.</summary>
+public sealed record LoadedImageStatus
+{
+    /// <summary>The type of the condition about the content.</summary>
+    public const string Ready = nameof(Ready);
+
+    /// <summary>The type of the condition about the upload.</summary>
+    public const string Uploading = nameof(Uploading);
+
+    /// <summary>Generation of the spec that this status was computed for; -1 before the first reconcile.</summary>
+    [Range(-1, RangeAttribute.SafeInteger)]
+    public long? ObservedGeneration { get; init; }
+
+    /// <summary>
+    /// Conditions of the LoadedImage. Ready: the content has its copies, and the agents resolve the name. Uploading, only with
+    /// spec.upload: an agent accepts the blobs. False is a refusal or a failure, and Unknown is work in progress. At most 16.
+    /// </summary>
+    [Items(16, Keys = ["type"])]
+    public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];
+
+    /// <summary>Number of pinned copies on nodes whose agent responds.</summary>
+    [Range(0, int.MaxValue)]
+    public int Copies { get; init; }
+
+    /// <summary>Nodes with these copies. At most 16.</summary>
+    [Items(LoadedImageSpec.MaxCopies)]
+    [Length(253)]
+    public IReadOnlyList<string> Nodes { get; init => field = Bounded.List(value, LoadedImageSpec.MaxCopies); } = [];
+
+    /// <summary>Node whose agent accepts the upload.</summary>
+    [Length(253)]
+    public string UploadNode { get; init => field = Bounded.Text(value, 253); } = "";
+
+    /// <summary>Returns the condition of a type; null if there is none.</summary>
+    public Condition? Find(string type) => Conditions.FirstOrDefault(condition => condition.Type == type);
+}

@@ -1,0 +1,31 @@
+using System.CommandLine;
+using System.Text.Json;
+using Peili.Kubectl.Loading;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Commands;
+
+/// <summary><c>kubectl peili images</c>: a line for each loaded image.</summary>
+internal static class ImagesCommand
+{
+    public static Command Create()
+    {
+        var command = new HelpfulCommand(
+            "images",
+            "List the loaded images and the nodes that keep them. Exit status 1 if an image is refused, or cannot get its copies.",
+            "kubectl peili images -o wide  # with whole digests");
+        AnswerOptions.AddTo(command);
+        command.SetAction((parsed, cancellation) => Answers.ShowAsync(parsed, (_, token) => AskAsync(parsed, token), cancellation));
+        return command;
+    }
+
+    private static async Task<Answer> AskAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        using var installation = ClusterOptions.Connect(parsed);
+        var images = await LoadedImages.ListAsync(installation, cancellationToken);
+        return new Answer(
+            JsonSerializer.SerializeToUtf8Bytes(images, ImagesJson.Default.IReadOnlyListLoadedImage),
+            report => ImagesTable.Write(report, images),
+            images.Any(ImagesTable.HasProblem) ? ExitStatus.Wrong : ExitStatus.Success);
+    }
+}

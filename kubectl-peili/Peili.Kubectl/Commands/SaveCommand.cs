@@ -1,0 +1,57 @@
+using System.CommandLine;
+using Peili.Kubectl.Archives;
+using Peili.Kubectl.Loading;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Commands;
+
+/// <summary><c>kubectl peili save</c>: writes loaded images into an archive.</summary>
+internal static class SaveCommand
+{
+    private static readonly Argument<string[]> s_images = new("IMAGE")
+    {
+        Description = "Names of loaded images (default: all).",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private static readonly Option<string> s_file = new("--file", "-f") { Description = "Output file.", HelpName = "FILE", Required = true };
+
+    public static Command Create()
+    {
+        var command = new HelpfulCommand(
+            "save",
+            "Write loaded images into an OCI archive, with the same names and digests. Exit status 1 if a name is not loaded.",
+            "kubectl peili save --file backup.tar")
+        {
+            s_images, s_file,
+        };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        using var installation = ClusterOptions.Connect(parsed);
+        using var progress = Progress.Start();
+        var all = await LoadedImages.ListAsync(installation, cancellationToken);
+        var images = parsed.GetValue(s_images) is [_, ..] names
+            ? names.Select(name => LoadedImages.Find(all, name)).Distinct().ToList()
+            : [.. all.Where(image => image.Spec.Content is not null)];
+        if (images.Count == 0)
+        {
+            throw new LoadException("no image is loaded");
+        }
+
+        var path = parsed.GetRequiredValue(s_file);
+        await using var archive = new ArchiveWriter(path);
+        var downloader = new ImageDownloader(installation, archive, progress);
+        foreach (var image in images)
+        {
+            await downloader.DownloadAsync(image, cancellationToken);
+        }
+
+        var size = await archive.CompleteAsync(cancellationToken);
+        progress.WriteLine($"{path}: {ByteCount.Format(size)} with {string.Join(", ", images.Select(image => image.Spec.Image))}");
+        return ExitStatus.Success;
+    }
+}

@@ -1,0 +1,89 @@
+using System.Globalization;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Peili.Crds;
+using Peili.Kubectl.Archives;
+using Peili.Kubernetes.Rest;
+
+namespace Peili.Kubectl.Loading;
+
+/// <summary>The steps of one upload in its LoadedImage. The name changes in one write, after a node has pinned the whole image.</summary>
+internal sealed class UploadRequest(ApiClient client, string name, LoadedContent content)
+{
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
+
+    private readonly LoadedImage _blank = LoadedImage.Of(name);
+
+    /// <summary>The secret that the agent wants with each request. Only its digest is in the cluster.</summary>
+    public string Token { get; } = RandomNumberGenerator.GetHexString(64);
+
+    private string TokenDigest => Blob.FormatDigest(SHA256.HashData(Encoding.UTF8.GetBytes(Token)));
+
+    /// <summary>Asks the operator for the upload. It replaces another upload of the name.</summary>
+    public async Task<LoadedImage> BeginAsync(CancellationToken cancellationToken)
+    {
+        var upload = new LoadedUpload { Content = content, TokenDigest = TokenDigest };
+        var spec = new JsonObject { ["upload"] = JsonSerializer.SerializeToNode(upload, CrdJson.Default.LoadedUpload) };
+        return await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, Patch.Merge(new JsonObject { ["spec"] = spec }), cancellationToken)
+            ?? await client.CreateAsync(CrdKinds.LoadedImage, _blank with { Spec = _blank.Spec with { Upload = upload } }, cancellationToken);
+    }
+
+    /// <summary>Tells the operator that this process lives, until the token fires.</summary>
+    public async Task KeepAliveAsync(CancellationToken cancellationToken)
+    {
+        for (var beat = 1; ; beat++)
+        {
+            await Task.Delay(s_heartbeat, cancellationToken);
+            var annotations = new JsonObject { [LoadedImage.HeartbeatAnnotation] = beat.ToString(CultureInfo.InvariantCulture) };
+            var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
+            try
+            {
+                await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, patch, cancellationToken);
+            }
+            catch (ApiException failure) when (failure.IsTransient || failure.StatusCode is null)
+            {
+                // The operator waits for six heartbeats. After that the agent ends the upload with a message.
+            }
+        }
+    }
+
+    /// <summary>Makes the upload the content of the name.</summary>
+    /// <param name="copies">The number of copies; null to keep it.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="LoadException">The upload is not the current one any more.</exception>
+    public async Task<LoadedImage> CommitAsync(int? copies, CancellationToken cancellationToken)
+    {
+        JsonNode[] changes = [Operation("add", "/spec/content", JsonSerializer.SerializeToNode(content, CrdJson.Default.LoadedContent))];
+        return await EndAsync(copies is null ? changes : [.. changes, Operation("add", "/spec/copies", copies)], cancellationToken)
+            ?? throw new LoadException($"{name} was unloaded or loaded by somebody else meanwhile");
+    }
+
+    /// <summary>Withdraws the upload, unless another one has replaced it. The name keeps its content, if it had one.</summary>
+    public async Task WithdrawAsync(CancellationToken cancellationToken)
+    {
+        if (await EndAsync([], cancellationToken) is { Spec.Content: null })
+        {
+            await client.DeleteAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken);
+        }
+    }
+
+    private static JsonObject Operation(string op, string path, JsonNode? value) => new() { ["op"] = op, ["path"] = path, ["value"] = value };
+
+    /// <summary>Returns null if the object has another upload or none, or is gone.</summary>
+    private async Task<LoadedImage?> EndAsync(JsonNode[] changes, CancellationToken cancellationToken)
+    {
+        var removal = new JsonObject { ["op"] = "remove", ["path"] = "/spec/upload" };
+        var patch = Patch.Json(new JsonArray([Operation("test", "/spec/upload/tokenDigest", TokenDigest), .. changes, removal]));
+        try
+        {
+            return await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, patch, cancellationToken);
+        }
+        catch (ApiException failedTest) when (failedTest.StatusCode == HttpStatusCode.UnprocessableEntity)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,13 @@
+using Peili.Containerd;
+
+namespace Peili.NodeAgent.Loading;
+
+/// <summary>The result of one pass over an image.</summary>
+internal sealed class CollectedImage
+{
+    /// <summary>All blobs that are known to belong to it.</summary>
+    public HashSet<Digest> Blobs { get; } = [];
+
+    /// <summary>Those that neither this node nor a peer has.</summary>
+    public List<Descriptor> Missing { get; } = [];
+}

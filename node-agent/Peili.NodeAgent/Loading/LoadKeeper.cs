@@ -1,0 +1,243 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Peili.AgentApi;
+using Peili.Containerd;
+using Peili.Containerd.Pinning;
+using Peili.NodeAgent.Configuration;
+
+namespace Peili.NodeAgent.Loading;
+
+/// <summary>Makes containerd's tags, pins and leases follow the operator's list. It writes all of them, one change at a time.</summary>
+internal sealed partial class LoadKeeper(
+    AgentOptions options,
+    ContainerdClient containerd,
+    ImageStoreWatcher watcher,
+    LoadedNames names,
+    HeldCopies copies,
+    ImageCollector collector,
+    TimeProvider time,
+    ILogger<LoadKeeper> logger) : IDisposable
+{
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ImagePins _pins = new(containerd);
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
+    private bool _hasDeletedLeftovers;
+
+    /// <summary>Returns the upload of a token; null if the list has none.</summary>
+    public Upload? FindUpload(string tokenDigest) => _uploads.GetValueOrDefault(tokenDigest);
+
+    /// <summary>Applies a new list.</summary>
+    /// <exception cref="ArgumentException">An entry is malformed.</exception>
+    /// <exception cref="IOException">The list cannot be stored or applied.</exception>
+    public async Task<LoadReply> LoadAsync(LoadRequest request)
+    {
+        var list = new LoadList(request);
+        using var deadline = new CancellationTokenSource(s_callTimeout, time);
+        await InTurnAsync(SetAsync, deadline.Token);
+        return new LoadReply();
+
+        async Task SetAsync()
+        {
+            if (options.Inspect || HostsTarget.IsReleased(options.StatePath))
+            {
+                throw new IOException("this node is only inspected, or was released");
+            }
+
+            var listed = request.Images.Where(entry => entry.Resolves).Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
+            var earlier = names.List.Request.Images.Where(entry => entry.Resolves).Concat(names.Unloaded);
+            await DeleteLeftoversAsync(deadline.Token);
+            names.Set(list, [.. earlier.Where(entry => !listed.Contains(entry.Name))]);
+            await ReconcileAsync(isRoutine: false, deadline.Token);
+        }
+    }
+
+    /// <summary>Removes all pins, and leaves the images to kubelet. Returns the error, if there is one.</summary>
+    public async Task<string?> ReleaseAllAsync()
+    {
+        if (!names.IsKnown)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var deadline = new CancellationTokenSource(s_callTimeout, time);
+            await InTurnAsync(ClearAsync, deadline.Token);
+            return null;
+
+            Task ClearAsync()
+            {
+                names.Clear();
+                return ReconcileAsync(isRoutine: false, deadline.Token);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Pins a complete image, unless it has left the list.</summary>
+    public Task PinAsync(LoadedImage image, IReadOnlySet<Digest> blobs, CancellationToken cancellationToken) => InTurnAsync(
+        async () =>
+        {
+            if (names.List.Stored.Any(stored => stored.Digest == image.Digest))
+            {
+                await _pins.PinAsync(image.Target, cancellationToken);
+                copies.SetHeld(image.Digest, blobs);
+                await MoveTagsAsync(isRoutine: true, cancellationToken);
+            }
+        },
+        cancellationToken);
+
+    /// <summary>Completes when the leases of an earlier process are gone, so that new ones are safe.</summary>
+    public Task PrepareAsync(CancellationToken cancellationToken) => InTurnAsync(() => DeleteLeftoversAsync(cancellationToken), cancellationToken);
+
+    /// <summary>Repairs what pulls and kubelet change, until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await watcher.WaitForFirstListAsync(cancellationToken);
+        var hasFailed = false;
+        while (true)
+        {
+            var list = names.List;
+            try
+            {
+                if (names.IsKnown && !options.Inspect)
+                {
+                    await InTurnAsync(() => ReconcileAsync(isRoutine: true, cancellationToken), cancellationToken);
+                }
+
+                hasFailed = false;
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                LogFailed(hasFailed ? LogLevel.Debug : LogLevel.Warning, failure.Message);
+                hasFailed = true;
+            }
+
+            await (list.Images.Count == 0 && !hasFailed
+                ? list.Replaced.WaitAsync(cancellationToken)
+                : Task.Delay(s_period, time, cancellationToken));
+        }
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task InTurnAsync(Func<Task> change, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            await change();
+        }
+        catch (RpcException failure)
+        {
+            throw new IOException($"containerd failed: {failure.Status.Detail}", failure);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task DeleteLeftoversAsync(CancellationToken cancellationToken)
+    {
+        if (!_hasDeletedLeftovers)
+        {
+            await _pins.DeleteLeasesAsync(cancellationToken);
+            _hasDeletedLeftovers = true;
+        }
+    }
+
+    private async Task ReconcileAsync(bool isRoutine, CancellationToken cancellationToken)
+    {
+        await DeleteLeftoversAsync(cancellationToken);
+        await ReconcileUploadsAsync(cancellationToken);
+        var stored = names.List.Stored.DistinctBy(image => image.Digest).ToDictionary(image => image.Digest);
+        copies.RemoveAllBut(stored.Keys.ToHashSet());
+        await MoveTagsAsync(isRoutine, cancellationToken);
+        foreach (var (target, hasLabel) in await _pins.ListAsync(cancellationToken))
+        {
+            if (!stored.TryGetValue(target, out var image))
+            {
+                await _pins.RemoveAsync(ImagePins.NameOf(target), cancellationToken);
+            }
+            else if (!hasLabel)
+            {
+                await _pins.PinAsync(image.Target, cancellationToken);
+            }
+        }
+    }
+
+    private async Task ReconcileUploadsAsync(CancellationToken cancellationToken)
+    {
+        var permitted = names.List.Images.Where(image => image.Entry.TokenDigest.Length > 0).ToList();
+        foreach (var (token, upload) in _uploads)
+        {
+            if (!permitted.Exists(image => image.Entry.Equals(upload.Image.Entry)))
+            {
+                await upload.WithdrawAsync(cancellationToken);
+                await collector.ReleaseAsync(upload.Lease, cancellationToken);
+                _uploads.TryRemove(token, out _);
+            }
+        }
+
+        foreach (var image in permitted)
+        {
+            _uploads.GetOrAdd(image.Entry.TokenDigest, static (_, image) => new Upload(image), image);
+        }
+    }
+
+    /// <summary>A node without a copy only loses an outdated tag. kubelet then pulls the name again, whatever the pull policy.</summary>
+    private async Task MoveTagsAsync(bool isRoutine, CancellationToken cancellationToken)
+    {
+        foreach (var image in names.List.Images.Where(image => image.Entry.Resolves && (!isRoutine || MayBeOutdated(image))))
+        {
+            var current = await containerd.GetImageTargetAsync(image.Name, cancellationToken);
+            if (current != image.Digest && copies.BlobsOf(image.Digest) is { } blobs && await HasAllAsync(blobs, cancellationToken))
+            {
+                await _pins.TagAsync(image.Name, image.Target, cancellationToken);
+            }
+            else if (current is not null && current != image.Digest)
+            {
+                await _pins.RemoveAsync(image.Name, cancellationToken);
+            }
+        }
+
+        foreach (var entry in names.Unloaded)
+        {
+            await _pins.RemoveAsync(entry.Name, cancellationToken);
+        }
+
+        if (names.Unloaded.Count > 0)
+        {
+            names.Set(names.List, []);
+        }
+    }
+
+    /// <summary>Judges by the snapshot, which lags behind containerd, but costs no call.</summary>
+    private bool MayBeOutdated(LoadedImage image) => watcher.Current?.TryResolve(image.Name, out var target) == true
+        ? target != image.Digest
+        : copies.BlobsOf(image.Digest) is not null;
+
+    /// <summary>A tag without its content would keep kubelet from pulling.</summary>
+    private async Task<bool> HasAllAsync(IEnumerable<Digest> blobs, CancellationToken cancellationToken)
+    {
+        foreach (var blob in blobs)
+        {
+            if (await containerd.GetContentInfoAsync(blob, cancellationToken) is null)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    [LoggerMessage(EventId = 1501, Message = "Cannot update the tags and pins of loaded images, retrying: {Reason}")]
+    private partial void LogFailed(LogLevel level, string reason);
+}

@@ -1,0 +1,53 @@
+namespace Peili.Operator.Common;
+
+/// <summary>The reasons of the conditions of a LoadedImage. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+internal static class LoadedImageReasons
+{
+    /// <summary><c>Ready</c> is true: the image has its copies.</summary>
+    public const string Stored = nameof(Stored);
+
+    /// <summary><c>Ready</c> is true, but fewer nodes can keep the image than <c>spec.copies</c> requires.</summary>
+    /// <remarks>Keep the archive. Nodes that join get the missing copies.</remarks>
+    public const string FewerCopies = nameof(FewerCopies);
+
+    /// <summary><c>Ready</c> is unknown: nodes are fetching their copies.</summary>
+    public const string Copying = nameof(Copying);
+
+    /// <summary><c>Ready</c> is false: copies are missing, and no other node can take them.</summary>
+    /// <remarks>The message has a node and its error, which is usually a full disk.</remarks>
+    public const string CopyFailed = nameof(CopyFailed);
+
+    /// <summary><c>Ready</c> is false: no node whose agent responds has the image.</summary>
+    /// <remarks>Bring its nodes back, or load it again.</remarks>
+    public const string NoCopy = nameof(NoCopy);
+
+    /// <summary><c>Ready</c> is false: the first upload is not complete.</summary>
+    public const string NoContent = nameof(NoContent);
+
+    /// <summary>A field is invalid.</summary>
+    /// <remarks>Delete the object, and use <c>kubectl peili load</c>.</remarks>
+    public const string InvalidImage = nameof(InvalidImage);
+
+    /// <summary>No RegistryMirror allows the name. Agents do not resolve it, but existing copies stay.</summary>
+    /// <remarks>Add a prefix to <c>spec.loadedImages.prefixes</c>, or unload the image.</remarks>
+    public const string NameNotAllowed = nameof(NameNotAllowed);
+
+    /// <summary>The name belongs to Peili or to the sandbox image, which no prefix allows.</summary>
+    /// <remarks>Use another name.</remarks>
+    public const string NameReserved = nameof(NameReserved);
+
+    /// <summary>The loaded images exceed <c>spec.loadedImages.maxSize</c>, or have over 200 names. This one gets no new copies.</summary>
+    /// <remarks>Unload images, or raise the size.</remarks>
+    public const string OverBudget = nameof(OverBudget);
+
+    /// <summary><c>Uploading</c> is true: an agent accepts the blobs.</summary>
+    public const string UploadAccepted = nameof(UploadAccepted);
+
+    /// <summary><c>Uploading</c> is unknown: the chosen agent has not confirmed the upload.</summary>
+    /// <remarks>The message has its error.</remarks>
+    public const string AwaitingAgent = nameof(AwaitingAgent);
+
+    /// <summary><c>Uploading</c> is false: no node of the image's platforms has a ready agent that can load images.</summary>
+    /// <remarks>Build the image for the nodes' platform, or check the agents.</remarks>
+    public const string NoSuitableNode = nameof(NoSuitableNode);
+}

@@ -1,0 +1,101 @@
+using Peili.AgentApi;
+using Peili.Crds;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Common;
+
+namespace Peili.Operator.Loading;
+
+/// <summary>Computes the status of a LoadedImage.</summary>
+internal static class LoadStatusReport
+{
+    private const int MaxMessage = 1024;
+
+    /// <param name="planned">The image.</param>
+    /// <param name="uploadError">The error of the last call to its upload's node.</param>
+    /// <param name="unconfirmed">The number of agents that have not taken the current list.</param>
+    /// <param name="now">The time of a transition.</param>
+    public static LoadedImageStatus Of(PlannedImage planned, string? uploadError, int unconfirmed, DateTimeOffset now)
+    {
+        var image = planned.Image;
+        var holders = planned.Keepers.Where(node => node.Holds(image.Spec.Content!.Digest)).ToList();
+        Condition[] conditions = image.Spec.Upload is null
+            ? [Ready(planned, holders, unconfirmed)]
+            : [Ready(planned, holders, unconfirmed), Uploading(planned, uploadError)];
+        return new LoadedImageStatus
+        {
+            ObservedGeneration = image.Metadata.Generation,
+            Conditions = [.. conditions.Select(Dated)],
+            Copies = holders.Count,
+            Nodes = [.. holders.Select(node => node.Name).Order(StringComparer.Ordinal)],
+            UploadNode = planned.UploadNode?.Name ?? "",
+        };
+
+        Condition Dated(Condition condition) => (condition with { ObservedGeneration = image.Metadata.Generation })
+            .In(image.Status?.Conditions, now).First(other => other.Type == condition.Type);
+    }
+
+    private static Condition Ready(PlannedImage planned, List<LoadNode> holders, int unconfirmed)
+    {
+        var spec = planned.Image.Spec;
+        if (planned.Refusal is { } refusal)
+        {
+            return Ready("False", refusal.Reason, refusal.Message);
+        }
+
+        if (spec.Content?.Digest is not { } digest)
+        {
+            return Ready("False", LoadedImageReasons.NoContent, "No upload is complete");
+        }
+
+        var summary = $"{holders.Count} of {spec.Copies} copies" + Remarks(holders, unconfirmed);
+        if (holders.Count >= spec.Copies)
+        {
+            return Ready("True", LoadedImageReasons.Stored, summary);
+        }
+
+        // A node finds no source until the first holder has announced its blobs.
+        var others = planned.Keepers.Where(node => node.IsReachable).Except(holders).ToList();
+        if (others.Exists(node => node.CopyOf(digest) is null or { State: CopyState.Copying }))
+        {
+            return Ready("Unknown", LoadedImageReasons.Copying, summary);
+        }
+
+        if (holders.Count == 0)
+        {
+            return Ready("False", LoadedImageReasons.NoCopy, "No node whose agent responds has the image");
+        }
+
+        if (others.OrderBy(node => node.CopyOf(digest)!.State).FirstOrDefault() is not { } failed)
+        {
+            return Ready("True", LoadedImageReasons.FewerCopies, $"{summary}; no other node can keep one now");
+        }
+
+        var copy = failed.CopyOf(digest)!;
+        return copy.State == CopyState.NoSource
+            ? Ready("Unknown", LoadedImageReasons.Copying, $"{summary}; {failed.Name}: {copy.Message}")
+            : Ready("False", LoadedImageReasons.CopyFailed, $"{summary}; {failed.Name}: {copy.Message}");
+    }
+
+    private static string Remarks(List<LoadNode> holders, int unconfirmed)
+    {
+        var pins = holders.Find(node => node.Status.CannotPin) is { } old ? $"; containerd on {old.Name} is too old to pin it" : "";
+        return unconfirmed == 0 ? pins : $"{pins}; the agents of {unconfirmed} nodes have not confirmed the name";
+    }
+
+    private static Condition Uploading(PlannedImage planned, string? error)
+    {
+        if (planned.UploadRefusal is { } refusal)
+        {
+            return Of(LoadedImageStatus.Uploading, "False", refusal.Reason, refusal.Message);
+        }
+
+        return error is null
+            ? Of(LoadedImageStatus.Uploading, "True", LoadedImageReasons.UploadAccepted, $"{planned.UploadNode!.Name} accepts the blobs")
+            : Of(LoadedImageStatus.Uploading, "Unknown", LoadedImageReasons.AwaitingAgent, $"{planned.UploadNode!.Name}: {error}");
+    }
+
+    private static Condition Ready(string status, string reason, string message) => Of(LoadedImageStatus.Ready, status, reason, message);
+
+    private static Condition Of(string type, string status, string reason, string message) =>
+        new() { Type = type, Status = status, Reason = reason, Message = message[..Math.Min(message.Length, MaxMessage)] };
+}

@@ -1,0 +1,147 @@
+using System.Threading.Channels;
+using Peili.AgentApi;
+using Peili.Crds;
+using Peili.Kubernetes.Rest;
+using Peili.Operator.Agents;
+using Peili.Operator.Cluster;
+using Peili.Operator.Common;
+using Peili.Operator.Resources;
+
+namespace Peili.Operator.Loading;
+
+/// <summary>Reconciles all LoadedImages together, because they share the budget and each agent's list.</summary>
+internal sealed partial class LoadedImageController(
+    OperatorOptions options,
+    ApiClient client,
+    ClusterCache cache,
+    ClusterWriter writer,
+    AgentReports reports,
+    AgentPoller poller,
+    AgentAddresses addresses,
+    LoadRequests requests,
+    AbandonedUploads abandoned,
+    TimeProvider time,
+    ILogger<LoadedImageController> logger)
+{
+    private const string OperatorSelector = "app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
+
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
+
+    /// <summary>Somebody waits for the copies of a new image, and agents announce a change only every two seconds.</summary>
+    private static readonly TimeSpan s_shortPeriod = TimeSpan.FromMilliseconds(200);
+
+    private readonly Channel<bool> _changed =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    private LoadPlan? _plan;
+    private string[]? _operatorImages;
+
+    /// <summary>Works until the token fires.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        cache.LoadedImages.Subscribe(_ => _changed.Writer.TryWrite(true));
+
+        // An incomplete view would make agents drop their copies.
+        await cache.LoadedImages.WaitForSyncAsync(cancellationToken);
+        await poller.AskedAll.WaitAsync(cancellationToken);
+        while (true)
+        {
+            try
+            {
+                await ReconcileAsync(cancellationToken);
+            }
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            {
+                LogFailed(failure is ApiException ? null : failure, failure.Message);
+            }
+
+            var copying = FindCopying();
+            using var period = new CancellationTokenSource(copying.Count > 0 ? s_shortPeriod : s_period, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(period.Token, cancellationToken);
+            Task change = _changed.Reader.ReadAsync(either.Token).AsTask();
+            await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Parallel.ForEachAsync(copying, cancellationToken, AskAsync);
+        }
+    }
+
+    private async Task ReconcileAsync(CancellationToken cancellationToken)
+    {
+        var images = cache.LoadedImages.Items.Values.ToList();
+        var mirrors = cache.Mirrors.Items.Values
+            .Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
+            .ToDictionary(mirror => mirror.Key.Name, mirror => mirror.Spec, StringComparer.Ordinal);
+        var nodes = cache.Nodes.Items.Values.Select(node => Observe(node, mirrors)).OfType<LoadNode>().ToList();
+        var admission = new LoadAdmission(
+            [.. mirrors.Values.Select(mirror => mirror.LoadedImages)],
+            images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
+        _plan = new LoadPlan(images, nodes, admission, _plan);
+        await requests.SendAsync(_plan, nodes, cancellationToken);
+
+        var unconfirmed = requests.Failed.Count() + nodes.Count(node => !node.IsReachable);
+        foreach (var planned in _plan.Images)
+        {
+            var error = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
+            await WriteStatusAsync(planned.Image, LoadStatusReport.Of(planned, error, unconfirmed, time.GetUtcNow()), cancellationToken);
+        }
+
+        await abandoned.WithdrawAsync(images, cancellationToken);
+    }
+
+    private LoadNode? Observe(Node node, Dictionary<string, RegistryMirrorSpec> mirrors) =>
+        node.Mirror is { } name && mirrors.TryGetValue(name, out var mirror)
+        && reports.Of(node.Name) is { Reply: { Loading: { } status, Released: false } reply } report
+            ? new LoadNode(node, mirror.LoadedImages, status, time.GetUtcNow() - report.UnreachableSince) { IsReady = reply.NotReady == "" }
+            : null;
+
+    private async Task<IEnumerable<string>> ListSystemImagesAsync(CancellationToken cancellationToken)
+    {
+        if (_operatorImages is null)
+        {
+            var operators = new ListOptions { Namespace = options.Namespace, LabelSelector = OperatorSelector };
+            var pods = await client.ListAsync(Kinds.Pod, operators, cancellationToken);
+            _operatorImages = [.. pods.Items.SelectMany(pod => pod.Spec?.Containers ?? []).Select(container => container.Image ?? "")];
+        }
+
+        return cache.Mirrors.Items.Values.SelectMany(mirror => new[] { mirror.Spec.Agent.Image, mirror.Spec.Bootstrap.SandboxImage })
+            .Concat(reports.All.Select(report => report.Value.Reply?.SandboxImage))
+            .Concat(_operatorImages).Append(options.AgentImage).OfType<string>().Distinct(StringComparer.Ordinal);
+    }
+
+    private async Task WriteStatusAsync(LoadedImage image, LoadedImageStatus status, CancellationToken cancellationToken)
+    {
+        if (image.Status is { } before && StatusJson.Same(before, status, CrdJson.Default.LoadedImageStatus))
+        {
+            return;
+        }
+
+        try
+        {
+            await writer.ApplyStatusAsync(
+                CrdKinds.LoadedImage, image.Key.Name, status, CrdJson.Default.LoadedImageStatus, cancellationToken, mirror: "");
+        }
+        catch (ApiException gone) when (gone.IsNotFound)
+        {
+            // It was unloaded meanwhile.
+        }
+    }
+
+    /// <summary>The nodes that work on the copy of an image, and have not failed.</summary>
+    private List<LoadNode> FindCopying() =>
+    [
+        .. (_plan?.Images ?? [])
+            .SelectMany(image => image.Keepers.Where(node => node.CopyOf(image.Image.Spec.Content!.Digest) is null or { State: CopyState.Copying }))
+            .Where(node => node.IsReachable && node.IsReady && requests.ErrorOf(node.Name) is null)
+            .DistinctBy(node => node.Name, StringComparer.Ordinal),
+    ];
+
+    private async ValueTask AskAsync(LoadNode node, CancellationToken cancellationToken)
+    {
+        if (addresses.Of(node.Node) is { } agent)
+        {
+            await poller.AskAsync(node.Name, agent, cancellationToken);
+        }
+    }
+
+    [LoggerMessage(EventId = 601, Level = LogLevel.Warning, Message = "Reconcile of the LoadedImages failed, retrying: {Reason}")]
+    private partial void LogFailed(Exception? exception, string reason);
+}

@@ -1,0 +1,155 @@
+using Peili.AgentApi;
+using Peili.Crds;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Common;
+using Peili.Operator.Loading;
+using Peili.Operator.Resources;
+
+namespace Peili.Operator.Tests.Loading;
+
+public sealed class LoadPlanTests
+{
+    private const string App = "local.peili.invalid/app:1";
+
+    private static readonly LoadedImagesSpec s_limits = new() { Prefixes = ["local.peili.invalid", "docker.io", "corp.example/team"], MaxSize = "1k" };
+
+    [Theory]
+    [InlineData("corp.example/team/app:1", null)]
+    [InlineData("corp.example/team:1", null)]
+    [InlineData("corp.example/team-b/app:1", LoadedImageReasons.NameNotAllowed)]
+    [InlineData("local.peili.invalid.example/app:1", LoadedImageReasons.NameNotAllowed)]
+    [InlineData("corp.example/team/renamed-agent:2", LoadedImageReasons.NameReserved)]
+    [InlineData("docker.io/library/sandbox:other", LoadedImageReasons.NameReserved)]
+    [InlineData("corp.example/team/peili-operator:9", LoadedImageReasons.NameReserved)]
+    [InlineData("install.peili.invalid/anything:1", LoadedImageReasons.NameReserved)]
+    [InlineData("peili.invalid/pinned:1", LoadedImageReasons.NameReserved)]
+    [InlineData("corp.example/team/App:1", LoadedImageReasons.InvalidImage)]
+    public void Only_allowed_names_reach_agents(string name, string? refusal)
+    {
+        var node = NodeOf("a");
+
+        var plan = Plan([Image(name, content: 1, upload: 2)], [node]);
+
+        (plan.Images[0].UploadRefusal?.Reason).ShouldBe(refusal);
+        plan.EntriesFor(node).Count().ShouldBe(refusal is null ? 2 : 0);
+    }
+
+    [Fact]
+    public void Second_object_for_a_name_is_ignored()
+    {
+        var plan = Plan([Image(App, 1) with { Metadata = new ObjectMeta { Name = "other" } }], [NodeOf("a")]);
+
+        plan.EntriesFor(NodeOf("a")).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Name_that_is_no_longer_allowed_keeps_its_copies_but_does_not_resolve()
+    {
+        LoadNode[] nodes = [NodeOf("a", CopyState.Held), NodeOf("b")];
+
+        var plan = Plan([Image("gone.example/app:1", 1)], nodes);
+
+        plan.EntriesFor(nodes[0]).ShouldHaveSingleItem().ShouldSatisfyAllConditions(entry => entry.Keep.ShouldBeTrue(), entry => entry.Resolves.ShouldBeFalse());
+        plan.EntriesFor(nodes[1]).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Budget_counts_a_digest_once_and_not_the_content_that_an_upload_replaces()
+    {
+        LoadedImage[] images = [Image(App, 1), Image($"{App}b", 1), Image($"{App}c", content: 2, upload: 3)];
+
+        Plan(images, [NodeOf("a")]).Images.ShouldAllBe(image => image.Refusal == null && image.UploadRefusal == null);
+        Plan([Image(App, 1), Image($"{App}b", 2), Image($"{App}c", null, upload: 3)], [NodeOf("a")]).Images
+            .Select(image => image.UploadRefusal?.Reason).OfType<string>().ShouldBe([LoadedImageReasons.OverBudget]);
+    }
+
+    [Fact]
+    public void Node_of_an_upload_keeps_the_only_copy_before_it_reports_it()
+    {
+        LoadNode[] nodes = [.. Enumerable.Range(0, 10).Select(number => NodeOf($"n{number}"))];
+        foreach (var node in nodes)
+        {
+            var first = Plan([Image(App, 1) with { Status = new LoadedImageStatus { UploadNode = node.Name } }], nodes);
+
+            Keepers(first).ShouldContain(node.Name);
+            Keepers(Plan([Image(App, 1)], nodes, first)).ShouldBe(Keepers(first));
+        }
+    }
+
+    [Fact]
+    public void Silent_holder_is_replaced_after_a_grace_period()
+    {
+        var restarting = NodeOf("b", CopyState.Held) with { Silence = TimeSpan.FromSeconds(5) };
+        var lost = restarting with { Silence = TimeSpan.FromMinutes(1) };
+
+        Keepers(NodeOf("a", CopyState.Held), restarting, NodeOf("c")).ShouldBe(["a", "b"]);
+        Keepers(NodeOf("a", CopyState.Held), lost, NodeOf("c")).ShouldBe(["a", "b", "c"]);
+    }
+
+    [Fact]
+    public void Cordoned_holder_keeps_its_copy_until_another_node_has_one()
+    {
+        var cordoned = NodeOf("b", CopyState.Held);
+        cordoned = cordoned with { Node = cordoned.Node with { Spec = new NodeSpec { Unschedulable = true } } };
+
+        Keepers(NodeOf("a", CopyState.Held), cordoned).ShouldBe(["a", "b"]);
+        Keepers(NodeOf("a", CopyState.Held), cordoned, NodeOf("c", CopyState.Copying)).ShouldBe(["a", "b", "c"]);
+        Keepers(NodeOf("a", CopyState.Held), cordoned, NodeOf("c", CopyState.Held)).ShouldBe(["a", "c"]);
+    }
+
+    [Fact]
+    public void Failed_copy_goes_to_another_node_of_the_platform()
+    {
+        var foreign = NodeOf("c");
+        foreign = foreign with { Node = foreign.Node with { Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = "arm64" } } } };
+        LoadNode[] nodes = [NodeOf("a", CopyState.Held), NodeOf("b", CopyState.Failed), foreign];
+
+        Keepers([.. nodes, NodeOf("d")]).ShouldBe(["a", "b", "d"]);
+        Ready(nodes).ShouldBe(LoadedImageReasons.CopyFailed);
+    }
+
+    [Fact]
+    public void Lost_image_is_reported_and_not_spread()
+    {
+        LoadNode[] nodes = [NodeOf("a", CopyState.NoSource), NodeOf("b", CopyState.NoSource), NodeOf("c")];
+
+        Keepers(nodes).ShouldBe(["a", "b"]);
+        Ready(nodes).ShouldBe(LoadedImageReasons.NoCopy);
+    }
+
+    private static string Ready(LoadNode[] nodes) =>
+        LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, 0, DateTimeOffset.UnixEpoch).Conditions[0].Reason;
+
+    private static string[] Keepers(params LoadNode[] nodes) => Keepers(Plan([Image(App, 1)], nodes));
+
+    private static string[] Keepers(LoadPlan plan) => [.. plan.Images[0].Keepers.Select(node => node.Name).Order(StringComparer.Ordinal)];
+
+    private static LoadPlan Plan(LoadedImage[] images, LoadNode[] nodes, LoadPlan? last = null) =>
+        new(images, nodes, new LoadAdmission([s_limits], ["corp.example/team/renamed-agent:1", $"sandbox@{DigestOf(9)}"]), last);
+
+    private static string DigestOf(int number) => $"sha256:{number:x64}";
+
+    private static LoadedContent ContentOf(int number) =>
+        new() { Digest = DigestOf(number), MediaType = "manifest", TargetSize = 1, Size = 400, Platforms = ["linux/amd64"] };
+
+    private static LoadedImage Image(string name, int? content, int? upload = null) => LoadedImage.Of(name) with
+    {
+        Spec = new LoadedImageSpec
+        {
+            Image = name,
+            Content = content is null ? null : ContentOf(content.Value),
+            Upload = upload is null ? null : new LoadedUpload { Content = ContentOf(upload.Value), TokenDigest = DigestOf(0) },
+        },
+    };
+
+    private static LoadNode NodeOf(string name, CopyState? copy = null)
+    {
+        var status = new LoadingStatus();
+        if (copy is { } state)
+        {
+            status.Copies.Add(new LoadedCopy { Digest = DigestOf(1), State = state });
+        }
+
+        return new LoadNode(new Node { Metadata = new ObjectMeta { Name = name } }, s_limits, status);
+    }
+}
