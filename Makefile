@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -104,6 +104,9 @@ bench-rollout: setup native ## Measure a DaemonSet's rollout of a large image: w
 
 bench-coverage: setup native ## Measure kubectl peili coverage for 2,000 images
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench coverage $(ARGS)
+
+bench-load: setup native ## Measure kubectl peili load of 500 MB against the bare upload through port-forward (ARGS="--megabytes 100")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench load $(ARGS)
 
 soak: setup native ## Pull for 20 minutes while agents, containerds, links and the registry fail (ARGS="--seed 2 --rtt 30 --loss 0.01")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench soak $(ARGS)

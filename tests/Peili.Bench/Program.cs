@@ -4,6 +4,7 @@ using Peili.Bench.Coverage;
 using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
+using Peili.Bench.Loading;
 using Peili.Bench.Rollout;
 using Peili.Bench.Soak;
 using Peili.Bench.Worst;
@@ -15,6 +16,7 @@ return args switch
     [LargeCommand.Name, .. var large] => await LargeCommand.RunAsync(large),
     [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
     [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),
+    [LoadCommand.Name, .. var load] => await LoadCommand.RunAsync(load),
     [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
     [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),

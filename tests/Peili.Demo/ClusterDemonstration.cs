@@ -93,6 +93,7 @@ internal sealed class ClusterDemonstration
         await newNode.JoinAsync(shop, cancellationToken);
         await _kubectl.ShowAsync("get pods -o wide", cancellationToken);
         var mispredicted = await coverage.FindWrongAsync(second, shop, cancellationToken);
+        await new LoadStep(_cluster, _kubectl, _screen, _promises).RunAsync(cancellationToken);
 
         await _cluster.StopApiServerAsync();
         _screen.Step($"the API server is stopped; {second.Name} pulls {till.Repository}, as its kubelet would");

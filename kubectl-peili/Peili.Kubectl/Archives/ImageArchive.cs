@@ -20,7 +20,12 @@ internal sealed class ImageArchive : IDisposable
             ?? throw new InvalidDataException($"it has neither index.json nor manifest.json, so it is cut off or no image. {UseDockerSave}");
         _files = files;
         _blobs = new ArchiveBlobs(files, ArchivePath.FolderOf(index));
-        var images = Path.GetFileName(index) == OciLayout.IndexFile ? OciLayout.Read(_blobs) : DockerLayout.Read(_blobs);
+        var images = Path.GetFileName(index) == OciLayout.IndexFile ? OciLayout.Read(_blobs).ToList() : [];
+        if (images.Count == 0 && files.Paths.Contains(ArchivePath.FolderOf(index) + DockerLayout.ManifestFile, StringComparer.Ordinal))
+        {
+            images.AddRange(DockerLayout.Read(_blobs));
+        }
+
         Images = [.. images.DistinctBy(image => (image.Name, image.Target.Digest))];
         if (Images.Count == 0)
         {

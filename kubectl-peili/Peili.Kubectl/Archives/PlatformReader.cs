@@ -82,11 +82,19 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
             return;
         }
 
-        if (settings.Field("rootfs").Field("diff_ids").Items().Length != layers.Length)
+        var diffIds = settings.Field("rootfs").Field("diff_ids").Items();
+        if (diffIds.Length != layers.Length || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second.Text())))
         {
-            throw new InvalidDataException($"the manifest {manifest.Digest} and its config list different numbers of layers");
+            throw new InvalidDataException($"the manifest {manifest.Digest} and its config list different layers");
         }
 
         _platforms.Add(new ArchivePlatform(os, architecture, indexes, manifest, config, layers));
+    }
+
+    /// <summary>The diffID of a compressed layer is known only when containerd unpacks it.</summary>
+    private bool MayHave(Blob layer, string diffId)
+    {
+        using var content = blobs.Open(layer);
+        return layer.Digest == diffId || Spool.Detect(content) != Compression.None;
     }
 }

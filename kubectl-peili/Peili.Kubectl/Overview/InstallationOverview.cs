@@ -48,6 +48,7 @@ internal sealed record InstallationOverview(
             await Allowed.OrNullAsync(reading.OperatorPods, "the operator's pods", unread));
         var agents = await Allowed.OrNullAsync(reading.AgentPods, "the agents' pods", unread) is { } pods ? new AgentsOverview(pods.Count, pods.Count(pod => pod.IsReady)) : null;
         var sets = await Allowed.OrNullAsync(reading.ImageSets, "the ImageSets", unread) ?? [];
+        var loaded = await Allowed.OrNullAsync(LoadedImageProblems.ReadAsync(installation, cancellationToken), "the LoadedImages", unread);
         return new InstallationOverview(
             installation.Server,
             installation.Namespace,
@@ -63,6 +64,7 @@ internal sealed record InstallationOverview(
             SavedOverview.Of(nodes),
             [
                 .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now),
+                .. loaded ?? [],
                 .. AgentPullPolicy.ProblemsOf(reading.AgentPods.IsCompletedSuccessfully ? await reading.AgentPods : []),
             ],
             unread);

@@ -67,6 +67,28 @@ public sealed class ImageArchiveTests
     }
 
     [Fact]
+    public async Task Reads_Dockers_manifest_if_the_index_is_empty()
+    {
+        var files = TestArchive.FilesOf("docker29-classic");
+        files["index.json"] = """{"schemaVersion":2,"manifests":null}"""u8.ToArray();
+
+        using var archive = await OpenAsync(TestArchive.Pack(files));
+
+        Describe(archive).ShouldBe($"{App} amd64");
+        files.Remove("manifest.json");
+        await RefusesAsync(TestArchive.Pack(files), "no container image");
+    }
+
+    [Fact]
+    public async Task Refuses_a_layer_that_its_config_does_not_list()
+    {
+        var files = TestArchive.FilesOf("docker29-containerd");
+        Array.Clear(files[Layer]);
+
+        await RefusesAsync(TestArchive.Pack(files), "list different layers");
+    }
+
+    [Fact]
     public async Task Points_to_docker_save_for_an_exported_container() =>
         await RefusesAsync(await File.ReadAllBytesAsync(TestArchive.Sample("docker29-export-of-a-container"), Token), "docker save");
 
@@ -74,7 +96,6 @@ public sealed class ImageArchiveTests
     [InlineData(Layer, null, "lacks sha256:a709")]
     [InlineData(Layer, "short", "has 5 bytes instead of 110")]
     [InlineData("index.json", "{", "not valid JSON")]
-    [InlineData("index.json", "[]", "no container image")]
     [InlineData("index.json", """{"manifests":[{"digest":"sha256:../../x","size":1}]}""", "SHA-256 digest")]
     [InlineData("../outside", "text", "leads outside the archive")]
     public async Task Names_the_fault_of_a_file(string path, string? content, string expected)

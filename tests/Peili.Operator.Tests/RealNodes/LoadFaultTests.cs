@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Peili.Crds;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
@@ -17,6 +18,9 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
     private const string Pool = "load-pool";
     private const string Domain = "pool.invalid";
     private const string Name = $"{Domain}/app:1";
+
+    public static TheoryData<ContainerdRelease> OlderReleases =>
+        TestScope.IsAll ? [ContainerdRelease.V1_6, ContainerdRelease.V1_7] : [ContainerdRelease.V1_6];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -43,23 +47,21 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
     }
 
     [Theory]
-    [InlineData(ContainerdRelease.V1_6, true)]
-    [InlineData(ContainerdRelease.V1_7, false)]
-    public async Task Older_containerd_stores_and_runs_it_and_a_finding_names_one_that_cannot_pin(ContainerdRelease release, bool isTooOld)
+    [MemberData(nameof(OlderReleases))]
+    public async Task Older_containerd_stores_and_runs_it_and_a_finding_names_one_that_cannot_pin(ContainerdRelease release)
     {
-        if (!TestScope.IsAll && !isTooOld)
-        {
-            return;
-        }
-
-        await using var scene = await LoadScene.StartAsync(shared, isTooOld ? "load-oldest" : "load-older");
+        await using var scene = await LoadScene.StartAsync(shared, $"load-old-{(int)release}");
         await WithPoolNodeAsync(scene.Cluster, new KubernetesNodeOptions { Containerd = release }, async node =>
         {
             await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(578, 1000), Name));
+            var version = Version.Parse(Regex.Match(node.Containerd.Version, @"[0-9]+\.[0-9]+\.[0-9]+", RegexOptions.NonBacktracking).Value);
+            var isTooOld = version < new Version(1, 6, 22);
 
             (await scene.RunPodAsync(node, "Always", Name)).ShouldBe("1 layers");
-            var status = await scene.Cluster.KubectlAsync("get", "nodemirrorstatus", node.Name, "-o", "json");
-            status.Contains("PinningUnsupported", StringComparison.Ordinal).ShouldBe(isTooOld);
+            await RealCluster.IsTrueAsync(
+                async () => (await scene.Cluster.KubectlAsync("get", "nodemirrorstatus", node.Name, "-o", "json"))
+                    .Contains("PinningUnsupported", StringComparison.Ordinal) == isTooOld,
+                "only the old release has the finding");
         });
     }
 

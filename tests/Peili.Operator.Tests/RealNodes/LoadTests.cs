@@ -74,6 +74,26 @@ public sealed class LoadTests(SharedRealCluster shared)
     }
 
     [Fact]
+    public async Task Archives_of_Docker_and_ctr_with_a_partial_index_load_and_pull()
+    {
+        Assert.SkipUnless(ImageRecipe.OwnPlatform == "linux/amd64", "the sample is for amd64");
+        await using var scene = await LoadScene.StartAsync(shared, "load-tools");
+        const string Name = "local.peili.invalid/app:latest";
+
+        var output = await scene.PluginAsync(
+            0, "load", LocalCluster.Checkout.PathOf("tests/Peili.Kubectl.Tests/Archives/Samples/docker29-containerd-several.tar"));
+
+        output.ShouldContain("local.peili.invalid/twice:1: loaded");
+        var holders = (await scene.ReadAsync(Name)).Status!.Nodes;
+        (await scene.ReadAsync("local.peili.invalid/app:1")).Status!.Nodes.ShouldBe(holders);
+        var other = scene.Cluster.Nodes.First(node => !holders.Contains(node.Name));
+        (await other.Containerd.PullAsync(Name, cancellationToken: Cancellation)).Error.ShouldBeNull();
+
+        await LoadScene.CtrAsync(other, "images", "export", "--platform=linux/amd64", scene.PathOf("ctr.tar"), Name);
+        (await scene.PluginAsync(0, "load", scene.PathOf("ctr.tar"), "--as", scene.Name)).ShouldContain("sent 0 of 2 layers");
+    }
+
+    [Fact]
     public async Task Refused_and_corrupt_images_leave_nothing()
     {
         await using var scene = await LoadScene.StartAsync(shared, "load-bad");
@@ -98,5 +118,10 @@ public sealed class LoadTests(SharedRealCluster shared)
         var after = (await scene.ReadAsync()).Spec;
         after.Upload.ShouldBeNull();
         after.Content!.Digest.ShouldBe(before.Content!.Digest);
+
+        await scene.Cluster.ApplyMirrorAsync("default", new() { ["loadedImages"] = new JsonObject { ["prefixes"] = new JsonArray() } });
+        await RealCluster.IsTrueAsync(
+            async () => (await scene.Cluster.PluginAsync("status")).Output.Contains($"{scene.Name}, NameNotAllowed", StringComparison.Ordinal),
+            "status reports the name");
     }
 }
