@@ -25,6 +25,7 @@ internal sealed class LoadStep(KubernetesCluster cluster, Kubectl kubectl, Scree
         screen.Step($"a pod on {node}, which has no copy, needs {Name}");
         var start = await new DemoPod(kubectl, "shop-dev", node, Name).StartAsync(cancellationToken);
         promises.Check("a loaded image ran on a node without a copy", start.Error is { } error ? [error] : []);
-        promises.Check("kubectl peili load sent only the new layer", output.Contains("sent 1 of", StringComparison.Ordinal) ? [] : [output]);
+        promises.Check(
+            "kubectl peili load sent only the new layer", output.Contains("sent 1 of", StringComparison.Ordinal) ? [] : [output]);
     }
 }

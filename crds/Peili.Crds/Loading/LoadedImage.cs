@@ -15,7 +15,8 @@ namespace Peili.Crds;
 [PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the image has its copies.")]
 [PrinterColumn("Copies", ".status.copies", Type = "integer", Description = "Number of pinned copies.")]
 [PrinterColumn("Digest", ".spec.content.digest", Wide = true, Description = "Digest that the name resolves to.")]
-[PrinterColumn("Message", """.status.conditions[?(@.type=="Ready")].message""", Wide = true, Description = "Message of the condition Ready.")]
+[PrinterColumn(
+    "Message", """.status.conditions[?(@.type=="Ready")].message""", Wide = true, Description = "Message of the condition Ready.")]
 [PrinterColumn("Age", ".metadata.creationTimestamp", Type = "date", Description = "Creation time.")]
 public sealed record LoadedImage : ApiObject
 {

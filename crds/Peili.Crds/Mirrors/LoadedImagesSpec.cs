@@ -18,7 +18,9 @@ public sealed record LoadedImagesSpec
     [Pattern(Patterns.Repository, Patterns.RepositoryMessage)]
     public IReadOnlyList<string> Prefixes { get; init => field = value ?? s_defaultPrefixes; } = s_defaultPrefixes;
 
-    /// <summary>Maximum size of all loaded images together. An image counts once, whatever its names and copies. Defaults to 20Gi.</summary>
+    /// <summary>
+    /// Maximum size of all loaded images together. An image counts once, whatever its names and copies. Defaults to 20Gi.
+    /// </summary>
     [Length(32)]
     [Pattern(Patterns.Quantity, Patterns.QuantityMessage)]
     public string MaxSize { get; init => field = value ?? DefaultMaxSize; } = DefaultMaxSize;

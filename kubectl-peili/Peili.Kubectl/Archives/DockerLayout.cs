@@ -60,7 +60,8 @@ internal static class DockerLayout
             layers.Add((JsonNode)layer.ToJson());
         }
 
-        var json = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = Blob.OciManifest, ["config"] = config.ToJson(), ["layers"] = layers };
+        var json =
+            new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = Blob.OciManifest, ["config"] = config.ToJson(), ["layers"] = layers };
         var bytes = Encoding.UTF8.GetBytes(json.ToJsonString());
         var manifest = Blob.Of(Blob.OciManifest, bytes);
         blobs.Add(manifest, bytes);

@@ -91,7 +91,8 @@ internal static class LoadCommand
         {
             progress.Say($"waiting for the copies of {image.Spec.Image}");
             var status = (await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, timeout, cancellationToken)).Status!;
-            progress.WriteLine($"{image.Spec.Image}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
+            progress.WriteLine(
+                $"{image.Spec.Image}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
         }
 
         return ExitStatus.Success;

@@ -14,7 +14,8 @@ internal static class SaveCommand
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private static readonly Option<string> s_file = new("--file", "-f") { Description = "Output file.", HelpName = "FILE", Required = true };
+    private static readonly Option<string> s_file =
+        new("--file", "-f") { Description = "Output file.", HelpName = "FILE", Required = true };
 
     public static Command Create()
     {

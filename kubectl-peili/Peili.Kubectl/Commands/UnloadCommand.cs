@@ -39,7 +39,8 @@ internal static class UnloadCommand
         var workloads = await WorkloadReader.ReadAsync(installation.Client, new ListOptions(), cancellationToken);
         if (workloads.Unread.Count > 0)
         {
-            await Console.Error.WriteLineAsync("Warning: you may not list all workloads, so some that use these images may be missing here");
+            await Console.Error.WriteLineAsync(
+                "Warning: you may not list all workloads, so some that use these images may be missing here");
         }
 
         foreach (var image in images)

@@ -7,7 +7,9 @@ using Peili.NodeAgent.Loading;
 
 namespace Peili.Kubectl.Loading;
 
-/// <summary>Calls the <see cref="LoadRoutes"/> of one agent. All methods throw <see cref="AgentException"/> if it fails or refuses.</summary>
+/// <summary>
+/// Calls the <see cref="LoadRoutes"/> of one agent. All methods throw <see cref="AgentException"/> if it fails or refuses.
+/// </summary>
 internal sealed class BlobClient : IAsyncDisposable
 {
     private const int MaxText = 1024 * 1024;
@@ -37,7 +39,8 @@ internal sealed class BlobClient : IAsyncDisposable
         _http.DefaultRequestHeaders.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
     }
 
-    public static async Task<BlobClient> OpenAsync(Installation installation, string node, string? token, CancellationToken cancellationToken)
+    public static async Task<BlobClient> OpenAsync(
+        Installation installation, string node, string? token, CancellationToken cancellationToken)
     {
         var agents = await AgentDirectory.ReadAsync(installation, cancellationToken);
         var agent = agents.FirstOrDefault(agent => agent.Node == node && agent.Pod.Metadata.DeletionTimestamp is null)

@@ -39,10 +39,14 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
         foreach (var (position, part) in parts.Select(part => part.ToBlob()).Index().Where(part => !archive.Contains(part.Item)))
         {
             progress.Count(position, parts.Count);
-            await agent.GetAsync(part, async (body, token) => await archive.AddBlobAsync(part, await body.ReadAsStreamAsync(token), token), cancellationToken);
+            await agent.GetAsync(
+                part,
+                async (body, token) => await archive.AddBlobAsync(part, await body.ReadAsStreamAsync(token), token),
+                cancellationToken);
         }
 
-        archive.AddImage(image.Spec.Image, target, manifests is [var first, ..] ? first : throw new LoadException($"{image.Spec.Image} has no manifest"));
+        var first = manifests.Count > 0 ? manifests[0] : throw new LoadException($"{image.Spec.Image} has no manifest");
+        archive.AddImage(image.Spec.Image, target, first);
     }
 
     private static async Task<byte[]> ReadManifestAsync(BlobClient agent, Blob manifest, CancellationToken cancellationToken)

@@ -70,7 +70,8 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
     /// <summary>Agents run only on these platforms, so the others would only fill the budget.</summary>
     private static ArchiveImage KeepNodePlatforms(ArchiveImage image)
     {
-        var kept = image with { Platforms = [.. image.Platforms.Where(platform => PlatformOf(platform) is "linux/amd64" or "linux/arm64")] };
+        var kept =
+            image with { Platforms = [.. image.Platforms.Where(platform => PlatformOf(platform) is "linux/amd64" or "linux/arm64")] };
         return kept.Platforms.Count > 0 ? kept : throw new LoadException(
             $"no node can run {image.Name}: it is built for {string.Join(", ", image.Platforms.Select(PlatformOf))}, "
             + "and Peili's nodes are linux/amd64 or linux/arm64");
@@ -83,7 +84,8 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         {
             return isSingle
                 ? [images[0] with { Name = ImageName.SpellOut(newName) }]
-                : throw new UsageException($"the archive has several images, so --as needs a prefix with a final slash, such as {SuggestedPrefix}/");
+                : throw new UsageException(
+                    $"the archive has several images, so --as needs a prefix with a final slash, such as {SuggestedPrefix}/");
         }
 
         if (images.Exists(image => image.Name is null))
@@ -93,7 +95,9 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
                 : "the archive has several images, and not all have a name. Save them by name, or load them one by one with --as");
         }
 
-        return newName is null ? images : images.Select(image => image with { Name = ImageName.SpellOut(newName + Path.GetFileName(image.Name)) });
+        return newName is null
+            ? images
+            : images.Select(image => image with { Name = ImageName.SpellOut(newName + Path.GetFileName(image.Name)) });
     }
 
     private void CheckPrefixes(List<ArchiveImage> images)

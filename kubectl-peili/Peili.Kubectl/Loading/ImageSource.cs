@@ -33,7 +33,8 @@ internal static class ImageSource
     private static async Task<ImageArchive> SaveFromDockerAsync(string image, CancellationToken cancellationToken)
     {
         // Without a tag, docker save writes all tags of the repository. An ID has none.
-        var isComplete = Path.GetFileName(image).AsSpan().ContainsAny(':', '@') || (image.Length >= 12 && image.All(char.IsAsciiHexDigitLower));
+        var isComplete = Path.GetFileName(image).AsSpan().ContainsAny(':', '@')
+            || (image.Length >= 12 && image.All(char.IsAsciiHexDigitLower));
         using var docker = Start(image, isComplete ? image : $"{image}:latest");
         var errors = docker.StandardError.ReadToEndAsync(cancellationToken);
         try
@@ -60,7 +61,8 @@ internal static class ImageSource
     {
         try
         {
-            return Process.Start(new ProcessStartInfo("docker", ["save", image]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            return Process.Start(
+                new ProcessStartInfo("docker", ["save", image]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         }
         catch (Win32Exception failure)
         {

@@ -30,7 +30,8 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
             progress.Say($"requesting the upload of {image.Name}");
             var begun = await request.BeginAsync(cancellationToken);
             heartbeat = request.KeepAliveAsync(running.Token);
-            var accepted = await LoadedImages.WaitAsync(installation, begun, LoadedImageStatus.Uploading, s_operatorTimeout, cancellationToken);
+            var accepted = await LoadedImages.WaitAsync(
+                installation, begun, LoadedImageStatus.Uploading, s_operatorTimeout, cancellationToken);
             var node = accepted.Status!.UploadNode;
             await using var agent = await BlobClient.OpenAsync(installation, node, request.Token, cancellationToken);
             var sent = await SendMissingAsync(agent, image, cancellationToken);
@@ -61,7 +62,8 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
         }
         catch (Exception failure) when (failure is ApiException or OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"kubectl peili: cannot withdraw the upload; the operator does so in a minute: {failure.Message}");
+            await Console.Error.WriteLineAsync(
+                $"kubectl peili: cannot withdraw the upload; the operator does so in a minute: {failure.Message}");
         }
     }
 

@@ -5,6 +5,8 @@ namespace Peili.Kubectl.Loading;
 
 /// <summary>The loaded images for programs: as the API server has them.</summary>
 [JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    WriteIndented = true)]
 [JsonSerializable(typeof(IReadOnlyList<LoadedImage>))]
 internal sealed partial class ImagesJson : JsonSerializerContext;

@@ -28,7 +28,8 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
         var upload = new LoadedUpload { Content = content, TokenDigest = TokenDigest };
         var spec = new JsonObject { ["upload"] = JsonSerializer.SerializeToNode(upload, CrdJson.Default.LoadedUpload) };
         return await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, Patch.Merge(new JsonObject { ["spec"] = spec }), cancellationToken)
-            ?? await client.CreateAsync(CrdKinds.LoadedImage, _blank with { Spec = _blank.Spec with { Upload = upload } }, cancellationToken);
+            ?? await client.CreateAsync(
+                CrdKinds.LoadedImage, _blank with { Spec = _blank.Spec with { Upload = upload } }, cancellationToken);
     }
 
     /// <summary>Tells the operator that this process lives, until the token fires.</summary>
@@ -70,7 +71,8 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
         }
     }
 
-    private static JsonObject Operation(string op, string path, JsonNode? value) => new() { ["op"] = op, ["path"] = path, ["value"] = value };
+    private static JsonObject Operation(string op, string path, JsonNode? value) =>
+        new() { ["op"] = op, ["path"] = path, ["value"] = value };
 
     /// <summary>Returns null if the object has another upload or none, or is gone.</summary>
     private async Task<LoadedImage?> EndAsync(JsonNode[] changes, CancellationToken cancellationToken)

@@ -58,7 +58,8 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
             // A client reads no response before it has sent its whole body.
             if (http.Request.ContentLength <= http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize)
             {
-                await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             var status = failure is InvalidDataException ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.InsufficientStorage;

@@ -94,7 +94,8 @@ internal sealed partial class LoadKeeper(
         cancellationToken);
 
     /// <summary>Completes when the leases of an earlier process are gone, so that new ones are safe.</summary>
-    public Task PrepareAsync(CancellationToken cancellationToken) => InTurnAsync(() => DeleteLeftoversAsync(cancellationToken), cancellationToken);
+    public Task PrepareAsync(CancellationToken cancellationToken) =>
+        InTurnAsync(() => DeleteLeftoversAsync(cancellationToken), cancellationToken);
 
     /// <summary>Repairs what pulls and kubelet change, until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)

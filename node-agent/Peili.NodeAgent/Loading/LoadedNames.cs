@@ -105,6 +105,6 @@ internal sealed partial class LoadedNames
             : image.Request.Path.Reference.Tag == request.Path.Reference.Tag);
     }
 
-    [LoggerMessage(EventId = 1500, Level = LogLevel.Warning, Message = "Cannot read {Path}: {Reason}. Loaded names resolve when the operator lists them")]
+    [LoggerMessage(EventId = 1500, Level = LogLevel.Warning, Message = "Cannot read the loaded names from {Path}: {Reason}")]
     private static partial void LogUnreadable(ILogger logger, string path, string reason);
 }

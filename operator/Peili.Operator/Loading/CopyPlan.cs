@@ -4,7 +4,9 @@ using Peili.Operator.Images;
 
 namespace Peili.Operator.Loading;
 
-/// <summary>Chooses the nodes that keep the copies of one digest. No node gives up its copy before enough others have confirmed theirs.</summary>
+/// <summary>
+/// Chooses the nodes that keep the copies of one digest. No node gives up its copy before enough others have confirmed theirs.
+/// </summary>
 internal static class CopyPlan
 {
     /// <param name="content">The image.</param>
@@ -27,7 +29,8 @@ internal static class CopyPlan
             return involved;
         }
 
-        var others = candidates.Where(node => node.Stays).ExceptBy(involved.Select(node => node.Name), node => node.Name, StringComparer.Ordinal);
+        var others = candidates.Where(node => node.Stays)
+            .ExceptBy(involved.Select(node => node.Name), node => node.Name, StringComparer.Ordinal);
         return [.. involved, .. Spread(content, expected, others, node => node.PriorityFor(content)).Take(wanted - expected.Count)];
     }
 
@@ -36,8 +39,8 @@ internal static class CopyPlan
         LoadedContent content, IEnumerable<LoadNode> holders, IEnumerable<LoadNode> candidates, Func<LoadNode, int> priority)
     {
         var nodes = candidates.ToDictionary(node => node.Name, StringComparer.Ordinal);
-        return CopySpread
-            .Order(content.Digest, holders.Select(node => node.Node), nodes.Values.Select(node => node.Node), node => priority(nodes[node.Name]))
+        var holding = holders.Select(node => node.Node);
+        return CopySpread.Order(content.Digest, holding, nodes.Values.Select(node => node.Node), node => priority(nodes[node.Name]))
             .Select(node => nodes[node.Name]);
     }
 }

@@ -33,14 +33,17 @@ internal sealed class LoadAdmission(IReadOnlyList<LoadedImagesSpec> limits, IEnu
             : new(LoadedImageReasons.NameNotAllowed, $"No RegistryMirror has a prefix of {repository} in spec.loadedImages.prefixes");
     }
 
-    /// <summary>Checks whether an image with an allowed name fits beside others. The lowest budget among its RegistryMirrors counts.</summary>
+    /// <summary>
+    /// Checks whether an image with an allowed name fits beside others. The lowest budget among its RegistryMirrors counts.
+    /// </summary>
     public LoadRefusal? CheckBudget(string name, LoadedContent content, IEnumerable<LoadedContent> others)
     {
         var budget = limits.Where(limit => LoadedImageNames.IsAllowed(limit.Prefixes, name))
-            .Select(limit => (Text: limit.MaxSize, Bytes: Quantity.TryParse(limit.MaxSize, out var bytes) ? bytes : 0)).MinBy(size => size.Bytes);
+            .Select(limit => (Text: limit.MaxSize, Bytes: Quantity.TryParse(limit.MaxSize, out var bytes) ? bytes : 0))
+            .MinBy(size => size.Bytes);
         var total = others.Append(content).DistinctBy(image => (image.Digest, image.Size)).Sum(image => image.Size);
         return total <= budget.Bytes ? null : new(
             LoadedImageReasons.OverBudget,
-            $"The loaded images need {total} bytes with this one, and spec.loadedImages.maxSize is {budget.Text}. Unload images, or raise it");
+            $"The loaded images need {total} bytes, but spec.loadedImages.maxSize is {budget.Text}. Unload images, or raise it");
     }
 }

@@ -129,7 +129,8 @@ internal sealed partial class LoadedImageController(
     private List<LoadNode> FindCopying() =>
     [
         .. (_plan?.Images ?? [])
-            .SelectMany(image => image.Keepers.Where(node => node.CopyOf(image.Image.Spec.Content!.Digest) is null or { State: CopyState.Copying }))
+            .SelectMany(
+                image => image.Keepers.Where(node => node.CopyOf(image.Image.Spec.Content!.Digest) is null or { State: CopyState.Copying }))
             .Where(node => node.IsReachable && node.IsReady && requests.ErrorOf(node.Name) is null)
             .DistinctBy(node => node.Name, StringComparer.Ordinal),
     ];

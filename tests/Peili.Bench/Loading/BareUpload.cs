@@ -20,7 +20,8 @@ internal static class BareUpload
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(s_timeout);
         var node = cluster.Nodes[0];
-        string[] query = ["get", "pods", "-A", "-l", "app.kubernetes.io/name=peili-agent", $"--field-selector=spec.nodeName={node.Name}", "-o", "name"];
+        string[] query =
+            ["get", "pods", "-A", "-l", "app.kubernetes.io/name=peili-agent", $"--field-selector=spec.nodeName={node.Name}", "-o", "name"];
         var pod = (await cluster.KubectlAsync(query, deadline.Token)).OutputOrThrow("kubectl get").Trim();
 
         // The agent's pod has the node's network.
@@ -28,14 +29,18 @@ internal static class BareUpload
         var port = ((IPEndPoint)listener.LocalEndPoint!).Port;
         var start = Stopwatch.GetTimestamp();
         using var kubectl = Command.Start(
-            "kubectl", [$"--kubeconfig={cluster.KubeConfig}", "-n", "peili-system", "port-forward", "--address=127.0.0.1", pod, $":{port}"]);
+            "kubectl",
+            [$"--kubeconfig={cluster.KubeConfig}", "-n", "peili-system", "port-forward", "--address=127.0.0.1", pod, $":{port}"]);
         try
         {
-            var announcement = await kubectl.StandardOutput.ReadLineAsync(deadline.Token) ?? throw new IOException("kubectl port-forward ended");
+            var announcement = await kubectl.StandardOutput.ReadLineAsync(deadline.Token)
+                ?? throw new IOException("kubectl port-forward ended");
             using var client = new TcpClient();
-            await client.ConnectAsync(IPAddress.Loopback, int.Parse(announcement.Split(':', ' ')[3], CultureInfo.InvariantCulture), deadline.Token);
+            await client.ConnectAsync(
+                IPAddress.Loopback, int.Parse(announcement.Split(':', ' ')[3], CultureInfo.InvariantCulture), deadline.Token);
             await using var file = File.OpenRead(path);
-            await Task.WhenAll(DiscardAsync(listener, file.Length, deadline.Token), file.CopyToAsync(client.GetStream(), BlockSize, deadline.Token));
+            await Task.WhenAll(
+                DiscardAsync(listener, file.Length, deadline.Token), file.CopyToAsync(client.GetStream(), BlockSize, deadline.Token));
             return Stopwatch.GetElapsedTime(start).TotalSeconds;
         }
         finally

@@ -43,7 +43,8 @@ internal static class LoadCommand
         var path = Path.Combine(cluster.Machines.Directory, "image.tar");
         for (var number = 1; number <= Runs; number++)
         {
-            var recipe = new ImageRecipe { Seed = number, Layers = [.. Enumerable.Repeat(new LayerRecipe(megabytes * 1_000_000 / Layers), Layers)] };
+            var recipe =
+                new ImageRecipe { Seed = number, Layers = [.. Enumerable.Repeat(new LayerRecipe(megabytes * 1_000_000 / Layers), Layers)] };
             await WriteAsync(recipe with { Seed = Runs + number }, "single");
             var oneCopy = await LoadAsync(Layers, "--copies", "1");
             await WriteAsync(recipe, "app");
@@ -51,7 +52,7 @@ internal static class LoadCommand
             var twoCopies = await LoadAsync(Layers);
             await WriteAsync(recipe with { Layers = [.. recipe.Layers, new LayerRecipe(1_000_000)] }, "app");
             runs.Add(new Run(bare, oneCopy, twoCopies, await LoadAsync(1)));
-            screen.Step($"run {number}: bare {bare:0.0} s, one copy {oneCopy:0.0} s, two copies {twoCopies:0.0} s, rebuild {runs[^1].Rebuild:0.0} s");
+            screen.Step($"run {number}: bare {bare:0.0} s, one copy {oneCopy:0.0} s, two copies {twoCopies:0.0} s");
         }
 
         return FigureTable.Report(screen, [

@@ -35,7 +35,8 @@ public sealed class ImageArchiveTests
     [InlineData("zstd")]
     public async Task Reads_a_compressed_pipe(string compression)
     {
-        using var archive = await OpenAsync(Compress(compression, await File.ReadAllBytesAsync(TestArchive.Sample("docker29-classic"), Token)));
+        using var archive = await OpenAsync(
+            Compress(compression, await File.ReadAllBytesAsync(TestArchive.Sample("docker29-classic"), Token)));
 
         Describe(archive).ShouldBe($"{App} amd64");
     }
@@ -43,7 +44,8 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task Reads_a_layout_in_a_folder_of_the_archive_or_on_disk()
     {
-        var bytes = TestArchive.Pack(TestArchive.FilesOf("docker29-containerd").ToDictionary(file => $"./out/{file.Key}", file => file.Value));
+        var bytes = TestArchive.Pack(
+            TestArchive.FilesOf("docker29-containerd").ToDictionary(file => $"./out/{file.Key}", file => file.Value));
         using var directory = new TestDirectory();
         await TarFile.ExtractToDirectoryAsync(new MemoryStream(bytes), directory.Path, overwriteFiles: false, Token);
 
@@ -175,7 +177,8 @@ public sealed class ImageArchiveTests
             Blob.FormatDigest(SHA256.HashData(content)).ShouldBe(blob.Digest);
         }
 
-        return string.Join(", ", archive.Images.Select(image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Architecture))}"));
+        return string.Join(
+            ", ", archive.Images.Select(image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Architecture))}"));
     }
 
     private static byte[] Compress(string compression, byte[] bytes)

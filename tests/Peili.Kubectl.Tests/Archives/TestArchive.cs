@@ -32,7 +32,8 @@ internal static class TestArchive
         using var bytes = new MemoryStream();
         using (var writer = new TarWriter(bytes))
         {
-            var entries = files.Select(file => new PaxTarEntry(TarEntryType.RegularFile, file.Key) { DataStream = new MemoryStream(file.Value) });
+            var entries = files.Select(
+                file => new PaxTarEntry(TarEntryType.RegularFile, file.Key) { DataStream = new MemoryStream(file.Value) });
             foreach (var entry in entries.Concat(others))
             {
                 writer.WriteEntry(entry);
@@ -47,7 +48,8 @@ internal static class TestArchive
     {
         var diffId = Blob.Of("", layer).Digest;
         var rootfs = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray(diffId, diffId) };
-        var config = Encoding.UTF8.GetBytes(new JsonObject { ["os"] = "linux", ["architecture"] = "amd64", ["rootfs"] = rootfs }.ToJsonString());
+        var config = Encoding.UTF8.GetBytes(
+            new JsonObject { ["os"] = "linux", ["architecture"] = "amd64", ["rootfs"] = rootfs }.ToJsonString());
         var configName = $"{Blob.Of("", config).Digest[7..]}.json";
         var manifest = $$"""[{"Config":"{{configName}}","RepoTags":["old:1"],"Layers":["one/layer.tar","two/layer.tar"]}]""";
         return Pack(

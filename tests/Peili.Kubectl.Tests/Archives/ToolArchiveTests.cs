@@ -35,7 +35,8 @@ public sealed class ToolArchiveTests : IDisposable
     public async Task Reads_what_oras_writes()
     {
         Assert.SkipWhen(Client.Oras.WhyNot is not null, Client.Oras.WhyNot ?? "");
-        string[] arguments = ["cp", "--from-oci-layout", $"{TestArchive.Sample("docker29-classic")}:1", "--to-oci-layout", $"{_directory.PathOf("out")}:2"];
+        string[] arguments =
+            ["cp", "--from-oci-layout", $"{TestArchive.Sample("docker29-classic")}:1", "--to-oci-layout", $"{_directory.PathOf("out")}:2"];
         (await Command.RunAsync(Client.Oras.Program, arguments, "", Token)).OutputOrThrow("oras");
 
         using var archive = await ImageArchive.OpenAsync(_directory.PathOf("out"), Token);

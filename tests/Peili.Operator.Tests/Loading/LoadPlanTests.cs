@@ -11,7 +11,8 @@ public sealed class LoadPlanTests
 {
     private const string App = "local.peili.invalid/app:1";
 
-    private static readonly LoadedImagesSpec s_limits = new() { Prefixes = ["local.peili.invalid", "docker.io", "corp.example/team"], MaxSize = "1k" };
+    private static readonly LoadedImagesSpec s_limits =
+        new() { Prefixes = ["local.peili.invalid", "docker.io", "corp.example/team"], MaxSize = "1k" };
 
     [Theory]
     [InlineData("corp.example/team/app:1", null)]
@@ -49,7 +50,8 @@ public sealed class LoadPlanTests
 
         var plan = Plan([Image("gone.example/app:1", 1)], nodes);
 
-        plan.EntriesFor(nodes[0]).ShouldHaveSingleItem().ShouldSatisfyAllConditions(entry => entry.Keep.ShouldBeTrue(), entry => entry.Resolves.ShouldBeFalse());
+        plan.EntriesFor(nodes[0]).ShouldHaveSingleItem()
+            .ShouldSatisfyAllConditions(entry => entry.Keep.ShouldBeTrue(), entry => entry.Resolves.ShouldBeFalse());
         plan.EntriesFor(nodes[1]).ShouldBeEmpty();
     }
 
@@ -101,7 +103,8 @@ public sealed class LoadPlanTests
     public void Failed_copy_goes_to_another_node_of_the_platform()
     {
         var foreign = NodeOf("c");
-        foreign = foreign with { Node = foreign.Node with { Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = "arm64" } } } };
+        var arm64 = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = "arm64" } };
+        foreign = foreign with { Node = foreign.Node with { Status = arm64 } };
         LoadNode[] nodes = [NodeOf("a", CopyState.Held), NodeOf("b", CopyState.Failed), foreign];
 
         Keepers([.. nodes, NodeOf("d")]).ShouldBe(["a", "b", "d"]);

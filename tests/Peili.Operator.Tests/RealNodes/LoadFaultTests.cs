@@ -32,9 +32,11 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         var options = new KubernetesNodeOptions { ImageDiskSize = 1_000_000_000, Settings = new() { DiscardUnpackedLayers = true } };
         await WithPoolNodeAsync(cluster, options, async small =>
         {
-            (await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(577, 2_000_000), Name))).ShouldContain("1 of 2 copies");
+            (await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(577, 2_000_000), Name)))
+                .ShouldContain("1 of 2 copies");
             await SurviveGarbageCollectionAsync(scene, small);
-            await cluster.ApplyMirrorAsync("default", new() { ["loadedImages"] = Limits(), ["keepLayers"] = new JsonObject { ["releasePercent"] = 100 } });
+            await cluster.ApplyMirrorAsync(
+                "default", new() { ["loadedImages"] = Limits(), ["keepLayers"] = new JsonObject { ["releasePercent"] = 100 } });
             await WaitForCopiesAsync(scene, "a second node has a copy");
         });
 
@@ -42,7 +44,8 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         var holders = await WaitForCopiesAsync(scene, "another node has replaced the lost one");
         var holder = cluster.Nodes.First(node => node.Name == holders[0]);
         await holder.Containerd.RemoveImageAsync(Name, Cancellation);
-        await RealCluster.IsTrueAsync(async () => (await LoadScene.CtrAsync(holder, "images", "ls", "-q")).Contains(Name), "the copy is back");
+        await RealCluster.IsTrueAsync(
+            async () => (await LoadScene.CtrAsync(holder, "images", "ls", "-q")).Contains(Name), "the copy is back");
         (await scene.RunPodAsync(cluster.Nodes.First(node => !holders.Contains(node.Name)), "IfNotPresent", Name)).ShouldBe("1 layers");
     }
 
@@ -54,7 +57,8 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         await WithPoolNodeAsync(scene.Cluster, new KubernetesNodeOptions { Containerd = release }, async node =>
         {
             await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(578, 1000), Name));
-            var version = Version.Parse(Regex.Match(node.Containerd.Version, @"[0-9]+\.[0-9]+\.[0-9]+", RegexOptions.NonBacktracking).Value);
+            var version = Version.Parse(
+                Regex.Match(node.Containerd.Version, @"[0-9]+\.[0-9]+\.[0-9]+", RegexOptions.NonBacktracking).Value);
             var isTooOld = version < new Version(1, 6, 22);
 
             (await scene.RunPodAsync(node, "Always", Name)).ShouldBe("1 layers");
@@ -131,7 +135,8 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         }
 
         await cluster.ApplyMirrorAsync(Pool, spec);
-        var node = await cluster.Kubernetes.AddNodeAsync(options with { Labels = new Dictionary<string, string> { ["pool"] = Pool } }, Cancellation);
+        var node = await cluster.Kubernetes.AddNodeAsync(
+            options with { Labels = new Dictionary<string, string> { ["pool"] = Pool } }, Cancellation);
         try
         {
             const string Ready = "jsonpath={.status.conditions[?(@.type==\"Ready\")].status}";

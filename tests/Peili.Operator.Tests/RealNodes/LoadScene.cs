@@ -16,7 +16,8 @@ internal sealed class LoadScene(SetScene scene, string space) : IAsyncDisposable
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static async Task<LoadScene> StartAsync(SharedRealCluster shared, string space) => new(await SetScene.StartAsync(shared, space), space);
+    public static async Task<LoadScene> StartAsync(SharedRealCluster shared, string space) =>
+        new(await SetScene.StartAsync(shared, space), space);
 
     /// <summary>An image that exits at once with success. Those with the same seed share their first layers.</summary>
     public static ImageRecipe Recipe(int seed, params long[] layers) => new()
@@ -94,8 +95,10 @@ internal sealed class LoadScene(SetScene scene, string space) : IAsyncDisposable
             await RealCluster.IsTrueAsync(
                 async () =>
                 {
-                    var all = await CtrAsync(node, "images", "ls", "-q") + await CtrAsync(node, "leases", "ls") + await CtrAsync(node, "content", "active");
-                    return !new[] { Name, "peili.invalid/pinned", "peili-load-" }.Any(trace => all.Contains(trace, StringComparison.Ordinal));
+                    var all = await CtrAsync(node, "images", "ls", "-q") + await CtrAsync(node, "leases", "ls")
+                        + await CtrAsync(node, "content", "active");
+                    return !new[] { Name, "peili.invalid/pinned", "peili-load-" }.Any(
+                        trace => all.Contains(trace, StringComparison.Ordinal));
                 },
                 $"{node.Name} has nothing of the image");
         }

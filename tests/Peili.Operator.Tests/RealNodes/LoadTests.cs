@@ -104,7 +104,8 @@ public sealed class LoadTests(SharedRealCluster shared)
         bytes[^(int)Megabyte] ^= 1;
         await File.WriteAllBytesAsync(corrupt, bytes, Cancellation);
 
-        (await scene.PluginAsync(1, "load", await scene.WriteArchiveAsync(foreign))).ShouldContain($"the nodes are {ImageRecipe.OwnPlatform}");
+        (await scene.PluginAsync(1, "load", await scene.WriteArchiveAsync(foreign)))
+            .ShouldContain($"the nodes are {ImageRecipe.OwnPlatform}");
         (await scene.PluginAsync(1, "load", good, "--as", "local.peili.invalid/peili-agent:1")).ShouldContain("NameReserved");
         (await scene.PluginAsync(3, "load", corrupt)).ShouldContain("does not match its digest");
         await scene.WaitUntilNothingIsLeftAsync();
@@ -121,7 +122,8 @@ public sealed class LoadTests(SharedRealCluster shared)
 
         await scene.Cluster.ApplyMirrorAsync("default", new() { ["loadedImages"] = new JsonObject { ["prefixes"] = new JsonArray() } });
         await RealCluster.IsTrueAsync(
-            async () => (await scene.Cluster.PluginAsync("status")).Output.Contains($"{scene.Name}, NameNotAllowed", StringComparison.Ordinal),
+            async () =>
+                (await scene.Cluster.PluginAsync("status")).Output.Contains($"{scene.Name}, NameNotAllowed", StringComparison.Ordinal),
             "status reports the name");
     }
 }
