@@ -17,10 +17,16 @@ internal sealed class ImageArchive : IDisposable
     {
         var index = files.Paths.Where(path => Path.GetFileName(path) is OciLayout.IndexFile or DockerLayout.ManifestFile)
             .OrderBy(path => path.Count('/')).ThenBy(path => path, StringComparer.Ordinal).FirstOrDefault()
-            ?? throw new InvalidDataException($"it has neither index.json nor manifest.json, so it is cut off or no image. {UseDockerSave}");
+            ?? throw new InvalidDataException(
+                $"it has neither index.json nor manifest.json, so it is cut off or no image. {UseDockerSave}");
         _files = files;
         _blobs = new ArchiveBlobs(files, ArchivePath.FolderOf(index));
-        var images = Path.GetFileName(index) == OciLayout.IndexFile ? OciLayout.Read(_blobs) : DockerLayout.Read(_blobs);
+        var images = Path.GetFileName(index) == OciLayout.IndexFile ? OciLayout.Read(_blobs).ToList() : [];
+        if (images.Count == 0 && files.Paths.Contains(ArchivePath.FolderOf(index) + DockerLayout.ManifestFile, StringComparer.Ordinal))
+        {
+            images.AddRange(DockerLayout.Read(_blobs));
+        }
+
         Images = [.. images.DistinctBy(image => (image.Name, image.Target.Digest))];
         if (Images.Count == 0)
         {
@@ -96,7 +102,8 @@ internal sealed class ImageArchive : IDisposable
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
             // The second is thrown for a string that is not valid Unicode.
-            throw new InvalidDataException($"cannot read {source}: an index, manifest or config is not valid JSON ({failure.Message})", failure);
+            throw new InvalidDataException(
+                $"cannot read {source}: an index, manifest or config is not valid JSON ({failure.Message})", failure);
         }
     }
 }

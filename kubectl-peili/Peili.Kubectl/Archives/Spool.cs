@@ -93,7 +93,8 @@ internal static class Spool
         catch (IOException failure)
         {
             throw new IOException(
-                $"cannot buffer the archive in {Path.GetTempPath()}: {failure.Message}. Set TMPDIR to a directory with more space", failure);
+                $"cannot buffer the archive in {Path.GetTempPath()}: {failure.Message}. Set TMPDIR to a directory with more space",
+                failure);
         }
     }
 

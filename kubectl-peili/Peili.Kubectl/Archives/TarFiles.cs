@@ -72,7 +72,8 @@ internal sealed class TarFiles(FileStream archive) : IArchiveFiles
         catch (Exception failure) when (failure is EndOfStreamException or InvalidDataException or FormatException or OverflowException
             or NotSupportedException or InvalidOperationException or ArgumentException)
         {
-            var problem = _entries.Count == 0 ? "it is not a tar archive, plain or compressed with gzip or zstd" : "it is cut off or corrupt";
+            var problem =
+                _entries.Count == 0 ? "it is not a tar archive, plain or compressed with gzip or zstd" : "it is cut off or corrupt";
             throw new InvalidDataException($"{problem} ({ArchivePath.Printable(failure.Message)})", failure);
         }
     }

@@ -10,6 +10,7 @@ using Peili.Operator.Common;
 using Peili.Operator.Delivery;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
+using Peili.Operator.Loading;
 using Peili.Operator.Metrics;
 using Peili.Operator.Mirrors;
 using Peili.Operator.Nodes;
@@ -26,6 +27,7 @@ internal sealed partial class Controllers(
     NodeController nodes,
     DeliveryController delivery,
     ImageSetController images,
+    LoadedImageController loaded,
     WorkloadCache workloads,
     AgentReports reports,
     AgentPoller poller,
@@ -75,6 +77,7 @@ internal sealed partial class Controllers(
                 key => ($"Node {key}", cache.Nodes.Items.GetValueOrDefault(key)?.Mirror),
                 (key, token) => nodes.ReconcileAsync(cache.Nodes, key, token)),
             Work("imageset", _imageSets, 1, key => (ImageSetController.SubjectOf(key.Name), null), images.ReconcileAsync),
+            loaded.RunAsync,
             workloads.RunAsync,
             PollAsync,
             delivery.RunAsync,

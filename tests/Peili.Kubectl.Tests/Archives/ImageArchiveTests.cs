@@ -35,7 +35,8 @@ public sealed class ImageArchiveTests
     [InlineData("zstd")]
     public async Task Reads_a_compressed_pipe(string compression)
     {
-        using var archive = await OpenAsync(Compress(compression, await File.ReadAllBytesAsync(TestArchive.Sample("docker29-classic"), Token)));
+        using var archive = await OpenAsync(
+            Compress(compression, await File.ReadAllBytesAsync(TestArchive.Sample("docker29-classic"), Token)));
 
         Describe(archive).ShouldBe($"{App} amd64");
     }
@@ -43,7 +44,8 @@ public sealed class ImageArchiveTests
     [Fact]
     public async Task Reads_a_layout_in_a_folder_of_the_archive_or_on_disk()
     {
-        var bytes = TestArchive.Pack(TestArchive.FilesOf("docker29-containerd").ToDictionary(file => $"./out/{file.Key}", file => file.Value));
+        var bytes = TestArchive.Pack(
+            TestArchive.FilesOf("docker29-containerd").ToDictionary(file => $"./out/{file.Key}", file => file.Value));
         using var directory = new TestDirectory();
         await TarFile.ExtractToDirectoryAsync(new MemoryStream(bytes), directory.Path, overwriteFiles: false, Token);
 
@@ -67,6 +69,28 @@ public sealed class ImageArchiveTests
     }
 
     [Fact]
+    public async Task Reads_Dockers_manifest_if_the_index_is_empty()
+    {
+        var files = TestArchive.FilesOf("docker29-classic");
+        files["index.json"] = """{"schemaVersion":2,"manifests":null}"""u8.ToArray();
+
+        using var archive = await OpenAsync(TestArchive.Pack(files));
+
+        Describe(archive).ShouldBe($"{App} amd64");
+        files.Remove("manifest.json");
+        await RefusesAsync(TestArchive.Pack(files), "no container image");
+    }
+
+    [Fact]
+    public async Task Refuses_a_layer_that_its_config_does_not_list()
+    {
+        var files = TestArchive.FilesOf("docker29-containerd");
+        Array.Clear(files[Layer]);
+
+        await RefusesAsync(TestArchive.Pack(files), "list different layers");
+    }
+
+    [Fact]
     public async Task Points_to_docker_save_for_an_exported_container() =>
         await RefusesAsync(await File.ReadAllBytesAsync(TestArchive.Sample("docker29-export-of-a-container"), Token), "docker save");
 
@@ -74,7 +98,6 @@ public sealed class ImageArchiveTests
     [InlineData(Layer, null, "lacks sha256:a709")]
     [InlineData(Layer, "short", "has 5 bytes instead of 110")]
     [InlineData("index.json", "{", "not valid JSON")]
-    [InlineData("index.json", "[]", "no container image")]
     [InlineData("index.json", """{"manifests":[{"digest":"sha256:../../x","size":1}]}""", "SHA-256 digest")]
     [InlineData("../outside", "text", "leads outside the archive")]
     public async Task Names_the_fault_of_a_file(string path, string? content, string expected)
@@ -154,7 +177,8 @@ public sealed class ImageArchiveTests
             Blob.FormatDigest(SHA256.HashData(content)).ShouldBe(blob.Digest);
         }
 
-        return string.Join(", ", archive.Images.Select(image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Architecture))}"));
+        return string.Join(
+            ", ", archive.Images.Select(image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Architecture))}"));
     }
 
     private static byte[] Compress(string compression, byte[] bytes)
