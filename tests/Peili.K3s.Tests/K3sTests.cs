@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Peili.Demo.K3s;
 using Peili.LocalCluster.Images;
+using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.K3s.Tests;
 
@@ -65,6 +66,22 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
 
     [Fact]
     public async Task Image_is_pulled_from_a_peer_while_upstream_is_off() => await PullFromServerAsync(Worker);
+
+    [Fact]
+    public async Task Loaded_image_is_pulled_on_every_node()
+    {
+        const string image = "local.peili.invalid/shop:dev";
+        await Task.WhenAll(_cluster.Nodes.Select(WaitUntilMirroredAsync));
+        using var folder = new TestDirectory();
+        var built = await ImageBuilder.BuildAsync(new ImageRecipe { Seed = 1000 }, folder.PathOf("layout"), Cancellation);
+        await built.WriteOciArchiveAsync(folder.PathOf("shop.tar"), image, Cancellation);
+
+        var output = await _cluster.PluginAsync($"load {K3sPlugin.Folder}/shop.tar --copies 1", Cancellation, folder.PathOf("shop.tar"));
+
+        (await KubectlAsync("get loadedimages -o name")).ShouldNotBeEmpty(output);
+        await _cluster.PullAsync(Server, image, Cancellation);
+        await _cluster.PullAsync(Worker, image, Cancellation);
+    }
 
     [Fact]
     public async Task New_image_is_pulled_while_the_agents_are_stopped()

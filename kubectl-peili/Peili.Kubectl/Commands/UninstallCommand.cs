@@ -11,8 +11,8 @@ internal static class UninstallCommand
     {
         var command = new HelpfulCommand(
             "uninstall",
-            "Remove Peili: its resources, its changes on the nodes, its images, the operator and the CRDs. Run it again after an "
-            + "interruption. Exit status 0: removed; 1: removed, but a node keeps the images; 3: failed.",
+            "Remove Peili: its resources, loaded images, its changes on the nodes, its images, the operator and the CRDs. Run it again "
+            + "after an interruption. Exit status 0: removed; 1: removed, but a node keeps the images; 3: failed.",
             "kubectl peili uninstall --dry-run")
         {
             SetupOptions.DryRun, SetupOptions.Timeout,
