@@ -5,14 +5,14 @@ using Peili.LocalCluster.Upstream;
 
 namespace Peili.Chart.Tests;
 
-/// <summary><c>make deploy</c> on a real Kubernetes with a real registry.</summary>
+/// <summary><c>make deploy</c> on a real Kubernetes with a real registry, and then without it.</summary>
 [Tier(Tier.Nodes)]
 public sealed partial class DeployTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Deploy_pushes_the_images_and_ends_with_ready_nodes()
+    public async Task Deploy_pushes_or_copies_the_images_and_ends_with_ready_nodes()
     {
         Assert.SkipWhen(KubernetesCluster.WhyNot() is not null, KubernetesCluster.WhyNot() ?? "");
         await using var cluster = await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = 1 }, Cancellation);
@@ -22,21 +22,28 @@ public sealed partial class DeployTests
         var kubeConfig = $"{cluster.KubeConfig}.inside";
         var outside = await File.ReadAllTextAsync(cluster.KubeConfig, Cancellation);
         await File.WriteAllTextAsync(kubeConfig, ForwardedPort().Replace(outside, $"{machine.Address}:6443"), Cancellation);
-        var result = await machine.RunAsync(
-            "env",
-            [
-                $"KUBECONFIG={kubeConfig}", $"KUBECACHEDIR={kubeConfig}.cache", "NO_PROXY=*", "no_proxy=*",
-                "make", "-C", Checkout.PathOf(), "deploy",
-                $"REGISTRY={UpstreamRegistry.Host}/team", "BUILDER=prebuilt", "PUSH_OPTIONS=--dest-tls-verify=false",
-            ],
-            Cancellation);
 
-        result.ExitCode.ShouldBe(0, result.Output + result.Error);
-        result.Output.ShouldMatch(@"node1 +default +\w+ +Compatible +True");
-        var pods = await cluster.KubectlAsync(
-            ["get", "pods", "-n", "peili-system", "-o", "jsonpath={.items[*].spec.containers[*].image}"], Cancellation);
-        pods.OutputOrThrow("kubectl get pods").Split(' ').Select(image => image[..image.LastIndexOf(':')]).Distinct()
-            .ShouldBe([$"{UpstreamRegistry.Host}/team/peili-agent", $"{UpstreamRegistry.Host}/team/peili-operator"], ignoreOrder: true);
+        await DeployAsync($"{UpstreamRegistry.Host}/team", expected: $"{UpstreamRegistry.Host}/team");
+        await DeployAsync("", expected: "install.peili.invalid");
+
+        async Task DeployAsync(string registry, string expected)
+        {
+            var result = await machine.RunAsync(
+                "env",
+                [
+                    $"KUBECONFIG={kubeConfig}", $"KUBECACHEDIR={kubeConfig}.cache", "NO_PROXY=*", "no_proxy=*",
+                    "make", "-C", Checkout.PathOf(), "deploy",
+                    $"REGISTRY={registry}", "BUILDER=prebuilt", "PUSH_OPTIONS=--dest-tls-verify=false",
+                ],
+                Cancellation);
+
+            result.ExitCode.ShouldBe(0, result.Output + result.Error);
+            result.Output.ShouldMatch(@"node1 +(default +)?\w+ +Compatible +True");
+            var templates = await cluster.KubectlAsync(
+                ["get", "deployments,daemonsets", "-n", "peili-system", "-o", "jsonpath={..containers[*].image}"], Cancellation);
+            templates.OutputOrThrow("kubectl get").Split(' ').Select(image => image[..image.LastIndexOf(':')])
+                .ShouldBe([$"{expected}/peili-agent", $"{expected}/peili-operator"], ignoreOrder: true);
+        }
     }
 
     [GeneratedRegex(@"127\.0\.0\.1:[0-9]+", RegexOptions.NonBacktracking)]

@@ -65,6 +65,12 @@ internal static class K3sDemonstration
             await screen.FollowAsync($"a pod on {node.Name} needs {image}", cluster.PullWithRetriesAsync(node, image, cancellationToken));
             screen.Step($"{node.Name} pulled it from other nodes");
         }
+
+        const string build = "local.peili.invalid/report:dev";
+        var loading = cluster.LoadAsync(new ImageRecipe { Seed = 21 }, build, cancellationToken);
+        await screen.FollowAsync($"kubectl peili load: no registry has {build}", loading);
+        screen.Verbatim(await loading);
+        await screen.FollowAsync($"a pod on {first.Name} needs {build}", cluster.PullAsync(first, build, cancellationToken));
     }
 
     /// <summary>Shows the prediction for two workloads: one of the pulled image, and one of an image that no node has.</summary>

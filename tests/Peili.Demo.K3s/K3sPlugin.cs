@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Images;
 
 namespace Peili.Demo.K3s;
 
@@ -40,6 +41,24 @@ internal static class K3sPlugin
             var archive = Path.Combine(folder.FullName, "peili.tar");
             await cluster.Engine.SaveAsync(K3sImages.Programs, archive, cancellationToken);
             await cluster.Engine.CopyAsync(archive, server.Container.Id, $"{Folder}/images", cancellationToken);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Builds an image and loads it with one copy, so that other nodes have to pull it. Returns the plugin's output.</summary>
+    internal static async Task<string> LoadAsync(
+        this K3sCluster cluster, ImageRecipe recipe, string name, CancellationToken cancellationToken)
+    {
+        var folder = Directory.CreateTempSubdirectory("peili-demo-");
+        try
+        {
+            var archive = Path.Combine(folder.FullName, "image.tar");
+            var image = await ImageBuilder.BuildAsync(recipe, folder.FullName, cancellationToken);
+            await image.WriteOciArchiveAsync(archive, name, cancellationToken);
+            return await cluster.PluginAsync($"load {Folder}/image.tar --copies 1", cancellationToken, archive);
         }
         finally
         {

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Demo.K3s;
 using Peili.LocalCluster.Images;
-using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.K3s.Tests;
 
@@ -72,11 +71,8 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
     {
         const string image = "local.peili.invalid/shop:dev";
         await Task.WhenAll(_cluster.Nodes.Select(WaitUntilMirroredAsync));
-        using var folder = new TestDirectory();
-        var built = await ImageBuilder.BuildAsync(new ImageRecipe { Seed = 1000 }, folder.PathOf("layout"), Cancellation);
-        await built.WriteOciArchiveAsync(folder.PathOf("shop.tar"), image, Cancellation);
 
-        var output = await _cluster.PluginAsync($"load {K3sPlugin.Folder}/shop.tar --copies 1", Cancellation, folder.PathOf("shop.tar"));
+        var output = await _cluster.LoadAsync(new ImageRecipe { Seed = 1000 }, image, Cancellation);
 
         (await KubectlAsync("get loadedimages -o name")).ShouldNotBeEmpty(output);
         await _cluster.PullAsync(Server, image, Cancellation);

@@ -1,3 +1,4 @@
+using Peili.Delivery;
 using Peili.Kubectl.Workloads;
 using Peili.NodeAgent.Operations.Copies;
 
@@ -35,7 +36,8 @@ internal static class PullJudge
     {
         if (use.PullPolicy == "Never")
         {
-            return CoverageFinding.NeverPulled;
+            // The operator runs only on nodes to which its image was copied.
+            return OwnImages.IsOwn(use.Image) ? new CoverageFinding(CoverageVerdict.Safe) : CoverageFinding.NeverPulled;
         }
 
         if (copies is null)

@@ -39,7 +39,7 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
 
         var coverage = await cluster.PluginAsync("coverage", "-n", "peili-system", "--skip-sandbox", "-o", "json");
         ((string?)JsonNode.Parse(coverage.Output)!["newNodes"]![0]!["verdict"]).ShouldBe("Safe", coverage.Output);
-        output.WriteLine(coverage.Output);
+        coverage.ExitCode.ShouldBe(0, coverage.Output);
         var late = await JoinAsync(cluster, new KubernetesNodeOptions { Containerd = ContainerdRelease.V1_7 });
         var images = (await late.Containerd.RunCtrAsync(["images", "list"], Cancellation)).OutputOrThrow("ctr");
         images.ShouldMatch(@"install\.peili\.invalid/peili-operator:\S+ .*io.cri-containerd.pinned=pinned");
