@@ -17,6 +17,9 @@ public sealed class ContainerdClient : IDisposable
     private const string ContentPlugin = "io.containerd.content.v1";
     private const int WriteBlock = 32 * 1024;
 
+    // Each block costs a round trip. With its header, this one still fits a pooled buffer of 512 KiB.
+    private const int LoadBlock = 496 * 1024;
+
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
     // A list of 100,000 blobs from a busy disk takes seconds; one that takes longer than this comes from a process that hangs.
@@ -186,7 +189,9 @@ public sealed class ContainerdClient : IDisposable
         try
         {
             using var call = _content.Write(new CallOptions(HeadersOf(owner?.Lease), cancellationToken: either.Token));
-            await SendContentAsync(call, request, content, () => stall.CancelAfter(stallTimeout), either.Token);
+            var isLoad = owner?.Lease.StartsWith(Lease.LoadingPrefix, StringComparison.Ordinal) == true;
+            var buffer = new byte[isLoad && blob.Size > LoadBlock ? LoadBlock : WriteBlock];
+            await SendContentAsync(call, request, content, buffer, () => stall.CancelAfter(stallTimeout), either.Token);
         }
         catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
         {
@@ -315,10 +320,10 @@ public sealed class ContainerdClient : IDisposable
         AsyncDuplexStreamingCall<WriteContentRequest, Empty> call,
         WriteContentRequest request,
         Stream content,
+        byte[] buffer,
         Action onProgress,
         CancellationToken cancellationToken)
     {
-        var buffer = new byte[WriteBlock];
         while (request.Action != WriteAction.Commit)
         {
             request.Offset += request.Data.Length;

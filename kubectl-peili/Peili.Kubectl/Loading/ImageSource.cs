@@ -61,8 +61,12 @@ internal static class ImageSource
     {
         try
         {
-            return Process.Start(
-                new ProcessStartInfo("docker", ["save", image]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            return Process.Start(new ProcessStartInfo("docker", ["save", image])
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
         }
         catch (Win32Exception failure)
         {
