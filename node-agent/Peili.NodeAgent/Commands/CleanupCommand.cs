@@ -7,8 +7,8 @@ using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Upstream;
 using Peili.Terminal;
-using Peili.NodeAgent.Loading;
 
 namespace Peili.NodeAgent.Commands;
 

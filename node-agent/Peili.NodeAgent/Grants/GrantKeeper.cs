@@ -1,6 +1,5 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;

@@ -4,6 +4,7 @@ using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Upstream;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Loading;

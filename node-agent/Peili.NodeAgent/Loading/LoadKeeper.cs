@@ -4,6 +4,7 @@ using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Pinning;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;
 

@@ -5,6 +5,7 @@ using Peili.Containerd.Pinning;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;
 

@@ -1,4 +1,5 @@
 using Peili.Hosting;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;
 

@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;
 

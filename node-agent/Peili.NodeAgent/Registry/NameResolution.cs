@@ -1,6 +1,5 @@
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Grants;
-using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;

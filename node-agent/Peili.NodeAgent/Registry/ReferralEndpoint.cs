@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http.Features;
 using Peili.NodeAgent.Fetching;
-using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;

@@ -11,7 +11,11 @@ internal static class Resources
     // Of Kubernetes' own only those that the pages use.
     private static readonly string[] s_kubernetes = ["pods", "pod", "nodes", "node", "events", "secret", "deployment", "lease", "namespace", "crd"];
 
-    private static readonly Definition[] s_definitions = [Manifests.Of(CrdKinds.RegistryMirror), Manifests.Of(CrdKinds.NodeMirrorStatus), Manifests.Of(CrdKinds.ImageSet)];
+    private static readonly Definition[] s_definitions =
+    [
+        Manifests.Of(CrdKinds.RegistryMirror), Manifests.Of(CrdKinds.NodeMirrorStatus), Manifests.Of(CrdKinds.ImageSet),
+        Manifests.Of(CrdKinds.LoadedImage),
+    ];
 
     /// <summary>The resources and their category, as kubectl takes them.</summary>
     public static IReadOnlySet<string> Names { get; } = s_definitions

@@ -1,7 +1,7 @@
 using Peili.NodeAgent.Grants;
-using Peili.NodeAgent.Loading;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Operations.Copies;
 
@@ -54,7 +54,7 @@ internal sealed class OutageRules(
             return ImageGrant.Everybody;
         }
 
-        return await grants.CheckAsync(new Upstream.ProbeRequest(request.Registry!, request.Path), cancellationToken) switch
+        return await grants.CheckAsync(new ProbeRequest(request.Registry!, request.Path), cancellationToken) switch
         {
             Access.Unknown => ImageGrant.None,
             Access.Denied => ImageGrant.Credentials,

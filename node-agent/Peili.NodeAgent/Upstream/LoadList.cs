@@ -1,6 +1,6 @@
 using Peili.AgentApi;
 
-namespace Peili.NodeAgent.Loading;
+namespace Peili.NodeAgent.Upstream;
 
 /// <summary>One parsed list of the operator.</summary>
 internal sealed class LoadList

@@ -5,7 +5,7 @@ using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 
-namespace Peili.NodeAgent.Loading;
+namespace Peili.NodeAgent.Upstream;
 
 /// <summary>Resolves loaded names. The list is kept on disk, because the operator may be down when the agent starts.</summary>
 internal sealed partial class LoadedNames

@@ -2,7 +2,7 @@ using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 
-namespace Peili.NodeAgent.Loading;
+namespace Peili.NodeAgent.Upstream;
 
 /// <summary>A parsed <see cref="LoadEntry"/>.</summary>
 internal sealed record LoadedImage(LoadEntry Entry, ContentRequest Request, Descriptor Target, IReadOnlySet<Digest> Manifests)
