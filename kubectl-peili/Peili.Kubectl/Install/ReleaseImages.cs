@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Peili.Delivery;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 
 namespace Peili.Kubectl.Install;
@@ -12,7 +11,7 @@ internal sealed class ReleaseImages : IDisposable
     private const int TagHashLength = 12;
 
     private readonly List<ImageArchive> _archives = [];
-    private readonly SortedDictionary<string, (ImageContent Content, ReadBlob Read)> _images = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ReleaseImage> _images = new(StringComparer.Ordinal);
 
     private ReleaseImages(string folder, string version)
     {
@@ -78,19 +77,9 @@ internal sealed class ReleaseImages : IDisposable
 
     public bool Has(string architecture) => OwnImages.Programs.All(program => _images.ContainsKey(OwnImages.KeyOf(program, architecture)));
 
-    public (ImageContent Content, ReadBlob Read) Get(string program, string architecture) =>
-        _images[OwnImages.KeyOf(program, architecture)];
+    public ReleaseImage Get(string program, string architecture) => _images[OwnImages.KeyOf(program, architecture)];
 
     public void Dispose() => _archives.ForEach(archive => archive.Dispose());
-
-    private static Descriptor ToDescriptor(Blob blob) => new(blob.MediaType, blob.Digest, blob.Size);
-
-    private static async Task ReadAsync(ImageArchive archive, Descriptor blob, long offset, Memory<byte> buffer, CancellationToken token)
-    {
-        await using var stream = archive.Open(new Blob(blob.MediaType, blob.Digest, blob.Size));
-        stream.Position = offset;
-        await stream.ReadExactlyAsync(buffer, token);
-    }
 
     private void Add(ImageArchive archive, string path)
     {
@@ -108,10 +97,7 @@ internal sealed class ReleaseImages : IDisposable
 
             foreach (var platform in image.Platforms.Where(platform => platform.Os == "linux"))
             {
-                var content = new ImageContent(
-                    Index: null, ToDescriptor(platform.Manifest), ToDescriptor(platform.Config), [.. platform.Layers.Select(ToDescriptor)]);
-                _images[OwnImages.KeyOf(program, platform.Architecture)] =
-                    (content, (blob, offset, buffer, token) => ReadAsync(archive, blob, offset, buffer, token));
+                _images[OwnImages.KeyOf(program, platform.Architecture)] = new ReleaseImage(archive, platform);
             }
         }
     }

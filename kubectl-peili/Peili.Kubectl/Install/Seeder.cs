@@ -83,8 +83,8 @@ internal sealed class Seeder(ApiClient client, ReleaseImages release, Steps step
         var sent = 0L;
         foreach (var program in OwnImages.Programs)
         {
-            var (content, read) = release.Get(program, target.Node.Architecture);
-            await node.ImportAsync(release.Names.NameOf(program), content, read, Count, cancellationToken);
+            var image = release.Get(program, target.Node.Architecture);
+            await node.ImportAsync(release.Names.NameOf(program), image.Content, image.ReadAsync, Count, cancellationToken);
         }
 
         await node.UnpinAllButAsync(release.Names, cancellationToken);

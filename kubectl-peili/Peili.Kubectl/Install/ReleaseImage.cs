@@ -1,0 +1,56 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Peili.Delivery.Images;
+using Peili.Kubectl.Archives;
+
+namespace Peili.Kubectl.Install;
+
+/// <summary>
+/// An image of a release for one architecture, with an ID of its own: its config has one more line break. kubelet records pulls by ID, and
+/// refuses to start a copied image if it has pulled the same ID under another name. Removing an image also takes all names of its ID.
+/// </summary>
+internal sealed class ReleaseImage
+{
+    private readonly ImageArchive _archive;
+    private readonly Dictionary<Descriptor, byte[]> _changed = [];
+
+    public ReleaseImage(ImageArchive archive, ArchivePlatform platform)
+    {
+        _archive = archive;
+        var config = AddChanged(platform.Config, [.. ReadAll(platform.Config), (byte)'\n']);
+        var manifest = JsonNode.Parse(ReadAll(platform.Manifest))!;
+        manifest["config"] = new Blob(config.MediaType, config.Digest, config.Size).ToJson();
+        var target = AddChanged(platform.Manifest, Encoding.UTF8.GetBytes(manifest.ToJsonString()));
+        Content = new ImageContent(Index: null, target, config, [.. platform.Layers.Select(ToDescriptor)]);
+    }
+
+    public ImageContent Content { get; }
+
+    /// <summary>A <see cref="ReadBlob"/> of this image.</summary>
+    public async Task ReadAsync(Descriptor blob, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        await using var stream = _changed.TryGetValue(blob, out var bytes)
+            ? new MemoryStream(bytes)
+            : _archive.Open(new Blob(blob.MediaType, blob.Digest, blob.Size));
+        stream.Position = offset;
+        await stream.ReadExactlyAsync(buffer, cancellationToken);
+    }
+
+    private static Descriptor ToDescriptor(Blob blob) => new(blob.MediaType, blob.Digest, blob.Size);
+
+    private Descriptor AddChanged(Blob original, byte[] content)
+    {
+        var changed = ToDescriptor(Blob.Of(original.MediaType, content));
+        _changed[changed] = content;
+        return changed;
+    }
+
+    /// <summary>The archive has verified these blobs, and limited their size.</summary>
+    private byte[] ReadAll(Blob blob)
+    {
+        using var stream = _archive.Open(blob);
+        var bytes = new byte[blob.Size];
+        stream.ReadExactly(bytes);
+        return bytes;
+    }
+}
