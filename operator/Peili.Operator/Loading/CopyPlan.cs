@@ -14,8 +14,14 @@ internal static class CopyPlan
     /// <param name="involved">The nodes that report a copy in any state, or were chosen before.</param>
     /// <param name="chosen">The names of those that were chosen before. The report of another one may be outdated.</param>
     /// <param name="candidates">The nodes that could take a copy.</param>
+    /// <param name="priority">Candidates with a lower number go first.</param>
     public static IReadOnlyList<LoadNode> Choose(
-        LoadedContent content, int wanted, IReadOnlyList<LoadNode> involved, IReadOnlySet<string> chosen, IEnumerable<LoadNode> candidates)
+        LoadedContent content,
+        int wanted,
+        IReadOnlyList<LoadNode> involved,
+        IReadOnlySet<string> chosen,
+        IEnumerable<LoadNode> candidates,
+        Func<LoadNode, int> priority)
     {
         var confirmed = involved.Where(node => node.Stays && node.Holds(content.Digest)).ToList();
         if (confirmed.Count >= wanted)
@@ -31,7 +37,7 @@ internal static class CopyPlan
 
         var others = candidates.Where(node => node.Stays)
             .ExceptBy(involved.Select(node => node.Name), node => node.Name, StringComparer.Ordinal);
-        return [.. involved, .. Spread(content, expected, others, node => node.PriorityFor(content)).Take(wanted - expected.Count)];
+        return [.. involved, .. Spread(content, expected, others, priority).Take(wanted - expected.Count)];
     }
 
     /// <summary>Orders nodes by priority, and then so that the copies are in different zones.</summary>

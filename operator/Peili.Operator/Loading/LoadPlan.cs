@@ -114,7 +114,16 @@ internal sealed class LoadPlan
                 .Select(name => nodes.GetValueOrDefault(name)).OfType<LoadNode>();
             var content = names.First().Image.Spec.Content!;
             var candidates = _nodes.Where(node => names.Any(image => image.Refusal is null && node.CanTake(image.Name, content)));
-            var keepers = CopyPlan.Choose(content, names.Max(image => image.Image.Spec.Copies), [.. involved], chosen, candidates);
+
+            // The nodes of a name's last version have its unchanged layers.
+            var former = names.SelectMany(image => image.Image.Status?.Nodes ?? []).ToHashSet(StringComparer.Ordinal);
+            var keepers = CopyPlan.Choose(
+                content,
+                names.Max(image => image.Image.Spec.Copies),
+                [.. involved],
+                chosen,
+                candidates,
+                node => (2 * node.PriorityFor(content)) + (former.Contains(node.Name) ? 0 : 1));
             foreach (var image in names)
             {
                 image.Keepers = keepers;

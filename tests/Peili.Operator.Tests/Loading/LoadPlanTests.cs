@@ -79,6 +79,18 @@ public sealed class LoadPlanTests
     }
 
     [Fact]
+    public void New_version_goes_to_the_nodes_of_the_last_one()
+    {
+        LoadNode[] nodes = [.. Enumerable.Range(0, 10).Select(number => NodeOf($"n{number}"))];
+        foreach (var node in nodes.Skip(1))
+        {
+            var status = new LoadedImageStatus { UploadNode = "n0", Nodes = ["n0", node.Name] };
+
+            Keepers(Plan([Image(App, 2) with { Status = status }], nodes)).ShouldBe(status.Nodes);
+        }
+    }
+
+    [Fact]
     public void Silent_holder_is_replaced_after_a_grace_period()
     {
         var restarting = NodeOf("b", CopyState.Held) with { Silence = TimeSpan.FromSeconds(5) };

@@ -29,6 +29,7 @@ public sealed class LoadTests(SharedRealCluster shared)
         var second = await scene.ShellAsync($"gzip -1 <{rebuilt} | kubectl peili load -");
 
         second.OutputOrThrow("load").ShouldContain("sent 1 of 3 layers");
+        (await scene.ReadAsync()).Status!.Nodes.ShouldBe(holders);
         (await Task.WhenAll(nodes.Select(node => scene.RunPodAsync(node, "IfNotPresent")))).ShouldAllBe(output => output == "2 layers");
         (await scene.Cluster.KubectlAsync("get", "nodemirrorstatuses", "-o", "jsonpath={..upstreams}")).ShouldNotContain("peili.invalid");
         nodes.ShouldAllBe(node => !node.Containerd.Log.ToString()!.Contains("probe.peili.invalid/load-life", StringComparison.Ordinal));
