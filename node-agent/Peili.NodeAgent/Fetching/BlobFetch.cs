@@ -179,6 +179,11 @@ internal sealed class BlobFetch : IDisposable
         {
             _services.Counters.CountStall(RelayStall.TooSlow);
             _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
+            if (!body.IsGrowing)
+            {
+                _context.Pull.AddLeftHolder(body.Peer);
+            }
+
             (_context.Reason, _body) = (reason, null);
             body.Dispose();
         }

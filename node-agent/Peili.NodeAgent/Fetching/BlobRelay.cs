@@ -10,13 +10,13 @@ namespace Peili.NodeAgent.Fetching;
 /// <summary>Answers a request of this node's containerd with other nodes' bytes, or sends containerd upstream.</summary>
 internal sealed partial class BlobRelay(
     FetchServices services,
-    GrowingBlobs blobs,
+    ILocalContainerd containerd,
     BufferedRelay buffered,
     StreamingRelay streaming,
     Salvage salvage,
     RefusalCheck refusals,
     PullRetries retries,
-    RegistryHealth registries,
+    IRegistryHealth registries,
     ILogger<BlobRelay> logger)
 {
     /// <summary>Sends the content. After <see cref="TransferOutcome.NotFound"/> nothing has been written.</summary>
@@ -58,7 +58,8 @@ internal sealed partial class BlobRelay(
 
     /// <summary>Only containerd opens an ingest before it asks.</summary>
     private BlobSession? BeginSession(MirrorRequest request) =>
-        request is { IsHead: false, Content.Digest: { } digest, Range: null or { First: not null } } && blobs.Find(digest) is { } ingest
+        request is { IsHead: false, Content.Digest: { } digest, Range: null or { First: not null } }
+            && containerd.FindIngest(digest) is { } ingest
             ? services.Sessions.Begin(ingest)
             : null;
 

@@ -48,6 +48,13 @@ internal sealed class FetchContext(FetchServices services, MirrorRequest request
     public bool MayReplace(Peer source, Peer peer) =>
         !services.Pulls.OtherZones.IsSlow || !IsInOtherZone(peer) || (!State.StaysInZone && IsInOtherZone(source));
 
+    /// <summary>
+    /// Returns the holders that this pull has left for upstream, and that still count as slow. Otherwise each of many small blobs would try
+    /// them again, and leave them again.
+    /// </summary>
+    public List<Peer> FindTooSlow() =>
+        pull.LeftHolders.Count > 0 && State.Upstream == UpstreamCondition.Up ? [.. pull.LeftHolders.Where(services.Health.IsSlow)] : [];
+
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public bool IsNeeded(long offset) =>
         !IsPiece || session!.Ingest.Length + TransferLimits.IngestStep >= offset || !session.Ingest.IsActive;

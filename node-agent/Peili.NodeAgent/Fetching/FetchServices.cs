@@ -13,7 +13,7 @@ internal sealed record FetchServices(
     FetchPolicy Policy,
     PullTable Pulls,
     BlobSessions Sessions,
-    ClusterOverlay Overlay,
+    IOverlayHost Overlay,
     IPeerLocator Locator,
     PeerOpener Opener,
     PeerHealth Health,

@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Fetching;
 /// Detects that upstream failed to deliver a download, which the agent never sees: containerd resolves an image again, while a blob that
 /// the agent left to upstream has not been committed. That retry stays with the holders, however slow they are.
 /// </summary>
-internal sealed class PullRetries(PullTable pulls, RegistryHealth health, TimeProvider time)
+internal sealed class PullRetries(PullTable pulls, IRegistryHealth health, TimeProvider time)
 {
     private const int MaxEntries = 4096;
 

@@ -14,7 +14,7 @@ namespace Peili.NodeAgent.Fetching;
 /// to containerd. It hashes an ingest only after containerd refused it. If the digest is wrong, the sender is avoided and the ingest is aborted; otherwise later pulls
 /// would resume it and fail too. An interrupted pull leaves its bytes in the ingest, so their senders are kept until the ingest ends.
 /// </summary>
-internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
+internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProvider time)
 {
     /// <summary>The number of ingests that the agent follows.</summary>
     private const int MostChecks = 4096;
@@ -59,7 +59,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
         bool IsChecking() => _senders.Any(entry => IsConcerned(entry.Key, entry.Value.Repository) && IsLeftWhole(entry.Key));
         for (var waited = TimeSpan.Zero; waited < TransferTiming.RefusalWait && IsChecking(); waited += TransferTiming.CommitPoll)
         {
-            await Task.Delay(TransferTiming.CommitPoll, request.Http.RequestAborted);
+            await Task.Delay(TransferTiming.CommitPoll, time, request.Http.RequestAborted);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
     }
 
     /// <summary>True if containerd has all bytes and does not commit them, or has deleted them.</summary>
-    private static async ValueTask<bool> IsRefusedAsync(GrowingBlob ingest)
+    private async ValueTask<bool> IsRefusedAsync(GrowingBlob ingest)
     {
         for (var paused = TimeSpan.Zero; !await ingest.WaitPastAsync(ingest.Total - 1, CancellationToken.None);
             paused += TransferTiming.Heartbeat)
@@ -102,7 +102,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
                 return false;
             }
 
-            await Task.Delay(TransferTiming.Heartbeat);
+            await Task.Delay(TransferTiming.Heartbeat, time);
         }
 
         var wasOver = false;
@@ -110,7 +110,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage)
             waited += TransferTiming.CommitPoll)
         {
             wasOver = IsOver(ingest);
-            await Task.Delay(TransferTiming.CommitPoll);
+            await Task.Delay(TransferTiming.CommitPoll, time);
             if (HasEnded(ingest))
             {
                 break;

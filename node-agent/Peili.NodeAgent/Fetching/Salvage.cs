@@ -4,6 +4,7 @@ using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Fetching;
@@ -12,7 +13,7 @@ namespace Peili.NodeAgent.Fetching;
 /// Keeps the deleted file of a refused blob open for the next pull, which then fetches only what the damaged node had sent. Otherwise one bad node among several
 /// would cost the whole transfer twice.
 /// </summary>
-internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher, TimeProvider time)
+internal sealed class Salvage(FetchServices services, ILocalContainerd containerd, TimeProvider time)
 {
     private const int Most = 3;
 
@@ -29,7 +30,7 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
     {
         var (blob, refused) = (reader.Blob, new Refused(reader, parts, cleared, new TaskCompletionSource()));
         if (parts is not [{ Offset: 0 }, .., var last] || last.End != blob.Total || _refused.Count >= Most
-            || new DriveInfo(watcher.ContentStore!.Root).AvailableFreeSpace < FreeSizes * blob.Total || !_refused.TryAdd(blob.Digest, refused))
+            || containerd.FreeBytes < FreeSizes * blob.Total || !_refused.TryAdd(blob.Digest, refused))
         {
             return;
         }

@@ -163,6 +163,13 @@ internal sealed class SourceFinder(FetchContext context)
             (found, context.Reason) = ([.. found.Where(peer => !context.IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
         }
 
+        var tooSlow = context.FindTooSlow();
+        if (found.Any(tooSlow.Contains))
+        {
+            found = [.. found.Except(tooSlow)];
+            context.Reason = UpstreamReason.PeersTooSlow;
+        }
+
         List<Peer> holders = [.. found.Where(peer => peer != lastResort && (upstream != UpstreamCondition.Up || !HasFailed(peer)))];
         var opening = await OpenAsync(holders, range);
         if (opening.Body is null && lastResort is { } last)

@@ -2,13 +2,14 @@ using Grpc.Core;
 using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Serving;
 
 namespace Peili.NodeAgent.Fetching;
 
 /// <summary>What is done about bytes that do not have their digest.</summary>
 internal sealed partial class WrongContent(
-    ContainerdClient containerd, FetchServices peers, PeerClient client, ILogger<WrongContent> logger)
+    ILocalContainerd containerd, FetchServices peers, PeerClient client, ILogger<WrongContent> logger)
 {
     /// <summary>Counts it, and has whoever sent the bytes avoided for this blob, and verify its copy.</summary>
     public void Report(IEnumerable<Peer> senders, Digest digest)
@@ -45,7 +46,7 @@ internal sealed partial class WrongContent(
     {
         try
         {
-            var found = await containerd.AbortIngestAsync($"layer-{digest}");
+            var found = await containerd.AbortIngestAsync(digest);
             LogAborted(digest, found);
         }
         catch (RpcException exception)
@@ -57,7 +58,7 @@ internal sealed partial class WrongContent(
     /// <summary>Whether a node finds its copy damaged; null if it does not say.</summary>
     private async Task<bool?> HaveVerifiedAsync(Peer sender, Digest digest)
     {
-        using var bound = new CancellationTokenSource(TransferTiming.Backoff);
+        using var bound = new CancellationTokenSource(TransferTiming.Backoff, peers.Time);
         var answer = await client.PostAsync(sender.Address, $"{OwnCopies.Path}/{digest}", default, OwnCopies.Damaged.Length, bound.Token);
         bool? isDamaged = OwnCopies.Damaged.SequenceEqual(answer) ? true : OwnCopies.Intact.SequenceEqual(answer) ? false : null;
         if (isDamaged == true && !peers.Health.SentWrong(sender, digest))

@@ -27,7 +27,6 @@ using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Staging;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
-using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Hosting;
 
@@ -78,8 +77,6 @@ internal static class AgentHost
         }
 
         services.AddSingleton<PeerClient>();
-        services.AddSingleton<PeerHealth>();
-        services.AddSingleton<IPeerLocator, OverlayLocator>();
 
         services.AddSingleton<ClusterKeysFile>();
         services.AddSingleton<Seeds>();
@@ -138,33 +135,17 @@ internal static class AgentHost
         services.AddSingleton<OldAgentGuard>();
 
         services.AddSingleton<AgentMeters>();
-        services.AddSingleton<TransferStatistics>();
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<OwnCopies>();
         services.AddSingleton<LocalContent>();
-        services.AddSingleton<BlobSender>();
-        services.AddSingleton<PeerOpener>();
-        services.AddSingleton(new FetchPolicy(options.Relay));
-        services.AddSingleton<PullTable>();
-        services.AddSingleton<PullRetries>();
-        services.AddSingleton<FetchServices>();
-        services.AddSingleton<WrongContent>();
-        services.AddSingleton<BufferedRelay>();
-        services.AddSingleton<MemoryBudget>();
         services.AddSingleton<IMemoryPoolFactory<byte>, ResponseMemory>();
-        services.AddSingleton<StreamingRelay>();
-        services.AddSingleton<RefusalCheck>();
-        services.AddSingleton<Salvage>();
-        services.AddSingleton<BlobRelay>();
 
         services.AddSingleton<GrowingBlobs>();
-        services.AddSingleton<RelayCounters>();
-        services.AddSingleton<BlobSessions>();
-        services.AddSingleton<IngestFollower>();
-        services.AddSingleton(provider => new UploadRate(options.Relay.UploadRate, provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(new Admission(options.Relay.Uploads));
-        services.AddSingleton<GrowingSender>();
-        services.AddSingleton<RelayServer>();
+        services.AddSingleton<ILocalContainerd, LocalContainerd>();
+        services.AddSingleton<ILocalContent>(provider => provider.GetRequiredService<LocalContent>());
+        services.AddSingleton<IOverlayHost>(provider => provider.GetRequiredService<ClusterOverlay>());
+        services.AddSingleton<IRegistryHealth>(provider => provider.GetRequiredService<RegistryHealth>());
+        services.AddFetchEngine(options.Relay);
 
         services.AddSingleton<Readiness>();
         services.AddSingleton<OverlayReport>();

@@ -24,7 +24,7 @@ internal sealed partial class ClusterOverlay(
     IServer server,
     IHostApplicationLifetime lifetime,
     TimeProvider time,
-    ILogger<ClusterOverlay> logger)
+    ILogger<ClusterOverlay> logger) : IOverlayHost
 {
     /// <summary>Known peers change slowly, and a disk is not free.</summary>
     private const int PeriodsBetweenSaves = 2;

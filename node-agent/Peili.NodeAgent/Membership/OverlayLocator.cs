@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Membership;
 
 /// <summary>Finds holders in the overlay's directory.</summary>
 internal sealed class OverlayLocator(
-    ClusterOverlay overlay, RegistryHealth upstream, KnownRegistries known, AgentMeters meters, TimeProvider time) : IPeerLocator
+    IOverlayHost overlay, IRegistryHealth upstream, KnownRegistries known, AgentMeters meters, TimeProvider time) : IPeerLocator
 {
     private static readonly KeyValuePair<string, object?>[] OutcomeLabels =
         [.. Enum.GetValues<LookupOutcome>().Select(outcome => new KeyValuePair<string, object?>("outcome", Labels.Of(outcome)))];

@@ -32,6 +32,13 @@ internal sealed class PeerClient : IDisposable
         _connections = Connect();
     }
 
+    /// <summary>Creates a client that uses a handler instead of sockets, and owns it.</summary>
+    internal PeerClient(HttpMessageHandler network)
+    {
+        _memory = new MemoryBudget();
+        _connections = new Connections(null, new HttpMessageInvoker(network));
+    }
+
     /// <summary>Sends one request and returns once the headers are in. Bounded by <paramref name="cancellationToken"/> and the connect timeout.</summary>
     /// <param name="method">GET or HEAD.</param>
     /// <param name="peer">Whom to ask.</param>

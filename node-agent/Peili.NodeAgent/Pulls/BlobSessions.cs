@@ -7,7 +7,7 @@ using Peili.NodeAgent.Common;
 namespace Peili.NodeAgent.Pulls;
 
 /// <summary>The blobs that this node's containerd is receiving. <see cref="IngestFollower"/> ends their sessions.</summary>
-internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider time)
+internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider time)
 {
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
     private readonly ConcurrentDictionary<Digest, (BlobSession Session, long At)> _committed = new();
@@ -36,8 +36,7 @@ internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider ti
     /// True for containerd 2.1 and newer. It holds a download slot for each request, not for each blob. After the agent's 404, a blob
     /// queues for a slot again, behind the requests that wait for other nodes.
     /// </summary>
-    public bool RequeuesDownloads =>
-        ReleaseNumber.TryParse(containerd.State.Version?.Version, out var release) && release >= new ReleaseNumber(2, 1, 0);
+    public bool RequeuesDownloads => containerd.Release is { } release && release >= new ReleaseNumber(2, 1, 0);
 
     /// <summary>True if a download from upstream may be waiting for a slot.</summary>
     public bool HasQueuedDownload =>

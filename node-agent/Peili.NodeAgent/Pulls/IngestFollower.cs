@@ -5,7 +5,6 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
@@ -17,11 +16,10 @@ namespace Peili.NodeAgent.Pulls;
 internal sealed partial class IngestFollower(
     AgentOptions options,
     BlobSessions sessions,
-    GrowingBlobs blobs,
-    ImageStoreWatcher images,
+    ILocalContainerd containerd,
     PullTable pulls,
     RegistryPolicy policy,
-    ClusterOverlay overlay,
+    IOverlayHost overlay,
     TimeProvider time,
     ILogger<IngestFollower> logger)
 {
@@ -33,7 +31,6 @@ internal sealed partial class IngestFollower(
         Channel.CreateBounded<GrowingBlob?>(new BoundedChannelOptions(4096) { FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly StallDetector _stalls = new(time);
-    private readonly OutgoingSockets _sockets = new();
     private long _heartbeatAt;
 
     private IEnumerable<BlobSession> Origins => sessions.Active.Where(session => session.IsOrigin);
@@ -41,7 +38,7 @@ internal sealed partial class IngestFollower(
     /// <summary>Runs until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        blobs.Changed = (blob, _) => _changes.Writer.TryWrite(blob);
+        containerd.TryWatchIngests(OnChange);
         sessions.Begun = () => _changes.Writer.TryWrite(null);
         await overlay.WaitForStartAsync(cancellationToken);
         using var timer = new PeriodicTimer(TransferTiming.Heartbeat, time);
@@ -66,7 +63,7 @@ internal sealed partial class IngestFollower(
             }
 
             // An idle agent wakes rarely.
-            var isBusy = blobs.Follow() is null || sessions.Count > 0 || sessions.JustCommitted.Any();
+            var isBusy = !containerd.TryWatchIngests(OnChange) || sessions.Count > 0 || sessions.JustCommitted.Any();
             var period = isBusy ? TransferTiming.Heartbeat : TransferTiming.Attempt;
             if (period != timer.Period)
             {
@@ -75,6 +72,8 @@ internal sealed partial class IngestFollower(
             }
         }
     }
+
+    private void OnChange(GrowingBlob blob, GrowingBlobState state) => _changes.Writer.TryWrite(blob);
 
     private void Follow(GrowingBlob blob)
     {
@@ -146,7 +145,7 @@ internal sealed partial class IngestFollower(
     {
         try
         {
-            return sessions.Count > 0 && images.ContentStore?.TryReadChildren(manifest) is { } layers
+            return sessions.Count > 0 && containerd.TryReadChildren(manifest) is { } layers
                 && layers.Any(layer => sessions.Find(layer.Digest) is not null);
         }
         catch (IOException exception)
@@ -165,11 +164,11 @@ internal sealed partial class IngestFollower(
 
         if (_stalls.NeedsSockets)
         {
-            _stalls.AddSocketBytes(_sockets.ReadNewBytes(overlay.AdvertisedAddress?.Port ?? 0), origins.Count);
+            _stalls.AddSocketBytes(containerd.ReadNewSocketBytes(overlay.AdvertisedAddress?.Port ?? 0), origins.Count);
         }
         else
         {
-            _sockets.Reset();
+            containerd.ResetSocketBytes();
         }
 
         var areSlotsTaken = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true }) >= DownloadSlots;

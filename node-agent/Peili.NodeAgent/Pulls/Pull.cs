@@ -36,6 +36,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 
+    /// <summary>The holders that it has left for upstream, because they were too slow.</summary>
+    public IReadOnlyList<Peer> LeftHolders { get; private set; } = [];
+
     /// <summary>The manifest that it requested last, which lists its layers.</summary>
     public Digest? Manifest { get; set; }
 
@@ -92,6 +95,15 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         if (source == TransferSource.None)
         {
             Volatile.Write(ref _upstreamBytesAt, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>Records that the pull has left a holder for upstream, because it was too slow.</summary>
+    public void AddLeftHolder(Peer holder)
+    {
+        lock (_lock)
+        {
+            LeftHolders = [.. LeftHolders.Union([holder])];
         }
     }
 

@@ -8,7 +8,7 @@ namespace Peili.NodeAgent.Pulls;
 /// The running and the recent pulls of this node. A request for a blob names only a repository, so it belongs to the pull that last
 /// resolved a name there.
 /// </summary>
-internal sealed partial class PullTable(RegistryHealth health, TimeProvider time, ILogger<PullTable> logger)
+internal sealed partial class PullTable(IRegistryHealth health, TimeProvider time, ILogger<PullTable> logger)
 {
     public const int MaxRunning = 4096;
     public const int MaxFinished = 100;

@@ -9,6 +9,7 @@ namespace Peili.NodeAgent.Serving;
 /// <summary>What this node's containerd holds in the configured namespace.</summary>
 internal sealed partial class LocalContent(
     ImageStoreWatcher watcher, BlobSessions sessions, RegistryPolicy policy, OwnCopies copies, ILogger<LocalContent> logger)
+    : ILocalContent
 {
     /// <summary>Opens what <paramref name="request"/> names; null when it is not here, damaged, or not to be mirrored.</summary>
     public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken)

@@ -12,9 +12,9 @@ namespace Peili.NodeAgent.Serving;
 /// <summary>Answers agents that want to stream a blob from this node, whether it is complete or still being downloaded.</summary>
 internal sealed class RelayServer(
     AgentOptions options,
-    GrowingBlobs blobs,
+    ILocalContainerd containerd,
     BlobSessions sessions,
-    LocalContent local,
+    ILocalContent local,
     BlobSender sender,
     GrowingSender growing,
     RegistryPolicy policy,
@@ -36,7 +36,7 @@ internal sealed class RelayServer(
                 : Answer.Of(await sender.SendAsync(request, found, place));
         }
 
-        if (!options.Relay.IsOn || blobs.Find(digest) is not { } blob || !policy.Offers(digest, sessions.NamesOf(digest)))
+        if (!options.Relay.IsOn || containerd.FindIngest(digest) is not { } blob || !policy.Offers(digest, sessions.NamesOf(digest)))
         {
             return Answer.Missing(request.Content.Path, "this node neither holds nor fetches it");
         }

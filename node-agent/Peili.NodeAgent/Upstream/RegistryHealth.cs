@@ -8,7 +8,8 @@ namespace Peili.NodeAgent.Upstream;
 /// A failed one is probed in the background until it recovers.
 /// </summary>
 internal sealed partial class RegistryHealth(
-    KnownRegistries known, HostSequence hosts, FailedLogins logins, TimeProvider time, ILogger<RegistryHealth> logger) : IDisposable
+    KnownRegistries known, HostSequence hosts, FailedLogins logins, TimeProvider time, ILogger<RegistryHealth> logger)
+    : IRegistryHealth, IDisposable
 {
     private const int MaxRegistries = 256;
 

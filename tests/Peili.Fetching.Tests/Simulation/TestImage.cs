@@ -1,0 +1,63 @@
+using System.Text;
+
+namespace Peili.Fetching.Tests.Simulation;
+
+/// <summary>An image of the simulated registry.</summary>
+internal sealed class TestImage
+{
+    public const string Registry = "registry.test";
+
+    private const int ConfigSize = 2000;
+
+    /// <summary>Every blob is a slice of these bytes, with a start of its own.</summary>
+    private static readonly byte[] s_noise = CreateNoise(121_000_000);
+    private static readonly Dictionary<(int, int, int), TestImage> s_images = [];
+    private static int s_blobs;
+
+    private TestImage(int layers, int layerSize, int number)
+    {
+        Repository = $"team/app{number}";
+        Config = CreateBlob(ConfigSize);
+        Layers = [.. Enumerable.Range(0, layers).Select(_ => CreateBlob(layerSize))];
+        var manifest = $$"""
+            {"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{"digest":"{{Config.Digest}}"},"layers":[]}
+            """;
+        Manifest = new Blob(Encoding.UTF8.GetBytes(manifest), ContentKind.Manifest);
+    }
+
+    public string Repository { get; }
+
+    public Blob Manifest { get; }
+
+    public Blob Config { get; }
+
+    public IReadOnlyList<Blob> Layers { get; }
+
+    public IEnumerable<Blob> Blobs => [Manifest, Config, .. Layers];
+
+    public long Size => Blobs.Sum(blob => (long)blob.Length);
+
+    /// <summary>Returns the image of a shape. Images with different numbers share nothing.</summary>
+    public static TestImage Of(int layers, int layerSize, int number = 0)
+    {
+        var key = (layers, layerSize, number);
+        return s_images[key] = s_images.GetValueOrDefault(key) ?? new TestImage(layers, layerSize, number);
+    }
+
+    public ContentRequest RequestFor(Blob blob) =>
+        new(new RegistryPath(Repository, blob.Kind, new RegistryReference(blob.Digest, null)), Registry);
+
+    private static Blob CreateBlob(int size) => new(s_noise.AsMemory(s_blobs++, size), ContentKind.Blob);
+
+    private static byte[] CreateNoise(int length)
+    {
+        var noise = new byte[length];
+        var random = new Random(1);
+        foreach (ref var word in System.Runtime.InteropServices.MemoryMarshal.Cast<byte, int>(noise.AsSpan()))
+        {
+            word = random.Next();
+        }
+
+        return noise;
+    }
+}
