@@ -74,7 +74,7 @@ public sealed class FieldTests
     {
         if (situation != "cold")
         {
-            await Task.WhenAll(images.Select(cluster.Nodes[0].HoldAsync));
+            await Task.WhenAll(images.Select(image => cluster.Nodes[0].HoldAsync(image)));
         }
 
         if (situation == "outage" && cluster.HasAgents)

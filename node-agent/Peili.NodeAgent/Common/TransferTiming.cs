@@ -42,10 +42,11 @@ internal static class TransferTiming
     /// <summary>Time without a byte from upstream after which one more node tries. The pull then loses less than 10 s.</summary>
     public static readonly TimeSpan OriginStall = TimeSpan.FromSeconds(7);
 
-    /// <summary>
-    /// Lifetime of what belongs to one attempt of a pull, and timeout of a connection or a commit. kubelet retries after 10 s.
-    /// </summary>
+    /// <summary>Lifetime of what belongs to one attempt of a pull. kubelet retries after 10 s.</summary>
     public static readonly TimeSpan Attempt = TimeSpan.FromSeconds(10);
+
+    /// <summary>The longest search for a source while upstream is down: three timeouts of a holder.</summary>
+    public static readonly TimeSpan OutageSearch = TimeSpan.FromSeconds(10);
 
     /// <summary>The latest that containerd gets headers. From 2.3 on it gives up after 30 s.</summary>
     public static readonly TimeSpan MaxHeaderDelay = TimeSpan.FromSeconds(20);

@@ -44,8 +44,15 @@ internal sealed class BlobFetch : IDisposable
     /// <param name="maySplit">True if several holders may send it at once, which needs a request for the whole blob.</param>
     public BlobFetch(SourceFinder finder, BodyStream first, long end, StallWatch watch, bool maySplit = false)
     {
-        (_finder, _context, _services, _watch, _maySplit) = (finder, finder.Context, finder.Context.Services, watch, maySplit);
-        (Offset, End, TotalLength, _keepWaiting) = (first.Answer.Offset, end, first.Answer.TotalLength, KeepWaitingAsync);
+        _finder = finder;
+        _context = finder.Context;
+        _services = finder.Context.Services;
+        _watch = watch;
+        _maySplit = maySplit;
+        _keepWaiting = KeepWaitingAsync;
+        Offset = first.Answer.Offset;
+        End = end;
+        TotalLength = first.Answer.TotalLength;
         Take(first, first.Peer);
     }
 
@@ -94,7 +101,7 @@ internal sealed class BlobFetch : IDisposable
             if (read == 0)
             {
                 body.Dispose();
-                Take(_context.Request.IsAbandoned ? null : await _finder.ReplaceAsync(body, Offset, End), body.Peer);
+                Take(_context.IsAbandoned ? null : await _finder.ReplaceAsync(body, Offset, End), body.Peer);
                 continue;
             }
 
@@ -116,28 +123,23 @@ internal sealed class BlobFetch : IDisposable
     private async ValueTask<bool> KeepWaitingAsync()
     {
         _context.Session?.KeepAlive();
-        return _isAvailable || (!_context.Request.IsAbandoned && _parent is { } parent && !parent.Has(Offset) && await parent.PollAsync());
+        return _isAvailable || (!_context.IsAbandoned && _parent is { } parent && !parent.Has(Offset) && await parent.PollAsync());
     }
 
     private void Account(BodyStream body, int read, long start)
     {
         if (_isAvailable)
         {
-            var credit = _services.Policy.EstimateUpstreamTime(_state, read, body.IsGrowing);
-            _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + _context.Since(start) - (credit * _state.Pulls)).Ticks));
-            _context.Pull.AddDelay(start, credit * _state.Pulls);
-            if (_isInOtherZone)
-            {
-                _services.Pulls.OtherZones.Add(start, credit);
-            }
+            var lost = _context.Account.AddRead(start, read, _state, body.IsGrowing, _isInOtherZone);
+            _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + lost).Ticks));
         }
         else if (read == 0 && !body.WasClosed)
         {
-            _context.Pull.AddDelay(Math.Max(start, _parent!.PolledAt));
+            _context.Account.AddSilentParent(Math.Max(start, _parent!.PolledAt));
         }
         else
         {
-            _context.Pull.AddWait(start);
+            _context.Account.AddWaitForParent(start);
         }
     }
 
@@ -153,7 +155,9 @@ internal sealed class BlobFetch : IDisposable
             _parts.Add(new SentPart(body.Peer, Offset, Offset + read));
         }
 
-        (Offset, Peer, Source) = (Offset + read, body.Peer.Name, body.IsGrowing ? TransferSource.Relay : TransferSource.Peer);
+        Offset += read;
+        Peer = body.Peer.Name;
+        Source = body.IsGrowing ? TransferSource.Relay : TransferSource.Peer;
         _context.Pull.AddBytes(Source, read);
         _services.Pulls.Rates.AddRelayed(_context.Pull.Registry, read);
     }
@@ -184,13 +188,15 @@ internal sealed class BlobFetch : IDisposable
                 _context.Pull.AddLeftHolder(body.Peer);
             }
 
-            (_context.Reason, _body) = (reason, null);
+            _context.Reason = reason;
+            _body = null;
             body.Dispose();
         }
 
         _reviewedAt = _context.Now;
     }
 
+    /// <summary>Returns the reason to leave a working source for upstream; null to stay. Every such reason is decided here.</summary>
     private async ValueTask<UpstreamReason?> FindReasonToLeaveAsync(BodyStream body, bool isSlow)
     {
         if (isSlow)
@@ -204,9 +210,10 @@ internal sealed class BlobFetch : IDisposable
             return null;
         }
 
-        var (before, seconds) = (_sample, elapsed.TotalSeconds);
+        var before = _sample;
         _sample = (_context.Now, Offset, _context.Pull.ColdBytes);
-        var (rate, pullRate) = ((Offset - before.Offset) / seconds, (_sample.PullBytes - before.PullBytes) / seconds);
+        var rate = (Offset - before.Offset) / elapsed.TotalSeconds;
+        var pullRate = (_sample.PullBytes - before.PullBytes) / elapsed.TotalSeconds;
         var isTooSlow = _services.Policy.IsOriginTooSlow(_state, rate, _services.Sessions.Count, pullRate, End - Offset);
         return isTooSlow && await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
     }
@@ -214,7 +221,8 @@ internal sealed class BlobFetch : IDisposable
     private void Refresh(BodyStream body)
     {
         _context.Session?.KeepAlive();
-        (_state, _isInOtherZone) = (_context.State, _context.IsInOtherZone(body.Peer));
+        _state = _context.State;
+        _isInOtherZone = _context.IsInOtherZone(body.Peer);
         _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
     }
 
@@ -230,8 +238,10 @@ internal sealed class BlobFetch : IDisposable
         }
 
         _body = _maySplit && !body.IsGrowing && End - Offset >= SplitBody.MinLength ? new SplitBody(_context, body) : body;
-        (_parent, _lost) = (body.IsGrowing ? new ParentMonitor(_context, body) : null, TimeSpan.Zero);
-        (_sample, _reviewedAt) = ((_context.Now, Offset, _context.Pull.ColdBytes), _context.Now);
+        _parent = body.IsGrowing ? new ParentMonitor(_context, body) : null;
+        _lost = TimeSpan.Zero;
+        _sample = (_context.Now, Offset, _context.Pull.ColdBytes);
+        _reviewedAt = _context.Now;
         Refresh(body);
         if (body.Peer != before)
         {

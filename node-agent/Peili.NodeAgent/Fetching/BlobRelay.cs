@@ -20,17 +20,41 @@ internal sealed partial class BlobRelay(
     ILogger<BlobRelay> logger)
 {
     /// <summary>Sends the content. After <see cref="TransferOutcome.NotFound"/> nothing has been written.</summary>
+    /// <remarks>
+    /// <code>
+    /// containerd               this agent              tracker       other agent      registry
+    ///     |--(1) GET blob--------->|                      |               |               |
+    ///     |                        |--(2) which role?---->|               |               |
+    ///     |                        |--(3) GET blob----------------------->|               |
+    ///     |==(4) bytes=============|==bytes, also while they arrive there=|               |
+    ///     |==(5) 404, or too few===|                      |               |               |
+    ///     |--(6) GET the rest------------------------------------------------------------>|
+    ///     |                        |--(7) lease---------->|               |               |
+    /// </code>
+    /// 1. The request joins its <see cref="Pull"/>, which has the time budget, and the <see cref="BlobSession"/> of containerd's ingest.
+    /// 2. <see cref="ParentSearch"/> asks the blob's tracker. It names parents, or makes this node the origin if no node has the blob.
+    /// 3. <see cref="SourceFinder"/> asks the parents, and then any holders.
+    /// 4. <see cref="BufferedRelay"/> or <see cref="StreamingRelay"/> sends what <see cref="BlobFetch"/> reads. That replaces a source
+    ///    which fails or is slow, and gives up when <see cref="FetchPolicy"/> expects upstream to be faster.
+    /// 5. Without a source, <see cref="FallBack"/> makes this node an origin.
+    /// 6. containerd continues at its next host, with its own credentials. The agent never sees these bytes.
+    /// 7. While the ingest grows, <see cref="IngestFollower"/> renews the lease, and trackers name this node as a parent.
+    /// </remarks>
     public async Task<TransferOutcome> SendAsync(MirrorRequest request)
     {
         // Only a whole content can be verified. So a range that asks for all of it gets 200, and containerd does not split it.
         var offersPieces = request.Range is { IsWhole: true };
         request = request.IsHead || offersPieces ? request with { Range = null } : request;
         var pull = services.Pulls.Of(request.Content);
-        var context = new FetchContext(services, request, pull, BeginSession(request));
+        var context = new RelayContext(services, request, pull, BeginSession(request));
         var isLeft = IsLeftToUpstream(context);
         pull.Manifest = request.Content is { Path.Kind: ContentKind.Manifest, Digest: { } manifest } ? manifest : pull.Manifest;
         context.Session?.Pull = pull;
-        context.Session?.IsInPieces |= offersPieces;
+        if (offersPieces)
+        {
+            context.Session?.MarkInPieces();
+        }
+
         if (isLeft && !await HasUpstreamJustFailedAsync(context))
         {
             return TransferOutcome.NotFound;
@@ -46,9 +70,12 @@ internal sealed partial class BlobRelay(
                 (outcome, offset) = await RelayAsync(context);
             }
 
-            return outcome is not (TransferOutcome.NotFound or TransferOutcome.ClosedShort) || request.IsHead ? outcome
-                : request.IsAbandoned ? TransferOutcome.ClientGone
-                : FallBack(context, offset ?? request.Range?.First ?? 0);
+            if (outcome is not (TransferOutcome.NotFound or TransferOutcome.ClosedShort) || request.IsHead)
+            {
+                return outcome;
+            }
+
+            return request.IsAbandoned ? TransferOutcome.ClientGone : FallBack(context, offset ?? request.Range?.First ?? 0);
         }
         finally
         {
@@ -64,15 +91,15 @@ internal sealed partial class BlobRelay(
             : null;
 
     /// <summary>Returns true for containerd's request for the rest, after the agent has closed a response short.</summary>
-    private static bool IsLeftToUpstream(FetchContext context) =>
-        context.Session is { IsOrigin: true, WasClosedShort: true } session && context.Since(session.OriginAt) < TransferTiming.Attempt
-        && session.Pull == context.Pull && context.State.Upstream != UpstreamCondition.Down;
+    private static bool IsLeftToUpstream(RelayContext context) =>
+        context.Session is { Role.Download: { WasClosedShort: true } download } session && session.Pull == context.Pull
+        && context.Since(download.StartedAt) < TransferTiming.Attempt && context.State.Upstream != UpstreamCondition.Down;
 
     /// <summary>
     /// Probes a registry that counts as up, before the agent gives up on a holder: after a 404, containerd does not ask again. Bytes
     /// that the pull has just received from upstream replace the probe, unless this blob's own download has broken off.
     /// </summary>
-    private async ValueTask<bool> HasUpstreamJustFailedAsync(FetchContext context)
+    private async ValueTask<bool> HasUpstreamJustFailedAsync(RelayContext context)
     {
         if (context is not { State: { Upstream: UpstreamCondition.Up } state, Session: { } session, Content.Registry: { } registry }
             || (!session.IsOrigin && state.SinceUpstreamBytes < TransferTiming.Tick))
@@ -88,7 +115,7 @@ internal sealed partial class BlobRelay(
     }
 
     /// <summary>Returns the outcome, and the offset at which the response ended if it has a body.</summary>
-    private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(FetchContext context)
+    private async Task<(TransferOutcome Outcome, long? Offset)> RelayAsync(RelayContext context)
     {
         var request = context.Request;
         void Reuse(IEnumerable<Peer> senders) => refusals.Add(context.Session?.Ingest, request.Content, senders, []);
@@ -113,7 +140,8 @@ internal sealed partial class BlobRelay(
         var finder = new SourceFinder(context);
         while (true)
         {
-            var result = await SendFromAsync(finder, await finder.FindAsync(request.Kind == RequestKind.Blob ? request.Range : null));
+            var opening = await finder.FindAsync(request.Kind == RequestKind.Blob ? request.Range : null);
+            var result = await SendFromAsync(context, finder, opening);
             if (result is not (TransferOutcome.WrongDigest, null))
             {
                 return result;
@@ -123,13 +151,12 @@ internal sealed partial class BlobRelay(
         }
     }
 
-    private async Task<(TransferOutcome Outcome, long? Offset)> SendFromAsync(SourceFinder finder, Opening opening)
+    private async Task<(TransferOutcome Outcome, long? Offset)> SendFromAsync(RelayContext context, SourceFinder finder, Opening opening)
     {
-        var context = finder.Context;
         if (opening.IsPending)
         {
             // containerd asks again for a body that ended early. Until then other nodes must not wait here.
-            context.Session!.Yields++;
+            context.Session!.CountYield();
             context.Session.KeepAlive(TransferTiming.RetryDelay);
             await context.SendHeadersAsync();
             return (TransferOutcome.Yielded, null);
@@ -155,34 +182,35 @@ internal sealed partial class BlobRelay(
             return (TransferOutcome.Complete, null);
         }
 
-        return await buffered.TrySendAsync(finder, digest, body) is { } outcome ? (outcome, null)
-            : await streaming.SendAsync(finder, digest, body);
+        return await buffered.TrySendAsync(context.Request, finder, digest, body) is { } outcome ? (outcome, null)
+            : await streaming.SendAsync(context, finder, digest, body);
     }
 
     /// <summary>Continues a response with a part from a node that holds the blob.</summary>
-    private async Task<TransferOutcome> SendPartAsync(FetchContext whole, SentPart part)
+    private async Task<TransferOutcome> SendPartAsync(RelayContext whole, SentPart part)
     {
         var range = new ByteRange(part.Offset, part.End - 1);
-        var finder = new SourceFinder(new FetchContext(services, whole.Request with { Range = range }, whole.Pull, whole.Session));
+        var context = new RelayContext(services, whole.Request with { Range = range }, whole.Pull, whole.Session);
+        var finder = new SourceFinder(context);
         return (await finder.FindAsync(range)).Body is { } body
-            ? (await streaming.SendAsync(finder, whole.Session!.Digest, body)).Outcome
+            ? (await streaming.SendAsync(context, finder, whole.Session!.Digest, body)).Outcome
             : TransferOutcome.ClosedShort;
     }
 
     /// <summary>Sends containerd upstream: by 404, or by closing a response that has begun. This node becomes an origin.</summary>
-    private TransferOutcome FallBack(FetchContext context, long offset)
+    private TransferOutcome FallBack(RelayContext context, long offset)
     {
-        var (request, hasStarted) = (context.Request, context.Request.Response.HasStarted);
-        if (context.Session?.RecordedIn != context.Pull)
+        var request = context.Request;
+        var hasStarted = request.Response.HasStarted;
+        if (context.Session?.TryRecordFallback(context.Pull) != false)
         {
-            context.Session?.RecordedIn = context.Pull;
             context.Pull.AddFallback(context.Reason);
         }
 
         if (context.Session is { } session && request.Range?.Last is null)
         {
-            session.BecomeOrigin(hasStarted, context.IsPiece ? null : offset);
-            session.StartsAtOnce = !services.Sessions.RequeuesDownloads || services.Sessions.Count == 1;
+            var startsAtOnce = !services.Sessions.RequeuesDownloads || services.Sessions.Count == 1;
+            session.BecomeOrigin(hasStarted, context.IsPiece ? null : offset, startsAtOnce);
             retries.AddMiss(request.Content, session.Digest, context.Pull.IsRetry || context.Reason != UpstreamReason.NotInCluster);
         }
 

@@ -12,9 +12,9 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
 {
     /// <summary>Sends the content and disposes <paramref name="body"/>. After WrongDigest no byte has been sent.</summary>
     /// <returns>Null if the content has to be streamed instead.</returns>
-    public async Task<TransferOutcome?> TrySendAsync(SourceFinder finder, Digest digest, BodyStream body)
+    public async Task<TransferOutcome?> TrySendAsync(MirrorRequest request, SourceFinder finder, Digest digest, BodyStream body)
     {
-        var (request, length) = (finder.Context.Request, body.Answer.TotalLength);
+        var length = body.Answer.TotalLength;
         if (request.Kind != RequestKind.Blob && length > TransferLimits.MaxBuffered)
         {
             LogTooLarge(digest, length, body.Peer);
@@ -26,12 +26,12 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
         var mustStream = length > TransferLimits.MaxBuffered
             || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
         using var buffer = mustStream ? null : services.Memory.TryRent((int)length);
-        return buffer is null ? null : await SendAsync(finder, digest, body, buffer.Memory[..(int)length]);
+        return buffer is null ? null : await SendAsync(request, finder, digest, body, buffer.Memory[..(int)length]);
     }
 
-    private async Task<TransferOutcome> SendAsync(SourceFinder finder, Digest digest, BodyStream body, Memory<byte> bytes)
+    private async Task<TransferOutcome> SendAsync(
+        MirrorRequest request, SourceFinder finder, Digest digest, BodyStream body, Memory<byte> bytes)
     {
-        var request = finder.Context.Request;
         using var watch = new StallWatch(services.Time);
         using var fetch = new BlobFetch(finder, body, bytes.Length, watch);
         if (await fetch.FillAsync(bytes) < bytes.Length)

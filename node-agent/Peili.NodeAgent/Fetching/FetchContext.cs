@@ -1,41 +1,45 @@
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
-using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Fetching;
 
-/// <summary>One request of this node's containerd, or of another client, for content that other nodes have to send.</summary>
-internal sealed class FetchContext(FetchServices services, MirrorRequest request, Pull pull, BlobSession? session)
+/// <summary>One fetch of content from other nodes. <see cref="RelayContext"/> adds a client that is waiting for the response.</summary>
+/// <param name="services">The services.</param>
+/// <param name="content">The blob, manifest or tag.</param>
+/// <param name="pull">The pull that it belongs to.</param>
+/// <param name="aborted">Fires when nobody wants the content any more.</param>
+internal class FetchContext(FetchServices services, ContentRequest content, Pull pull, CancellationToken aborted)
 {
     public FetchServices Services => services;
 
-    /// <summary>The request. A tag is replaced by its digest as soon as a peer has named it.</summary>
-    public MirrorRequest Request { get; set; } = request;
-
-    public ContentRequest Content => Request.Content;
+    public virtual ContentRequest Content => content;
 
     public Pull Pull => pull;
 
-    /// <summary>The session of containerd's ingest; null for other clients.</summary>
-    public BlobSession? Session => session;
+    public TimeAccount Account { get; } = new(services, pull);
 
-    /// <summary>
-    /// True for a later piece of a layer that containerd fetches in parallel. containerd asks only the host that sent the first piece,
-    /// and fails on 404. So a piece is waited for, and if that ends, the response closes short. containerd then continues upstream.
-    /// </summary>
-    public bool IsPiece { get; } = request.Range?.First is > 0 and var first && first < session?.Ingest.Total
-        && session is { IsOrigin: false } and ({ Path.Count: > 0 } or { Yields: > 0 });
+    public CancellationToken Aborted => aborted;
+
+    public bool IsAbandoned => aborted.IsCancellationRequested;
+
+    /// <summary>The content's length, if it is known. A peer that reports another one has a damaged copy.</summary>
+    public long? ExpectedLength { get; init; }
+
+    /// <summary>The session of containerd's ingest; null for other clients.</summary>
+    public virtual BlobSession? Session => null;
+
+    /// <summary>True for a later piece of a layer that containerd fetches in parallel.</summary>
+    public virtual bool IsPiece => false;
 
     /// <summary>The reason why no node continues, once the fetch has given up.</summary>
     public UpstreamReason Reason { get; set; }
 
-    public CancellationToken Aborted => Request.Http.RequestAborted;
-
     public PullState State => services.Pulls.StateOf(pull);
 
     public long Now => services.Time.GetTimestamp();
+
+    protected virtual HttpMethod Method => HttpMethod.Get;
 
     public TimeSpan Since(long timestamp) => services.Time.GetElapsedTime(timestamp);
 
@@ -56,24 +60,15 @@ internal sealed class FetchContext(FetchServices services, MirrorRequest request
         pull.LeftHolders.Count > 0 && State.Upstream == UpstreamCondition.Up ? [.. pull.LeftHolders.Where(services.Health.IsSlow)] : [];
 
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
-    public bool IsNeeded(long offset) =>
-        !IsPiece || session!.Ingest.Length + TransferLimits.IngestStep >= offset || !session.Ingest.IsActive;
+    public virtual bool IsNeeded(long offset) => true;
+
+    /// <summary>Returns true if the fetch has to end without a byte instead of waiting for another node's download.</summary>
+    public virtual bool MustYield() => false;
+
+    /// <summary>Called each heartbeat of a wait for another node's download.</summary>
+    public virtual ValueTask KeepClientWaitingAsync() => ValueTask.CompletedTask;
 
     /// <summary>Returns a request to a peer for a part of the content.</summary>
     public PeerRequest CreateRequest(ByteRange? range, bool isRelay = false) =>
-        new(Request.Method, Content, services.Policy.ResponseTimeout(State, isRelay))
-        {
-            Range = range,
-            Total = session?.Ingest.Total is > 0 and var total ? total : null,
-        };
-
-    /// <summary>Sends the headers before there is a byte. Only a request with a session knows the length.</summary>
-    public async ValueTask SendHeadersAsync()
-    {
-        if (session is not null && !Request.Response.HasStarted)
-        {
-            RegistryResponses.Begin(Request, session.Digest, ContentTypes.Blob, session.Ingest.Total);
-            await Request.Response.Body.FlushAsync(Aborted);
-        }
-    }
+        new(Method, Content, services.Policy.ResponseTimeout(State, isRelay)) { Range = range, Total = ExpectedLength };
 }

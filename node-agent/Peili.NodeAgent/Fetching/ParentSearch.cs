@@ -14,6 +14,12 @@ namespace Peili.NodeAgent.Fetching;
 /// </summary>
 internal sealed class ParentSearch(FetchContext context, BlobSession session, OverlayNode overlay)
 {
+    /// <summary>After this time a waiting child asks a tracker for its parents again.</summary>
+    private static readonly TimeSpan s_planLifetime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Enough for all three trackers of a blob, if the first two are silent.</summary>
+    private static readonly TimeSpan s_trackerTimeout = TimeSpan.FromSeconds(3);
+
     private readonly FetchServices _services = context.Services;
     private readonly ulong _number = (ulong)Random.Shared.NextInt64();
     private readonly Dictionary<string, Peer> _named = new(StringComparer.Ordinal);
@@ -36,44 +42,48 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
     {
         // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
-        var isPlanned = !session.IsSmall && (!isNeeded || context.Since(_plannedAt) < TransferTiming.OutageTimeout);
-        IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. session.Path.TakeLast(1), .. session.Candidates];
-        var opening = isPlanned ? await PollAsync([.. known, .. session.Path.Reverse()], range, wait, isNeeded) : default;
+        var isPlanned = !session.IsSmall && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
+        var role = session.Role;
+        IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. role.Path.TakeLast(1), .. role.Candidates];
+        var opening = isPlanned ? await PollAsync([.. known, .. role.Path.Reverse()], range, wait, isNeeded) : default;
         if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
         {
             return (opening, false);
         }
 
         // Otherwise two gateways that have lost their holder would wait for each other.
-        if (session.IsGateway)
+        if (session.Role.State == BlobState.Gateway)
         {
             Leave();
         }
 
         var start = context.Now;
-        var reason = !_hasAsked && session.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
+        var reason = !_hasAsked && session.Role.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
         var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsSmall ? wait : null);
-        if (grant is { Kind: not GrantKind.Child, IsPending: false })
+        var isChild = grant.Kind == GrantKind.Child || grant.IsPending;
+        context.Account.AddTrackerRequest(start, isChild);
+        if (!isChild)
         {
-            context.Pull.AddDelay(start);
             return (default, true);
         }
 
-        context.Pull.AddWait(start);
         _services.Sessions.MarkShared();
         if (grant.IsPending)
         {
             return (new Opening(null) { IsPending = true }, false);
         }
 
-        (_plannedAt, session.Candidates) = (context.Now, [.. grant.Candidates.Select(candidate => Remember(candidate).Name)]);
-        return (session.IsSmall ? await OpenSmallAsync(range) : await PollAsync(session.Candidates, range, wait, isNeeded), false);
+        List<Peer> parents = [.. grant.Candidates.Select(Remember)];
+        List<string> names = [.. parents.Select(parent => parent.Name)];
+        session.SetCandidates(names);
+        _plannedAt = context.Now;
+        return (session.IsSmall ? await OpenSmallAsync(parents, range) : await PollAsync(names, range, wait, isNeeded), false);
     }
 
     /// <summary>Gives up this node's place. Its children move up, and it gets a new place behind them when it asks again.</summary>
     public void Leave()
     {
-        (session.IsGateway, session.Candidates) = (false, []);
+        session.Leave();
         overlay.ReportLease(AnnouncedKeys.Of(session.Digest), LeasePhase.Released, 0);
     }
 
@@ -95,25 +105,37 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             InZoneOnly = context.State.StaysInZone,
             IsPatient = context.State.Upstream == UpstreamCondition.Down,
         };
-        var grant = await overlay.AskRoleAsync(request, TransferTiming.OutageTimeout, CancellationToken.None);
+        var grant = await overlay.AskRoleAsync(request, s_trackerTimeout, CancellationToken.None);
         if (!grant.IsPending)
         {
             _services.Counters.CountGrant(grant.Kind);
             _hasAsked = true;
         }
 
-        session.Ordinal = grant.Ordinal > 0 ? grant.Ordinal : session.Ordinal;
+        if (grant.Ordinal > 0)
+        {
+            session.SetOrdinal(grant.Ordinal);
+        }
+
         return grant;
     }
 
-    private async ValueTask<Opening> OpenSmallAsync(ByteRange? range)
+    private async ValueTask<Opening> OpenSmallAsync(List<Peer> parents, ByteRange? range)
     {
         var start = context.Now;
-        var usable = session.Candidates.Select(name => _named[name]).Where(peer => IsUsable(peer) && !context.IsBehindSlowLink(peer));
+        var usable = parents.Where(peer => IsUsable(peer) && !context.IsBehindSlowLink(peer));
         var holders = _services.Opener.Rank(usable, context.Content);
-        session.IsGateway = holders is [var nearest, ..] && context.IsInOtherZone(nearest);
+        if (holders.Count > 0 && context.IsInOtherZone(holders[0]))
+        {
+            session.ClaimGateway();
+        }
+        else
+        {
+            session.ReleaseGateway();
+        }
+
         var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
-        context.Pull.AddDelay(start);
+        context.Account.AddHolderRequest(start);
         context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;
         foreach (var holder in opening.Body is null ? holders : [])
         {
@@ -126,10 +148,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     /// <summary>Asks parents in turn, because each takes few children. One that is full names its children instead.</summary>
     private async ValueTask<Opening> PollAsync(IEnumerable<string> names, ByteRange? range, TimeSpan wait, bool isNeeded)
     {
-        var (avoided, awaited) = (FindAvoided(), _awaited);
+        var avoided = FindAvoided();
+        var awaited = _awaited;
         var search = new SourceSearch(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
         _awaited = null;
-        while (search.Next() is { } name && !context.Request.IsAbandoned)
+        while (search.Next() is { } name && !context.IsAbandoned)
         {
             if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name) || context.IsBehindSlowLink(peer))
             {
@@ -138,15 +161,17 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
             // A parent that waits is as silent as one that hangs, so its first poll is short.
             var hold = name == awaited || wait < TransferTiming.RetryDelay ? wait : TransferTiming.RetryDelay;
-            var question = new RelayQuestion(_services.Options.NodeName, session.Ordinal, hold);
+            var question = new RelayQuestion(_services.Options.NodeName, session.Role.Ordinal, hold);
             var start = context.Now;
-            var answer = await _services.Opener.AskAsync(
-                context.CreateRequest(range, isRelay: true) with { Relay = question }, peer, context.Aborted);
+            var request = context.CreateRequest(range, isRelay: true) with { Relay = question };
+            var answer = name == awaited
+                ? await _services.Opener.AskAsync(request, peer, context.Aborted)
+                : await new HolderHedge(_services, request, holder => IsUsable(holder) && !avoided.Contains(holder.Name))
+                    .AskAsync(peer, context.Aborted);
             var isPending = answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 } && context.Since(start) >= 0.9 * hold;
             if (isNeeded)
             {
-                Action<long> account = isPending || answer.Path.Count > 0 ? context.Pull.AddWait : since => context.Pull.AddDelay(since);
-                account(start);
+                context.Account.AddParentRequest(start, isDownloading: isPending || answer.Path.Count > 0);
             }
 
             if (answer.Outcome == PeerOutcome.Found || isPending)

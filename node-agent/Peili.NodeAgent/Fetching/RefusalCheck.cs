@@ -19,6 +19,9 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
     /// <summary>The number of ingests that the agent follows.</summary>
     private const int MostChecks = 4096;
 
+    /// <summary>A complete ingest that is still open after this time is hashed, in case containerd has refused it.</summary>
+    private static readonly TimeSpan s_commitTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<GrowingBlob, (string Repository, ConcurrentDictionary<Peer, byte> All)> _senders = new();
 
     /// <summary>Ingests that containerd has neither committed nor refused yet.</summary>
@@ -106,7 +109,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
         }
 
         var wasOver = false;
-        for (var waited = TimeSpan.Zero; waited < TransferTiming.Attempt && !(wasOver && IsOver(ingest));
+        for (var waited = TimeSpan.Zero; waited < s_commitTimeout && !(wasOver && IsOver(ingest));
             waited += TransferTiming.CommitPoll)
         {
             wasOver = IsOver(ingest);

@@ -48,7 +48,7 @@ internal sealed class Salvage(FetchServices services, ILocalContainerd container
     /// <param name="relayAsync">Sends one of the other parts, from a node that holds the blob.</param>
     /// <returns>Null if nothing can be saved; nothing was written then.</returns>
     public async Task<TransferOutcome?> SendAsync(
-        FetchContext context, Action<IReadOnlyCollection<Peer>> reuse, Func<FetchContext, SentPart, Task<TransferOutcome>> relayAsync)
+        RelayContext context, Action<IReadOnlyCollection<Peer>> reuse, Func<RelayContext, SentPart, Task<TransferOutcome>> relayAsync)
     {
         if (!_refused.TryRemove(context.Session!.Digest, out var refused))
         {
@@ -81,15 +81,15 @@ internal sealed class Salvage(FetchServices services, ILocalContainerd container
         }
     }
 
-    private async Task<IReadOnlyCollection<Peer>> WaitForSendersAsync(FetchContext context, Task<IReadOnlyCollection<Peer>> cleared)
+    private async Task<IReadOnlyCollection<Peer>> WaitForSendersAsync(RelayContext context, Task<IReadOnlyCollection<Peer>> cleared)
     {
         var start = context.Now;
         await Task.WhenAny(cleared, Task.Delay(services.Policy.SilenceTimeout(context.State, isRelay: false), time, context.Aborted));
-        context.Pull.AddDelay(start);
+        context.Account.AddHolderRequest(start);
         return cleared.IsCompleted ? await cleared : [];
     }
 
-    private async Task<TransferOutcome> CopyAsync(FetchContext context, GrowingBlobReader reader, SentPart part)
+    private async Task<TransferOutcome> CopyAsync(RelayContext context, GrowingBlobReader reader, SentPart part)
     {
         using var watch = new StallWatch(time);
         var sink = new ClientSink(context.Request, watch);
@@ -104,7 +104,7 @@ internal sealed class Salvage(FetchServices services, ILocalContainerd container
             offset += read;
         }
 
-        context.Pull.AddDelay(context.Now, services.Policy.EstimateUpstreamTime(context.State, part.End - part.Offset, isRelay: false));
+        context.Account.AddReusedBytes(part.End - part.Offset, context.State);
         return TransferOutcome.Complete;
     }
 

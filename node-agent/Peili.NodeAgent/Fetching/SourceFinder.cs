@@ -14,9 +14,6 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Attempts at the same byte, if failed holders are asked again.</summary>
     private const int MaxAttempts = 4;
 
-    /// <summary>containerd fails a pull after the fourth response in a row without a byte, and giving up may take one.</summary>
-    private const int MaxYields = 2;
-
     private readonly FetchServices _services = context.Services;
     private readonly ParentSearch? _parents = ParentSearch.Create(context);
     private long _offset = -1;
@@ -71,7 +68,7 @@ internal sealed class SourceFinder(FetchContext context)
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
         List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && context.MayReplace(slow.Peer, peer))];
         var opening = await OpenAsync(others, new ByteRange(offset, end - 1));
-        context.Pull.AddDelay(start);
+        context.Account.AddHolderRequest(start);
         return Accept(opening).Body;
     }
 
@@ -85,11 +82,24 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Asks a tracker whether this node may leave a slow origin for upstream.</summary>
     public async ValueTask<bool> MayEscapeAsync(long offset) => _parents is not null && await _parents.MayEscapeAsync(offset);
 
+    /// <summary>Searches in rounds, until there is a source or the policy gives up.</summary>
+    /// <remarks>
+    /// <code>
+    /// 1. Give up if the pull's budget is spent, or if no node has shown for too long that the blob is on its way.
+    /// 2. Ask the parents. If one is waiting for upstream, wait with it: the next round begins.
+    /// 3. Ask the holders, if no parent sends.
+    /// 4. End without a source if this node is the origin. Otherwise pause, and begin the next round.
+    /// </code>
+    /// </remarks>
+    /// <param name="range">The part that is wanted; null for all.</param>
+    /// <param name="lastResort">A holder that has just failed, and is asked again if no other one sends.</param>
+    /// <param name="mayYield">True if the result may be pending.</param>
     private async ValueTask<Opening> SearchAsync(ByteRange? range, Peer? lastResort, bool mayYield)
     {
         var offset = range?.First ?? 0;
-        (_attempts, _offset) = (offset > _offset ? 0 : _attempts, offset);
-        for (var aliveAt = context.Now; !context.Request.IsAbandoned;)
+        _attempts = offset > _offset ? 0 : _attempts;
+        _offset = offset;
+        for (var aliveAt = context.Now; !context.IsAbandoned;)
         {
             var isNeeded = context.IsNeeded(offset);
             aliveAt = isNeeded ? aliveAt : context.Now;
@@ -98,9 +108,9 @@ internal sealed class SourceFinder(FetchContext context)
                 return GiveUp(reason);
             }
 
-            context.Session?.KeepAlive(context.State.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : null);
-            var mustYield = mayYield && MustYield();
-            var wait = mustYield ? TimeSpan.Zero : isNeeded ? _services.Policy.NextWait(context.State) : TransferTiming.Heartbeat;
+            context.Session?.KeepAlive(context.State.Upstream == UpstreamCondition.Down ? TransferTiming.OutageSearch : null);
+            var mustYield = mayYield && context.MustYield();
+            var wait = mustYield ? TimeSpan.Zero : NextWait(isNeeded);
             var (relayed, isOrigin) = _parents is null ? (default, true) : await _parents.AskAsync(range, wait, isNeeded);
             if (relayed.Body is not null || (relayed.IsPending && mustYield))
             {
@@ -115,7 +125,7 @@ internal sealed class SourceFinder(FetchContext context)
                 }
 
                 aliveAt = context.Now;
-                await (context.Since(context.Request.Asked) > TransferTiming.MaxHeaderDelay ? context.SendHeadersAsync() : default);
+                await context.KeepClientWaitingAsync();
                 continue;
             }
 
@@ -128,7 +138,7 @@ internal sealed class SourceFinder(FetchContext context)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            context.Pull.AddDelay(isNeeded ? start : context.Now);
+            context.Account.AddHolderRequest(isNeeded ? start : context.Now);
             if (isOver)
             {
                 return Accept(held);
@@ -138,15 +148,7 @@ internal sealed class SourceFinder(FetchContext context)
         return default;
     }
 
-    /// <summary>
-    /// Returns true if this request has to free its download slot instead of waiting. Otherwise nodes could fill all their slots with
-    /// requests that wait for each other's queued downloads. containerd repeats the request behind this node's own downloads. Each
-    /// request then waits only for downloads that were queued earlier, so there is no cycle. The second yield covers races.
-    /// </summary>
-    private bool MustYield() =>
-        context is { Session.Yields: < MaxYields, Request.Response.HasStarted: false }
-        && (context.Session.Yields == 0 || context.Since(context.Request.Asked) > TransferTiming.MaxDelay)
-        && RegistryAccess.IsContainerd(context.Request.Http.Request) && _services.Sessions.HasQueuedDownload;
+    private TimeSpan NextWait(bool isNeeded) => isNeeded ? _services.Policy.NextWait(context.State) : TransferTiming.Heartbeat;
 
     /// <summary>Asks the holders. The result is final unless one failed that has to be asked again.</summary>
     private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)
@@ -160,7 +162,8 @@ internal sealed class SourceFinder(FetchContext context)
         }
         else if (found.Any(ShouldLeaveZoneOf))
         {
-            (found, context.Reason) = ([.. found.Where(peer => !context.IsInOtherZone(peer))], UpstreamReason.PeersTooSlow);
+            found = [.. found.Where(peer => !context.IsInOtherZone(peer))];
+            context.Reason = UpstreamReason.PeersTooSlow;
         }
 
         var tooSlow = context.FindTooSlow();
@@ -190,26 +193,25 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Records the result of a search. A download that other nodes want saves upstream a request, as a source does.</summary>
     private Opening Accept(Opening opening)
     {
-        var (state, savesRequest) = (context.State, !context.IsPiece && (opening.Body is not null || _services.Sessions.IsShared));
-        var credit = savesRequest ? FetchPolicy.EstimateRequestTime(state) : default;
-        context.Pull.AddDelay(context.Now, credit * state.Pulls);
+        var savesRequest = !context.IsPiece && (opening.Body is not null || _services.Sessions.IsShared);
+        context.Account.AddSearchResult(context.State, savesRequest, opening.Body);
         if (opening.Body is not { } body)
         {
             return opening;
         }
 
-        context.Pull.FirstHolder = context.Pull.FirstHolder is [] && !body.IsGrowing ? [body.Peer] : context.Pull.FirstHolder;
-        var isInOtherZone = context.IsInOtherZone(body.Peer);
-        context.Session?.Follow(body.IsGrowing ? body.Answer.Path : [body.Peer.Name], isGateway: isInOtherZone && !body.IsGrowing);
-        if (isInOtherZone)
+        if (body.IsGrowing)
         {
-            _services.Pulls.OtherZones.Add(body.IsGrowing ? context.Now : body.Answer.AskedAt, credit);
-        }
-        else
-        {
-            _services.Pulls.OtherZones.Adopt(body.Answer.ZoneDelay);
+            context.Session?.Follow(body.Answer.Path);
+            return opening;
         }
 
+        if (context.Pull.FirstHolder.Count == 0)
+        {
+            context.Pull.FirstHolder = [body.Peer];
+        }
+
+        context.Session?.Follow([body.Peer.Name], isGateway: context.IsInOtherZone(body.Peer));
         return opening;
     }
 

@@ -21,6 +21,9 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     /// <summary>More transfers than containerd runs for two pulls are many streams already.</summary>
     private const int MaxTransfers = 6;
 
+    /// <summary>The pause before the next trial, when the holders or this node are unlikely to gain from one.</summary>
+    private static readonly TimeSpan s_longTrialDelay = TimeSpan.FromSeconds(10);
+
     private readonly Digest _digest = context.Content.Digest!.Value;
     private BodyStream? _single = first;
     private ParallelDownload? _parallel;
@@ -29,7 +32,7 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
 
     /// <summary>A holder that has just failed is not given more streams at once.</summary>
     private TimeSpan _trialDelay =
-        context.Services.Health.HasFailed(first.Peer, context.Content.Digest!.Value) ? TransferTiming.Attempt : TransferTiming.Tick;
+        context.Services.Health.HasFailed(first.Peer, context.Content.Digest!.Value) ? s_longTrialDelay : TransferTiming.Tick;
 
     public override bool IsSplit => _parallel is not null;
 
@@ -94,7 +97,7 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
         else if (services.Statistics.ActiveCount > MaxTransfers)
         {
             // The others may end soon, but their memory is not free at once.
-            (_sample, _trialDelay) = ((context.Now, _offset), TransferTiming.Attempt);
+            (_sample, _trialDelay) = ((context.Now, _offset), s_longTrialDelay);
         }
         else if (services.Health.IsDoubtful(_digest) || services.Memory.TryRentWindow(_digest) is not { } window)
         {
@@ -111,7 +114,7 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     /// <summary>A trial that gains nothing costs processor time. With several holders it may have met a bad moment.</summary>
     private void EndTrial(ParallelDownload trial)
     {
-        var ticks = trial.KnowsSeveralHolders ? Math.Min(2 * _trialDelay.Ticks, TransferTiming.Attempt.Ticks) : 40 * _trialDelay.Ticks;
+        var ticks = trial.KnowsSeveralHolders ? Math.Min(2 * _trialDelay.Ticks, s_longTrialDelay.Ticks) : 40 * _trialDelay.Ticks;
         (_trialDelay, _sample, _parallel) = (TimeSpan.FromTicks(ticks), (context.Now, _offset), null);
         trial.Dispose();
     }

@@ -13,10 +13,9 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
 {
     /// <summary>Sends the requested bytes and disposes <paramref name="body"/>.</summary>
     /// <returns>The outcome, and the offset at which the response ended.</returns>
-    public async Task<(TransferOutcome Outcome, long? Offset)> SendAsync(SourceFinder finder, Digest digest, BodyStream body)
+    public async Task<(TransferOutcome Outcome, long? Offset)> SendAsync(
+        RelayContext context, SourceFinder finder, Digest digest, BodyStream body)
     {
-        var context = finder.Context;
-
         // A manifest is always fetched whole.
         context.Request = context.Request.Kind == RequestKind.Blob ? context.Request : context.Request with { Range = null };
         var (range, total) = (context.Request.Range, body.Answer.TotalLength);

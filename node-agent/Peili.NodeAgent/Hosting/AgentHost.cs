@@ -123,6 +123,7 @@ internal static class AgentHost
         services.AddSingleton<ListEndpoint>();
         services.AddSingleton<ProbeLog>();
         services.AddSingleton<RegistryEndpoint>();
+        services.AddSingleton<PeerEndpoint>();
 
         services.AddSingleton<CredentialHashes>();
         services.AddSingleton<GrantFiles>();

@@ -15,7 +15,7 @@ namespace Peili.NodeAgent.Hosting;
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
     RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
-    GrantExchange grants, CredentialChallenge challenge,
+    GrantExchange grants, CredentialChallenge challenge, PeerEndpoint peers,
     MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
     public async Task HandleAsync(HttpContext http)
@@ -35,7 +35,8 @@ internal sealed partial class RequestDispatcher(
                 Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
                 Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
                 Listener.Registry when http.Request.Path.StartsWithSegments(Referrals.Path, StringComparison.Ordinal, out var path) => referrals.HandleAsync(http, path.Value ?? string.Empty),
-                var listener => registry.HandleAsync(http, listener),
+                Listener.Peer => peers.HandleAsync(http),
+                _ => registry.HandleAsync(http),
             });
         }
         catch (Exception exception) when (!http.RequestAborted.IsCancellationRequested)

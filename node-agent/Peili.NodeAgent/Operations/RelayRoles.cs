@@ -14,7 +14,7 @@ internal sealed class RelayRoles(BlobSessions sessions, Admission admission)
         session.Pull?.Registry ?? "",
         session.Pull?.Repository ?? "",
         session.IsOrigin,
-        session.Path,
+        session.Role.Path,
         admission.ChildrenOf(AnnouncedKeys.Of(session.Digest)),
         session.Ingest.State == GrowingBlobState.Committed ? session.Ingest.Total : session.Ingest.Length,
         session.Ingest.Total);
@@ -22,5 +22,5 @@ internal sealed class RelayRoles(BlobSessions sessions, Admission admission)
     /// <summary>What this node fetches together with others, and what it did in the last seconds: that is complete.</summary>
     public IEnumerable<RelayRole> Shared() => sessions.Active.Concat(sessions.JustCommitted).Where(IsShared).Select(Of);
 
-    private bool IsShared(BlobSession session) => session.Path.Count > 0 || (session.IsOrigin && sessions.IsShared);
+    private bool IsShared(BlobSession session) => session.Role.Path.Count > 0 || (session.IsOrigin && sessions.IsShared);
 }

@@ -17,6 +17,9 @@ internal sealed class PeerClient : IDisposable
 
     private static readonly MediaTypeHeaderValue Protobuf = new("application/x-protobuf");
 
+    /// <summary>A connection may outlive the request that began it, and serve the next one.</summary>
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>Shorter than the other side lets a connection live, so that it ends between two requests.</summary>
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(50);
 
@@ -92,7 +95,7 @@ internal sealed class PeerClient : IDisposable
         }
         catch (OperationCanceledException)
         {
-            return PeerAnswer.Of(peer, PeerOutcome.Failed, $"no connection within {TransferTiming.Attempt.TotalSeconds:0} s");
+            return PeerAnswer.Of(peer, PeerOutcome.Failed, $"no connection within {s_connectTimeout.TotalSeconds:0} s");
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
@@ -168,7 +171,7 @@ internal sealed class PeerClient : IDisposable
         var handler = new SocketsHttpHandler
         {
             // Each caller has a deadline of its own, which follows the round trip.
-            ConnectTimeout = TransferTiming.Attempt,
+            ConnectTimeout = s_connectTimeout,
             PooledConnectionIdleTimeout = IdleConnectionTimeout,
             PooledConnectionLifetime = ConnectionLifetime,
             AllowAutoRedirect = false,

@@ -6,11 +6,25 @@ using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
 
-/// <summary>This node's part in the download of one blob. All requests for one ingest share it: pieces, resumptions and retries.</summary>
+/// <summary>
+/// The owner of this node's role in the download of one blob. All requests for one ingest share it: pieces, resumptions and retries.
+/// Requests and <see cref="IngestFollower"/> call it from different threads, and only these methods change the state:
+/// <code>
+/// any state         Follow(path)              Child     a source in this zone, or one that is still receiving, has responded
+/// any state         Follow(path, isGateway)   Gateway   a holder in another zone has responded
+/// Searching, Child  ClaimGateway()            Gateway   it is about to ask a holder in another zone for a small blob
+/// Gateway           ReleaseGateway(), Leave() Child     or Searching, if it has had no source yet
+/// any state         BecomeOrigin()            Origin    containerd continues upstream
+/// </code>
+/// </summary>
 internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
 {
-    private long _liveUntil;
+    /// <summary>Guards the changes of <see cref="_role"/>, <see cref="_countedUntil"/> and <see cref="_recordedIn"/>.</summary>
+    private readonly Lock _lock = new();
+    private volatile BlobRole _role = new();
     private long _countedUntil;
+    private Pull? _recordedIn;
+    private long _liveUntil;
 
     public GrowingBlob Ingest => ingest;
 
@@ -25,41 +39,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
     public Pull? Pull { get; set; }
 
-    /// <summary>The pull whose record counts it as left to upstream. containerd asks again for each piece and after a break.</summary>
-    public Pull? RecordedIn { get; set; }
+    public BlobRole Role => _role;
 
-    /// <summary>Its place among the nodes that asked a tracker; 0 before the tracker's response.</summary>
-    public uint Ordinal { get; set; }
-
-    /// <summary>True if this node's containerd downloads it from upstream.</summary>
-    public bool IsOrigin { get; private set; }
-
-    /// <summary>The nodes that the bytes come through, from the origin or a holder down to the parent. Empty for an origin.</summary>
-    public IReadOnlyList<string> Path { get; private set; } = [];
-
-    /// <summary>The parents that a tracker named last, best first.</summary>
-    public IReadOnlyList<string> Candidates { get; set; } = [];
-
-    /// <summary>True while it fetches from a holder in another zone. It holds a lease then, so that every tracker names it.</summary>
-    public bool IsGateway { get; set; }
-
-    /// <summary>True if containerd downloads it from upstream in pieces, each of which queues for a download slot.</summary>
-    public bool IsInPieces { get; set; }
-
-    /// <summary>The number of responses that ended without a byte to free a download slot of containerd.</summary>
-    public int Yields { get; set; }
-
-    /// <summary>The timestamp at which it became an origin.</summary>
-    public long OriginAt { get; private set; }
-
-    /// <summary>True if it became an origin while no other blob could be ahead of it in containerd's queue.</summary>
-    public bool StartsAtOnce { get; set; }
-
-    /// <summary>True if it became an origin in the middle of a response. containerd asks the agent for the rest first.</summary>
-    public bool WasClosedShort { get; private set; }
-
-    /// <summary>The progress of an origin's download.</summary>
-    public DownloadProgress Progress { get; private set; } = new(0, 0);
+    public bool IsOrigin => _role.State == BlobState.Origin;
 
     /// <summary>True while other nodes may wait here for more bytes. In an outage that includes its wait for a silent holder.</summary>
     public bool IsLive => time.GetTimestamp() < Volatile.Read(ref _liveUntil);
@@ -73,28 +55,93 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>Adds what an origin has received since the last call to the record of its pull.</summary>
     public void CountUpstreamBytes()
     {
-        if (IsOrigin && Received is var length && length > _countedUntil)
+        lock (_lock)
         {
-            Pull?.AddBytes(TransferSource.None, length - Interlocked.Exchange(ref _countedUntil, length));
+            var received = Received;
+            if (IsOrigin && received > _countedUntil)
+            {
+                Pull?.AddBytes(TransferSource.None, received - _countedUntil);
+                _countedUntil = received;
+            }
         }
     }
+
+    /// <summary>Returns true once for each pull. containerd asks again for each piece and after a break.</summary>
+    public bool TryRecordFallback(Pull pull)
+    {
+        lock (_lock)
+        {
+            var isFirst = _recordedIn != pull;
+            _recordedIn = pull;
+            return isFirst;
+        }
+    }
+
+    /// <summary>Records that containerd has offered to fetch the blob in pieces.</summary>
+    public void MarkInPieces() => Change(role => role with { IsInPieces = true });
+
+    /// <summary>Records that a response has ended without a byte.</summary>
+    public void CountYield() => Change(role => role with { Yields = role.Yields + 1 });
+
+    /// <summary>Records the place that a tracker has assigned.</summary>
+    public void SetOrdinal(uint ordinal) => Change(role => role with { Ordinal = ordinal });
+
+    /// <summary>Records the parents that a tracker has named.</summary>
+    public void SetCandidates(IReadOnlyList<string> candidates) => Change(role => role with { Candidates = candidates });
 
     /// <summary>Records the nodes that the bytes now come through. A gateway forgets other parents: they may come to wait for it.</summary>
     public void Follow(IReadOnlyList<string> path, bool isGateway = false)
     {
-        CountUpstreamBytes();
-        (IsOrigin, Path, IsGateway, Candidates) = (false, path, isGateway, isGateway ? [] : Candidates);
+        lock (_lock)
+        {
+            CountUpstreamBytes();
+            _role = isGateway
+                ? _role with { State = BlobState.Gateway, Path = path, Download = null, Candidates = [] }
+                : _role with { State = BlobState.Child, Path = path, Download = null };
+        }
     }
+
+    /// <summary>Becomes the gateway before the holder has responded. An origin stays one until then.</summary>
+    public void ClaimGateway() => Change(role => role.State == BlobState.Origin ? role : role with { State = BlobState.Gateway });
+
+    public void ReleaseGateway() => Change(WithoutGateway);
+
+    /// <summary>Gives up its place: it is no gateway, and has to ask a tracker for new parents.</summary>
+    public void Leave() => Change(role => WithoutGateway(role) with { Candidates = [] });
 
     /// <summary>Records that containerd continues upstream. Other nodes may stream from this one.</summary>
     /// <param name="wasClosedShort">True if a response had begun.</param>
     /// <param name="offset">The first byte from upstream, if it is known. containerd may not have written all bytes before it.</param>
-    public void BecomeOrigin(bool wasClosedShort, long? offset = null)
+    /// <param name="startsAtOnce">True if no other blob can be ahead of it in containerd's queue.</param>
+    public void BecomeOrigin(bool wasClosedShort, long? offset = null, bool startsAtOnce = false)
     {
-        _countedUntil = Math.Min(IsOrigin ? _countedUntil : long.MaxValue, offset ?? ingest.Length);
-        OriginAt = time.GetTimestamp();
-        Progress = new DownloadProgress(ingest.Length, OriginAt);
-        (Path, WasClosedShort, IsOrigin) = ([], wasClosedShort, true);
+        lock (_lock)
+        {
+            var firstByte = offset ?? ingest.Length;
+            _countedUntil = IsOrigin ? Math.Min(_countedUntil, firstByte) : firstByte;
+            var now = time.GetTimestamp();
+            var download = new OriginDownload(now, wasClosedShort, startsAtOnce, new DownloadProgress(ingest.Length, now));
+            _role = _role with { State = BlobState.Origin, Path = [], Download = download };
+        }
+
         KeepAlive();
+    }
+
+    private static BlobRole WithoutGateway(BlobRole role)
+    {
+        if (role.State != BlobState.Gateway)
+        {
+            return role;
+        }
+
+        return role with { State = role.Path.Count > 0 ? BlobState.Child : BlobState.Searching };
+    }
+
+    private void Change(Func<BlobRole, BlobRole> transition)
+    {
+        lock (_lock)
+        {
+            _role = transition(_role);
+        }
     }
 }

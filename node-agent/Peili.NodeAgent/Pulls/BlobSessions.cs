@@ -40,7 +40,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
 
     /// <summary>True if a download from upstream may be waiting for a slot.</summary>
     public bool HasQueuedDownload =>
-        RequeuesDownloads && Active.Any(session => session is { IsOrigin: true, Progress.HasGrown: false, Ingest.IsActive: true });
+        RequeuesDownloads && Active.Any(session => session is { Role.Download.Progress.HasGrown: false, Ingest.IsActive: true });
 
     /// <summary>Records that other nodes want a blob that this node is receiving.</summary>
     public void MarkShared() => Volatile.Write(ref _sharedAt, time.GetTimestamp());

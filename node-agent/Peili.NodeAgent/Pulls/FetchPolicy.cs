@@ -25,7 +25,14 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <summary>A connection, its handshake and a request take three round trips. The fourth covers a lost packet.</summary>
     private const int RoundTripsPerRequest = 4;
 
-    private static readonly RelayOptions s_defaults = new();
+    /// <summary>The time over which the origin's own child measures its rate. containerd writes in steps, so less would be noise.</summary>
+    private static readonly TimeSpan s_originSample = TimeSpan.FromSeconds(3);
+
+    /// <summary>In an outage, the time that a holder in another zone may lose before it is replaced.</summary>
+    private static readonly TimeSpan s_sharedLinkPatience = TimeSpan.FromSeconds(10);
+
+    /// <summary>A download that would end within this time is not worth a second origin.</summary>
+    private static readonly TimeSpan s_minEscapeGain = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the timeout of a request's headers.</summary>
     /// <param name="timeout">The time that the peer itself may take.</param>
@@ -41,7 +48,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// below it gain without downloads of their own.
     /// </summary>
     /// <param name="depth">The number of nodes that the bytes come through.</param>
-    public static TimeSpan OriginSampleTime(int depth) => TransferTiming.OutageTimeout * (depth > 1 ? 3 : 1);
+    public static TimeSpan OriginSampleTime(int depth) => s_originSample * (depth > 1 ? 3 : 1);
 
     /// <summary>Returns the time that upstream would have taken for one of this node's concurrent requests.</summary>
     public static TimeSpan EstimateRequestTime(in PullState pull) =>
@@ -51,7 +58,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     public TimeSpan EstimateUpstreamTime(in PullState pull, long bytes, bool isRelay)
     {
         var rate = Math.Min(pull.UpstreamRate > 0 ? pull.UpstreamRate : DefaultUpstreamRate, MaxExpectedRate) / (isRelay ? 2 : 1);
-        return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinRate));
+        return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinExpectedRate));
     }
 
     /// <summary>Returns the time that a peer may take to respond. Two hung peers fit into the pull's budget.</summary>
@@ -74,7 +81,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <summary>Returns true if a source that has lost some time against upstream should be replaced by another node.</summary>
     /// <remarks>In an outage, all holders in other zones may share one full link. Each switch wastes the bytes in flight on it.</remarks>
     public bool ShouldSwitch(in PullState pull, bool isRelay, TimeSpan lost, bool isInOtherZone) =>
-        lost > (isInOtherZone && pull.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : TransferTiming.Tick)
+        lost > (isInOtherZone && pull.Upstream == UpstreamCondition.Down ? s_sharedLinkPatience : TransferTiming.Tick)
         && Remaining(pull, SwitchShare, isRelay) < TimeSpan.Zero;
 
     /// <summary>Returns true if a slow source that no other node can replace should be left for upstream.</summary>
@@ -85,17 +92,29 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="pull">The pull.</param>
     /// <param name="isRelay">True if nodes that are still downloading the blob are asked too.</param>
     /// <param name="silence">The time since the search began, or since a node last showed that the blob is on its way.</param>
-    public UpstreamReason? EndSearch(in PullState pull, bool isRelay, TimeSpan silence) =>
-        pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.9, isRelay) < TimeSpan.Zero ? UpstreamReason.PeersTooSlow
-        : silence > (pull.Upstream == UpstreamCondition.Down ? TransferTiming.Attempt : MaxDelay(isRelay)) ? UpstreamReason.PeerFailed
-        : null;
+    public UpstreamReason? EndSearch(in PullState pull, bool isRelay, TimeSpan silence)
+    {
+        if (pull.Upstream == UpstreamCondition.Up && Remaining(pull, 0.9, isRelay) < TimeSpan.Zero)
+        {
+            return UpstreamReason.PeersTooSlow;
+        }
+
+        var maxSilence = pull.Upstream == UpstreamCondition.Down ? TransferTiming.OutageSearch : MaxDelay(isRelay);
+        return silence > maxSilence ? UpstreamReason.PeerFailed : null;
+    }
 
     /// <summary>Returns how long to wait next for another node's download; zero if the pull may not wait any more.</summary>
-    /// <remarks>A <c>--relay-wait</c> below its default limits all waiting of a pull, also for a live origin.</remarks>
-    public TimeSpan NextWait(in PullState pull) =>
-        pull.SinceProgress > TransferTiming.MaxSilence ? TimeSpan.Zero
-        : options.Wait < s_defaults.Wait ? Max(Min(options.Wait - pull.Waited, TransferTiming.Heartbeat), TimeSpan.Zero)
-        : TransferTiming.Heartbeat;
+    public TimeSpan NextWait(in PullState pull)
+    {
+        if (pull.SinceProgress > TransferTiming.MaxSilence)
+        {
+            return TimeSpan.Zero;
+        }
+
+        return options.MaxTotalWait is { } limit
+            ? Max(Min(limit - pull.Waited, TransferTiming.Heartbeat), TimeSpan.Zero)
+            : TransferTiming.Heartbeat;
+    }
 
     /// <summary>Returns true if an origin is so slow that a second download from upstream is worth trying.</summary>
     /// <param name="pull">The pull.</param>
@@ -105,19 +124,16 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="remaining">The bytes that are still to come.</param>
     public bool IsOriginTooSlow(in PullState pull, double rate, int downloads, double pullRate, long remaining)
     {
-        // The default minimum does not count here: a thin uplink is below it, and every node would get as little.
-        var minRate = Math.Max(pull.UpstreamRate / 4, options.MinRate == s_defaults.MinRate ? 0 : options.MinRate);
+        var minRate = Math.Max(pull.UpstreamRate / 4, options.MinOriginRate);
         return pull.Upstream == UpstreamCondition.Up && Math.Max(rate * downloads, pullRate) < minRate
-            && remaining > Math.Max(TransferLimits.MaxBuffered, rate * TransferTiming.Attempt.TotalSeconds);
+            && remaining > Math.Max(TransferLimits.MaxBuffered, rate * s_minEscapeGain.TotalSeconds);
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 
     private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
 
-    /// <summary>A <c>--relay-wait</c> above its default gives relays more time.</summary>
-    private TimeSpan MaxDelay(bool isRelay) =>
-        isRelay ? Max(Min(options.Wait, TransferTiming.MaxHeaderDelay), TransferTiming.MaxDelay) : TransferTiming.MaxDelay;
+    private TimeSpan MaxDelay(bool isRelay) => isRelay ? options.MaxRelayDelay : TransferTiming.MaxDelay;
 
     /// <summary>Returns what is left of a share of the pull's budget.</summary>
     private TimeSpan Remaining(in PullState pull, double share, bool isRelay) =>

@@ -26,6 +26,8 @@ internal sealed partial class IngestFollower(
     /// <summary>containerd's default of <c>max_concurrent_downloads</c>.</summary>
     private const int DownloadSlots = 3;
 
+    private static readonly TimeSpan s_idlePeriod = TimeSpan.FromSeconds(10);
+
     /// <summary>Null only wakes the loop. The next heartbeat makes up for a lost change.</summary>
     private readonly Channel<GrowingBlob?> _changes =
         Channel.CreateBounded<GrowingBlob?>(new BoundedChannelOptions(4096) { FullMode = BoundedChannelFullMode.DropOldest });
@@ -64,7 +66,7 @@ internal sealed partial class IngestFollower(
 
             // An idle agent wakes rarely.
             var isBusy = !containerd.TryWatchIngests(OnChange) || sessions.Count > 0 || sessions.JustCommitted.Any();
-            var period = isBusy ? TransferTiming.Heartbeat : TransferTiming.Attempt;
+            var period = isBusy ? TransferTiming.Heartbeat : s_idlePeriod;
             if (period != timer.Period)
             {
                 (timer.Period, _heartbeatAt) = (period, time.GetTimestamp());
@@ -98,7 +100,7 @@ internal sealed partial class IngestFollower(
         }
 
         RenewLeases([.. Origins]);
-        foreach (var gateway in sessions.Active.Where(session => session is { IsGateway: true, IsLive: true, IsOrigin: false }))
+        foreach (var gateway in sessions.Active.Where(session => session is { Role.State: BlobState.Gateway, IsLive: true }))
         {
             Report(gateway, LeasePhase.Granted);
         }
@@ -114,9 +116,11 @@ internal sealed partial class IngestFollower(
         var ingest = session.Ingest;
         var state = ingest.State;
         session.Pull?.KeepAlive();
-        if (session.IsOrigin)
+        var download = session.Role.Download;
+        if (download is not null)
         {
-            var growth = _stalls.AddLength(session.Progress, session.Received, Origins.Select(other => other.Progress));
+            var all = sessions.Active.Select(other => other.Role.Download?.Progress).OfType<DownloadProgress>();
+            var growth = _stalls.AddLength(download.Progress, session.Received, all);
             pulls.Rates.AddDirect(session.Pull?.Registry, growth);
             session.CountUpstreamBytes();
         }
@@ -125,7 +129,7 @@ internal sealed partial class IngestFollower(
             session.Writeback.Advance(ingest);
         }
 
-        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || !session.IsOrigin)
+        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || download is null)
         {
             return;
         }
@@ -134,9 +138,9 @@ internal sealed partial class IngestFollower(
         {
             Report(session, LeasePhase.Released);
         }
-        else if (session is { IsSmall: true, StartsAtOnce: true, Pull.Registry: { } registry })
+        else if (download.StartsAtOnce && session is { IsSmall: true, Pull.Registry: { } registry })
         {
-            pulls.Rates.AddLatency(registry, time.GetElapsedTime(session.OriginAt));
+            pulls.Rates.AddLatency(registry, time.GetElapsedTime(download.StartedAt));
         }
     }
 
@@ -174,9 +178,16 @@ internal sealed partial class IngestFollower(
         var areSlotsTaken = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true }) >= DownloadSlots;
         foreach (var origin in origins)
         {
-            var mayBeQueued = sessions.RequeuesDownloads && !origin.Progress.HasGrown;
-            PullState? pull = origin is { IsInPieces: true, Pull: not null } ? pulls.StateOf(origin.Pull) : null;
-            var isStalled = _stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued || origin.IsInPieces, pull);
+            // A request may have found it another source meanwhile.
+            var role = origin.Role;
+            if (role.Download is not { Progress: var progress })
+            {
+                continue;
+            }
+
+            var mayBeQueued = sessions.RequeuesDownloads && !progress.HasGrown;
+            PullState? pull = role.IsInPieces && origin.Pull is not null ? pulls.StateOf(origin.Pull) : null;
+            var isStalled = _stalls.IsStalled(progress, origins.Count, mayBeQueued || role.IsInPieces, pull);
             if (!isStalled || (mayBeQueued && areSlotsTaken))
             {
                 origin.KeepAlive();

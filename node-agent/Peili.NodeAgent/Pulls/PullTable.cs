@@ -13,6 +13,9 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
     public const int MaxRunning = 4096;
     public const int MaxFinished = 100;
 
+    /// <summary>Resolutions of a name that follow each other within this time belong to one pull.</summary>
+    private static readonly TimeSpan s_resolutionSpan = TimeSpan.FromSeconds(3);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(string?, string), Pull> _latest = [];
     private readonly HashSet<Pull> _running = [];
@@ -29,7 +32,7 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
         {
             if (_latest.GetValueOrDefault(KeyOf(resolution)) is { HasDownloads: false } earlier)
             {
-                isRetry |= earlier.IsRetry && earlier.Idle < TransferTiming.OutageTimeout;
+                isRetry |= earlier.IsRetry && earlier.Idle < s_resolutionSpan;
                 _running.Remove(earlier);
             }
 

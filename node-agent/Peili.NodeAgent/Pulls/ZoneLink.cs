@@ -8,6 +8,9 @@ namespace Peili.NodeAgent.Pulls;
 /// </summary>
 internal sealed class ZoneLink(TimeProvider time)
 {
+    /// <summary>How long a slow link is avoided before it is tried again.</summary>
+    private static readonly TimeSpan s_slowPeriod = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
     private long _countedUntil;
     private (TimeSpan Value, long At) _delay;
@@ -28,8 +31,8 @@ internal sealed class ZoneLink(TimeProvider time)
 
     private static TimeSpan Threshold => FetchPolicy.SwitchShare * TransferTiming.MaxDelay;
 
-    /// <summary>From here the delay takes the time of one attempt to fall to the threshold.</summary>
-    private static TimeSpan Ceiling => Threshold + (FetchPolicy.DelayShare * TransferTiming.Attempt);
+    /// <summary>From here the delay takes <see cref="s_slowPeriod"/> to fall to the threshold.</summary>
+    private static TimeSpan Ceiling => Threshold + (FetchPolicy.DelayShare * s_slowPeriod);
 
     /// <summary>Records a wait for another zone that ends now. Waits that overlap count once.</summary>
     /// <param name="since">The timestamp at which it began.</param>

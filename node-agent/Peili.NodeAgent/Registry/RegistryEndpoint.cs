@@ -1,11 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Net;
 using Peili.NodeAgent.Fetching;
-using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry.Lists;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Serving;
@@ -14,178 +10,75 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Registry;
 
-/// <summary>The pull API of the OCI distribution specification, for containerd on the registry listener and for agents on the peer listener.</summary>
-internal sealed partial class RegistryEndpoint(
+/// <summary>The pull API for this node's containerd, and for other clients on this node.</summary>
+internal sealed class RegistryEndpoint(
     RegistryPolicy policy,
+    ListEndpoint lists,
+    RequestCounters requests,
     RegistryAccess access,
     KnownRegistries known,
+    ProbeLog probes,
     NameResolution names,
     NamedPulls named,
-    OldAgentGuard oldAgents,
     TagSelection tags,
-    LocalTags localTags,
-    ListEndpoint lists,
+    PullRetries retries,
+    RefusalCheck refusals,
+    PulledManifests pulled,
     LocalContent local,
     BlobSender sender,
     BlobRelay relay,
-    RelayServer relayServer,
-    RefusalCheck refusals,
-    PullRetries retries,
-    PulledManifests pulled,
-    KeptLayers kept,
-    BlobSessions sessions,
-    PullTable pulls,
     TransferStatistics statistics,
-    RequestCounters requests,
-    ProbeLog probes,
     TimeProvider time,
-    ILogger<RegistryEndpoint> logger)
+    ILogger<RegistryEndpoint> logger) : PullEndpoint(Listener.Registry, policy, lists, requests, time, logger)
 {
-    /// <summary>Answers one request.</summary>
-    public async Task HandleAsync(HttpContext http, Listener listener)
+    protected override RegistryError? Authorize(HttpContext http)
     {
-        http.Response.Headers["Docker-Distribution-Api-Version"] = "registry/2.0";
-        var error = Read(http, listener, out var request);
-        if (error is null && request is null)
-        {
-            error = await AnswerOtherAsync(http, listener);
-            if (error is null)
-            {
-                return;
-            }
-        }
-
-        var outcome = RequestOutcome.Failure;
-        try
-        {
-            (outcome, error) = error is null ? await AnswerAsync(request!) : new Answer(RequestOutcome.Refused, error);
-            if (error is not null)
-            {
-                Log(listener, http.Request, error);
-                if (error.Status == HttpStatusCode.NotFound && request is not null && names.WouldHideError(request))
-                {
-                    // containerd already has the registry's own error, and reports it unless another host answers. Abort resets the connection:
-                    // containerd 2.4 would repeat a request whose connection is closed normally.
-                    http.Abort();
-                    return;
-                }
-
-                await RegistryResponses.WriteErrorAsync(http, error);
-            }
-        }
-        catch (Exception) when (http.RequestAborted.IsCancellationRequested)
-        {
-            outcome = RequestOutcome.Abandoned;
-            throw;
-        }
-        finally
-        {
-            // containerd repeats a challenged request, and that one counts.
-            if (request is null || !CredentialChallenge.IsSet(http))
-            {
-                requests.Count(listener, request?.Kind ?? RequestKind.Other, outcome);
-            }
-        }
-    }
-
-    /// <summary>What a request is for; null for the API's base and for lists.</summary>
-    private RegistryError? Read(HttpContext http, Listener listener, out MirrorRequest? request)
-    {
-        request = null;
-        if (!HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
-        {
-            http.Response.Headers.Allow = "GET, HEAD";
-            return RegistryError.Unsupported(http.Request.Method);
-        }
-
-        var path = http.Request.Path.Value ?? string.Empty;
-        if (listener == Listener.Registry)
-        {
-            var isAllowed = access.Allows(http.Request);
-            probes.See(path, isAllowed);
-            if (!isAllowed)
-            {
-                if (RegistryAccess.MayAskForPassword(http.Request))
-                {
-                    http.Response.Headers.WWWAuthenticate = "Basic realm=\"peili-agent\"";
-                    return RegistryError.Unauthorized();
-                }
-
-                return RegistryError.NotFound("this mirror serves only the containerd of this node (--registry-auth)");
-            }
-        }
-
-        if (path is "/v2/" or "/v2" || ListRequest.TryParse(path, out _, out _, out _))
+        var isAllowed = access.Allows(http.Request);
+        probes.See(http.Request.Path.Value ?? string.Empty, isAllowed);
+        if (isAllowed)
         {
             return null;
         }
 
-        if (!RegistryPath.TryParse(path, out var parsed, out var error) || !TryName(http, listener, parsed, out var content, out error))
+        if (RegistryAccess.MayAskForPassword(http.Request))
         {
-            return error;
+            http.Response.Headers.WWWAuthenticate = "Basic realm=\"peili-agent\"";
+            return RegistryError.Unauthorized();
         }
 
-        var isNamed = listener == Listener.Registry && content.Path.Repository != parsed.Repository;
-        request = new MirrorRequest(http, listener, content, ByteRange.Parse(http.Request.Headers.Range), time.GetTimestamp()) { IsNamed = isNamed };
-        return policy.Check(content);
+        return RegistryError.NotFound("this mirror serves only the containerd of this node (--registry-auth)");
     }
 
-    /// <summary>Finds the registry of a request: containerd and agents name it in the query, other clients in the path.</summary>
-    private bool TryName(HttpContext http, Listener listener, RegistryPath path, [NotNullWhen(true)] out ContentRequest? content, [NotNullWhen(false)] out RegistryError? error)
+    /// <summary>containerd names the registry in the query, and other clients name it in the path.</summary>
+    protected override ContentRequest Name(RegistryPath path, string? registry)
     {
-        (content, error) = (null, null);
-        var registry = (string?)http.Request.Query["ns"];
-        if (string.IsNullOrEmpty(registry))
+        if (registry is null && NamedRegistry.TrySplit(path.Repository, out var host, out var repository))
         {
-            content = listener == Listener.Registry && NamedRegistry.TrySplit(path.Repository, out var host, out var repository)
-                ? new ContentRequest(path with { Repository = repository }, host)
-                : new ContentRequest(path, null);
-            return true;
+            return new ContentRequest(path with { Repository = repository }, host);
         }
 
-        if (!RegistryName.IsValid(registry))
-        {
-            error = RegistryError.NamespaceInvalid(registry);
-            return false;
-        }
-
-        if (listener == Listener.Registry && access.Secret is not null)
+        if (registry is not null && access.Secret is not null)
         {
             known.Add(registry);
         }
 
-        content = new ContentRequest(path, registry);
-        return true;
+        return new ContentRequest(path, registry);
     }
 
-    /// <summary>Answers what names no content: the API's base, and lists.</summary>
-    private async Task<RegistryError?> AnswerOtherAsync(HttpContext http, Listener listener)
-    {
-        if (ListRequest.TryParse(http.Request.Path.Value ?? string.Empty, out var path, out var isTags, out var error))
-        {
-            return path is null || !TryName(http, listener, path, out var content, out error) ? error
-                : policy.Check(content) ?? await lists.AnswerAsync(http, listener, new ListRequest(content, isTags));
-        }
+    protected override bool WouldHideError(MirrorRequest request) => names.WouldHideError(request);
 
-        await AnswerBaseAsync(http);
-        return null;
-    }
-
-    private static async Task AnswerBaseAsync(HttpContext http)
-    {
-        http.Response.ContentType = "application/json";
-        http.Response.ContentLength = 2;
-        await http.Response.Body.WriteAsync("{}"u8.ToArray(), http.RequestAborted);
-    }
-
-    private async Task<Answer> AnswerAsync(MirrorRequest request)
+    /// <remarks>
+    /// <code>
+    /// 1. Resolve the name of a client that is not containerd. It has no next host that could.
+    /// 2. Decide whether the registry has to answer. A challenge ends the request here, because containerd repeats it.
+    /// 3. Follow the pull. That comes before the 404 of step 2, because a pull from the registry is a pull too.
+    /// 4. In an outage, choose among the digests that a tag has on the nodes.
+    /// 5. Send this node's copy, or else another node's: see BlobRelay.SendAsync.
+    /// </code>
+    /// </remarks>
+    protected override async Task<Answer> AnswerAsync(MirrorRequest request)
     {
         request = names.Read(request);
-        if (request.Content is { Digest: null, Registry: null })
-        {
-            return new Answer(RequestOutcome.Refused, RegistryError.NamespaceMissing());
-        }
-
         if (named.RefusePod(request) is { } misnamed)
         {
             return misnamed;
@@ -200,39 +93,13 @@ internal sealed partial class RegistryEndpoint(
             }
         }
 
-        if (request is { Listener: Listener.Peer, Content.Digest: { } digest })
-        {
-            kept.Touch(digest);
-            sessions.OnPeerRequest(digest);
-            RelayHeaders.WriteZoneDelay(request.Response, pulls.OtherZones.Delay);
-            if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
-            {
-                return await relayServer.AnswerAsync(request, digest, question);
-            }
-        }
-
         var left = await names.LeaveAsync(request);
         if (CredentialChallenge.IsSet(request.Http))
         {
             return new Answer(RequestOutcome.Refused);
         }
 
-        if (request is { Listener: Listener.Registry, Content.Path.Kind: ContentKind.Manifest }
-            and ({ IsHead: true } or { Content.Digest: null }))
-        {
-            retries.OnResolution(request.Content);
-        }
-
-        if (request.Listener == Listener.Registry)
-        {
-            await refusals.WaitForRefusedAsync(request);
-        }
-
-        if (request is { Listener: Listener.Registry, IsHead: false, IsNamed: false })
-        {
-            await pulled.OnRequestAsync(request.Content);
-        }
-
+        await FollowPullAsync(request);
         if (left is not null)
         {
             return left.Value;
@@ -251,19 +118,26 @@ internal sealed partial class RegistryEndpoint(
         return await SendAsync(request, found);
     }
 
-    /// <summary>Sends this node's copy, or else another node's.</summary>
+    private async Task FollowPullAsync(MirrorRequest request)
+    {
+        var isResolution = request.Content.Path.Kind == ContentKind.Manifest && (request.IsHead || request.Content.Digest is null);
+        if (isResolution)
+        {
+            retries.OnResolution(request.Content);
+        }
+
+        await refusals.WaitForRefusedAsync(request);
+        if (!request.IsHead && !request.IsNamed)
+        {
+            await pulled.OnRequestAsync(request.Content);
+        }
+    }
+
     private async Task<Answer> SendAsync(MirrorRequest request, LocalBlob? found)
     {
         if (found is not null)
         {
-            var isPeersManifest = request is { Listener: Listener.Peer, Content.Path.Kind: ContentKind.Manifest };
-            var refusal = isPeersManifest ? await DescribeAsync(request, found) : null;
-            return refusal ?? Answer.Of(await sender.SendAsync(request, found));
-        }
-
-        if (request.Listener == Listener.Peer)
-        {
-            return Answer.Missing(request.Content.Path, "this node does not hold it");
+            return Answer.Of(await sender.SendAsync(request, found));
         }
 
         var outcome = await relay.SendAsync(request);
@@ -275,43 +149,4 @@ internal sealed partial class RegistryEndpoint(
         statistics.CountMiss(request);
         return Answer.Missing(request.Content.Path, "no node of this cluster holds it");
     }
-
-    /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
-    private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
-    {
-        var hasName = request.Content.Digest is null || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
-        if (oldAgents.Check(request, hasName) is { } refusal)
-        {
-            return refusal;
-        }
-
-        request.Response.Headers[NameHeaders.HasName] = hasName ? "true" : "false";
-        if ((string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
-        {
-            var version = await localTags.DescribeAsync(
-                request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
-            request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
-        }
-
-        return null;
-    }
-
-    /// <summary>"Not here" is everyday business; a request that no client should send is not.</summary>
-    private void Log(Listener listener, HttpRequest request, RegistryError error)
-    {
-        if (error.Status == HttpStatusCode.NotFound)
-        {
-            LogMiss(listener, request.Method, request.Path.Value, error.Message);
-        }
-        else
-        {
-            LogRefused(listener, request.Method, RegistryError.Quote(request.Path.Value), (int)error.Status, error.Message);
-        }
-    }
-
-    [LoggerMessage(EventId = 200, Level = LogLevel.Debug, Message = "{Listener} {Method} {Path} not found: {Reason}")]
-    private partial void LogMiss(Listener listener, string method, string? path, string reason);
-
-    [LoggerMessage(EventId = 201, Level = LogLevel.Warning, Message = "{Listener} {Method} {Path} answered {Status}: {Reason}")]
-    private partial void LogRefused(Listener listener, string method, string path, int status, string reason);
 }

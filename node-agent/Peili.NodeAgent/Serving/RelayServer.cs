@@ -68,8 +68,7 @@ internal sealed class RelayServer(
         try
         {
             return sessions.Find(blob.Digest) is { IsLive: true } session
-                && (session.IsOrigin || session.IsGateway
-                    || (session.Ordinal < question.Ordinal && !session.Path.Contains(question.Child)))
+                && session.Role.LetsWait(question.Child, question.Ordinal)
                 && await blob.WaitPastAsync(offset, waiting);
         }
         catch (OperationCanceledException)
@@ -80,7 +79,7 @@ internal sealed class RelayServer(
 
     private async Task<Answer> SendAsync(MirrorRequest request, RelayQuestion question, GrowingBlob blob, CancellationToken waiting)
     {
-        var path = sessions.Find(blob.Digest)?.Path ?? [];
+        var path = sessions.Find(blob.Digest)?.Role.Path ?? [];
         var admitted = admission.TryAdmit(
             question.Child, AnnouncedKeys.Of(blob.Digest), request.Range?.First ?? 0, () => blob.Length, path);
         using var upload = admitted.Upload;

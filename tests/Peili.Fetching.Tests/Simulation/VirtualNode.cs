@@ -67,10 +67,10 @@ internal sealed class VirtualNode : IDisposable
     }
 
     /// <summary>Gives the node an image, and waits until the trackers know.</summary>
-    public Task HoldAsync(TestImage image)
+    public Task HoldAsync(TestImage image, double announcementSeconds = 1)
     {
         image.Blobs.ToList().ForEach(Store.Add);
-        return _cluster.WaitAsync(seconds: 1);
+        return _cluster.WaitAsync(announcementSeconds);
     }
 
     /// <summary>Waits until the node has received half of a blob.</summary>

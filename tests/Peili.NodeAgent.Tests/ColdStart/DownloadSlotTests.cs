@@ -39,7 +39,7 @@ public sealed class DownloadSlotTests
 
         (yielded.Status, yielded.Body.Length, yielded.EndedShort).ShouldBe((200, 0, true));
         (await repeated).Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
-        (session.Yields, session.IsOrigin).ShouldBe((1, false));
+        (session.Role.Yields, session.IsOrigin).ShouldBe((1, false));
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class DownloadSlotTests
 
         (await RawClient.GetAsync(agent.Registry, blob.Path, Containerd)).Status.ShouldBe(404);
 
-        (session.IsOrigin, session.StartsAtOnce).ShouldBe((true, !hasOther));
+        (session.IsOrigin, session.Role.Download?.StartsAtOnce).ShouldBe((true, !hasOther));
     }
 
     private static bool Knows(TestAgent agent, string name) =>

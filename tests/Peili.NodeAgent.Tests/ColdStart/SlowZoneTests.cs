@@ -57,9 +57,9 @@ public sealed class SlowZoneTests(Nodes nodes)
         ingest.Open();
         await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the blob crosses");
         var session = gateway.Services.GetRequiredService<BlobSessions>().Find(nodes.Layer).ShouldNotBeNull();
-        session.Candidates = ["next"];
+        session.SetCandidates(["next"]);
         await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "it crosses again");
-        session.Candidates.ShouldBeEmpty("a gateway that loses its holder must not wait for a node that waits for it");
+        session.Role.Candidates.ShouldBeEmpty("a gateway that loses its holder must not wait for a node that waits for it");
         var overlay = next.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
         var number = 0UL;
 
@@ -145,7 +145,8 @@ public sealed class SlowZoneTests(Nodes nodes)
         using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
         ingest.Open();
         var session = await agent.BeginSessionAsync(ingest);
-        (session.Ordinal, session.IsGateway) = (2, isGateway);
+        session.SetOrdinal(2);
+        session.Follow(["holder"], isGateway);
         session.KeepAlive(TransferTiming.MaxSilence);
 
         var response = RawClient.GetAsync(agent.Peer, blob.Path, "X-Peili-Relay: child 1 20000");
@@ -170,7 +171,7 @@ public sealed class SlowZoneTests(Nodes nodes)
             await nodes.EmptyAsync(), "near", [far.Peer], options => options with { Zone = "near" });
         RegistryPath.TryParse($"/v2/team/app/blobs/{nodes.Layer}", out var path, out _).ShouldBeTrue();
         var request = new MirrorRequest(new DefaultHttpContext(), Listener.Registry, new ContentRequest(path, "registry.test"), null, 0);
-        var context = new FetchContext(near.Services.GetRequiredService<FetchServices>(), request, near.Pulls.Of(request.Content), null);
+        var context = new RelayContext(near.Services.GetRequiredService<FetchServices>(), request, near.Pulls.Of(request.Content), null);
         await Eventually.IsTrueAsync(() => context.IsInOtherZone(new Peer("far", far.Peer)), "they have met");
 
         near.Pulls.OtherZones.Adopt(isSlow ? TransferTiming.MaxDelay : TimeSpan.Zero);
