@@ -154,7 +154,10 @@ internal sealed class SourceFinder(FetchContext context)
     private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)
     {
         var upstream = context.State.Upstream;
-        var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, upstream == UpstreamCondition.Down);
+
+        // A thorough lookup asks members directly. That is too dear for the blobs that no node has, which background fetches keep asking for.
+        var isThorough = upstream == UpstreamCondition.Down && (!context.Pull.IsBackground || range is not null);
+        var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, isThorough);
         if (upstream == UpstreamCondition.Down)
         {
             // A tracker that has just returned from a partition can have outdated records.

@@ -162,7 +162,6 @@ internal static class AgentHost
         services.AddSingleton<LayersInUse>();
         services.AddSingleton<LayerKeeper>();
         services.AddSingleton<PulledManifests>();
-        services.AddSingleton<PeerBlobs>();
         services.AddSingleton<LayerFiller>();
         services.AddSingleton<RunningPulls>();
         services.AddSingleton<StagingDisk>();

@@ -1,6 +1,7 @@
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Fetching;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Pulls;
@@ -35,6 +36,7 @@ internal static class FetchEngineServices
         services.AddSingleton<RefusalCheck>();
         services.AddSingleton<Salvage>();
         services.AddSingleton<BlobRelay>();
+        services.AddSingleton<PeerBlobs>();
         services.AddSingleton<RelayCounters>();
         services.AddSingleton<BlobSessions>();
         services.AddSingleton<IngestFollower>();

@@ -1,60 +1,68 @@
 using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.Containerd.Unpacking;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Layers;
 
-/// <summary>Fetches whole blobs that no pull waits for, from one holder after the other.</summary>
-internal sealed partial class PeerBlobs(
-    ContainerdClient containerd,
-    PeerOpener peers,
-    PeerHealth health,
-    PeerClient client,
-    TransferStatistics statistics,
-    TimeProvider time,
-    ILogger<PeerBlobs> logger)
+/// <summary>Fetches whole blobs that no client waits for, through the fetch engine.</summary>
+internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd containerd, WrongContent wrong, ILogger<PeerBlobs> logger)
 {
-    private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(30);
+    /// <summary>An attempt is repeated only after wrong bytes, and then without their sender.</summary>
+    private const int MaxAttempts = 4;
+
+    /// <summary>A write may stand still while <see cref="PeerStream"/> waits for a node, and during its last search.</summary>
+    private static readonly TimeSpan s_writeStall = PeerStream.MaxWait + (3 * TransferTiming.OutageSearch);
 
     /// <summary>Writes a layer into containerd's content store.</summary>
     /// <param name="image">The image of the layer.</param>
     /// <param name="layer">The layer.</param>
     /// <param name="lease">The lease that holds it; null if a label does.</param>
     /// <param name="cancellationToken">Cancels the transfer.</param>
-    /// <returns>The peer that sent it; null if none did.</returns>
+    /// <param name="onBytes">Told of the bytes as they arrive.</param>
+    /// <returns>The first peer that sent a part of it; null if the layer was not stored.</returns>
     /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
-    public async Task<Peer?> StoreAsync(ContentRequest image, Descriptor layer, string? lease, CancellationToken cancellationToken)
+    public async Task<Peer?> StoreAsync(
+        ContentRequest image, Descriptor layer, string? lease, CancellationToken cancellationToken, Action<int>? onBytes = null)
     {
         var owner = lease is null ? null : new LeasedWrite(lease, RegistryName.WithoutPort(image.Registry!), image.Path.Repository);
-        var sender = await FetchAsync(image, ContentKind.Blob, layer.Digest, WriteAsync, cancellationToken);
+        var context = CreateContext(image, ContentKind.Blob, layer.Digest, layer.Size, cancellationToken);
+        var sender = await FetchAsync(context, WriteAsync);
         if (sender is not null)
         {
-            statistics.Registries.Of(image.Registry).Add(TransferSource.Peer, layer.Size);
+            services.Statistics.Registries.Of(image.Registry).Add(TransferSource.Peer, layer.Size);
         }
 
         return sender;
 
-        Task WriteAsync(Stream body, long length) => length == layer.Size
-            ? containerd.WriteContentAsync(layer, body, s_stall, cancellationToken, owner)
-            : throw new IOException($"it has {length} bytes, not {layer.Size}");
+        Task WriteAsync(PeerStream body)
+        {
+            body.OnBytes = onBytes;
+            return containerd.WriteContentAsync(layer, body, s_writeStall, owner, cancellationToken);
+        }
     }
 
     /// <summary>Reads and verifies a manifest or config. Returns null if no peer sends it.</summary>
     public async Task<byte[]?> ReadAsync(ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken)
     {
         byte[] bytes = [];
-        return await FetchAsync(image, kind, digest, ReadBodyAsync, cancellationToken) is null ? null : bytes;
+        var context = CreateContext(image, kind, digest, length: null, cancellationToken);
+        return await FetchAsync(context, ReadBodyAsync) is null ? null : bytes;
 
-        async Task ReadBodyAsync(Stream body, long length)
+        async Task ReadBodyAsync(PeerStream body)
         {
-            bytes = length <= Manifest.MaxLength ? new byte[length] : throw new IOException($"it has over {Manifest.MaxLength} bytes");
-            using var stall = new CancellationTokenSource(s_stall, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
-            await body.ReadExactlyAsync(bytes, either.Token);
+            if (body.Length > Manifest.MaxLength)
+            {
+                throw new IOException($"it has over {Manifest.MaxLength} bytes");
+            }
+
+            bytes = new byte[body.Length];
+            await body.ReadExactlyAsync(bytes, cancellationToken);
             if (Digest.Of(SHA256.HashData(bytes)) != digest)
             {
                 throw new InvalidDataException("it has another digest");
@@ -62,38 +70,44 @@ internal sealed partial class PeerBlobs(
         }
     }
 
-    private async Task<Peer?> FetchAsync(
-        ContentRequest image, ContentKind kind, Digest digest, Func<Stream, long, Task> consume, CancellationToken cancellationToken)
+    private FetchContext CreateContext(
+        ContentRequest image, ContentKind kind, Digest digest, long? length, CancellationToken cancellationToken)
     {
-        var request = (image with { Path = image.Path with { Kind = kind } }).At(digest);
-        foreach (var peer in await peers.LocateAsync(request, cancellationToken))
+        var content = (image with { Path = image.Path with { Kind = kind } }).At(digest);
+        return new FetchContext(services, content, services.Pulls.Of(image, isBackground: true), cancellationToken) { ExpectedLength = length };
+    }
+
+    /// <summary>Returns the first sender; null on failure.</summary>
+    /// <param name="context">The fetch.</param>
+    /// <param name="consume">Reads all bytes. It throws <see cref="InvalidDataException"/> if they do not have the digest.</param>
+    private async Task<Peer?> FetchAsync(FetchContext context, Func<PeerStream, Task> consume)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            using var stall = new CancellationTokenSource(s_stall, time);
-            using var opening = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
-            using var answer = await client.SendAsync(HttpMethod.Get, peer, request, range: null, opening.Token);
-            stall.CancelAfter(Timeout.InfiniteTimeSpan);
-            if (answer.Outcome != PeerOutcome.Found)
+            await using var body = await PeerStream.OpenAsync(context);
+            context.Aborted.ThrowIfCancellationRequested();
+            if (body is null)
             {
-                continue;
+                return null;
             }
 
             try
             {
-                await consume(await answer.OpenBodyAsync(cancellationToken), answer.TotalLength);
-                return peer;
+                await consume(body);
+                return body.Senders.First();
             }
             catch (InvalidDataException)
             {
-                health.ReportWrongBlob(peer, digest);
+                await wrong.ReportOneOfAsync(body.Senders, context.Content.Digest!.Value).WaitAsync(context.Aborted);
             }
-            catch (Exception failure) when (failure is IOException or OperationCanceledException)
+            catch (IOException failure)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                LogFailed(request.QualifiedName, peer, failure.Message);
+                context.Aborted.ThrowIfCancellationRequested();
+                LogFailed(context.Content.QualifiedName, body.FirstSource, failure.Message);
+                return null;
             }
         }
 
-        cancellationToken.ThrowIfCancellationRequested();
         return null;
     }
 

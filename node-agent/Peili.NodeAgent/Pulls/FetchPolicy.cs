@@ -74,9 +74,16 @@ internal sealed class FetchPolicy(RelayOptions options)
     }
 
     /// <summary>Returns the time that a source may be silent while it has bytes to send.</summary>
-    public TimeSpan SilenceTimeout(in PullState pull, bool isRelay) => pull.Upstream == UpstreamCondition.Up
-        ? Max(Remaining(pull, 0.7, isRelay) / 2, TransferTiming.Tick)
-        : TransferTiming.OutageTimeout;
+    public TimeSpan SilenceTimeout(in PullState pull, bool isRelay)
+    {
+        if (pull.Upstream == UpstreamCondition.Up)
+        {
+            return Max(Remaining(pull, 0.7, isRelay) / 2, TransferTiming.Tick);
+        }
+
+        // A background fetch can return to a holder for minutes, so leaving one early risks nothing.
+        return pull.IsBackground ? TransferTiming.MaxDelay : TransferTiming.OutageTimeout;
+    }
 
     /// <summary>Returns true if a source that has lost some time against upstream should be replaced by another node.</summary>
     /// <remarks>In an outage, all holders in other zones may share one full link. Each switch wastes the bytes in flight on it.</remarks>

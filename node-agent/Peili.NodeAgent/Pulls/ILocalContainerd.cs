@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
+using Peili.Containerd.Unpacking;
 
 namespace Peili.NodeAgent.Pulls;
 
@@ -23,6 +24,9 @@ internal interface ILocalContainerd
     /// <summary>Deletes the ingest of a layer. Returns false if there is none.</summary>
     /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
     Task<bool> AbortIngestAsync(Digest layer);
+
+    /// <inheritdoc cref="ContainerdClient.WriteContentAsync"/>
+    Task WriteContentAsync(Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken);
 
     /// <summary>Returns the blobs that a manifest names; null if containerd does not have the manifest.</summary>
     /// <exception cref="IOException">The manifest cannot be read.</exception>

@@ -1,6 +1,7 @@
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
+using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Pulls;
@@ -23,6 +24,10 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
     public GrowingBlob? FindIngest(Digest digest) => ingests.Find(digest);
 
     public Task<bool> AbortIngestAsync(Digest layer) => client.AbortIngestAsync($"layer-{layer}");
+
+    public Task WriteContentAsync(
+        Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken) =>
+        client.WriteContentAsync(blob, content, stallTimeout, cancellationToken, owner);
 
     public IReadOnlyList<Descriptor>? TryReadChildren(Digest manifest) => images.ContentStore?.TryReadChildren(manifest);
 

@@ -33,6 +33,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     public bool IsRetry => isRetry;
 
+    /// <summary>True if the agent fetches for itself, as for staging. No pod waits for it, and it has no upstream to fall back to.</summary>
+    public bool IsBackground { get; init; }
+
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 
@@ -117,6 +120,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     public PullState Measure(UpstreamCondition upstream) => new(upstream)
     {
+        IsBackground = IsBackground,
         Delay = _delay,
         Waited = _waited,
         Elapsed = time.GetElapsedTime(_startedAt),

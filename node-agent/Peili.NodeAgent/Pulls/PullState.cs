@@ -6,6 +6,9 @@ namespace Peili.NodeAgent.Pulls;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct PullState(UpstreamCondition Upstream)
 {
+    /// <inheritdoc cref="Pull.IsBackground"/>
+    public bool IsBackground { get; init; }
+
     /// <summary>The time lost to slow or failed peers.</summary>
     public TimeSpan Delay { get; init; }
 

@@ -17,7 +17,7 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
     private static readonly TimeSpan s_resolutionSpan = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string?, string), Pull> _latest = [];
+    private readonly Dictionary<PullKey, Pull> _latest = [];
     private readonly HashSet<Pull> _running = [];
     private readonly Queue<PullReport> _finished = [];
 
@@ -30,29 +30,36 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
     {
         lock (_lock)
         {
-            if (_latest.GetValueOrDefault(KeyOf(resolution)) is { HasDownloads: false } earlier)
+            if (_latest.GetValueOrDefault(KeyOf(resolution, isBackground: false)) is { HasDownloads: false } earlier)
             {
                 isRetry |= earlier.IsRetry && earlier.Idle < s_resolutionSpan;
                 _running.Remove(earlier);
             }
 
-            Add(new Pull(resolution, isRetry, time), resolution);
+            Add(new Pull(resolution, isRetry, time));
         }
     }
 
     /// <summary>Returns the pull that a request belongs to.</summary>
-    public Pull Of(ContentRequest content)
+    /// <param name="content">The request.</param>
+    /// <param name="isBackground">True for the agent's own fetch. It never shares a pull, and thus a budget, with a client.</param>
+    public Pull Of(ContentRequest content, bool isBackground = false)
     {
         lock (_lock)
         {
-            return _latest.GetValueOrDefault(KeyOf(content)) is { } pull && pull.Idle < TransferTiming.Attempt
+            return _latest.GetValueOrDefault(KeyOf(content, isBackground)) is { } pull && pull.Idle < TransferTiming.Attempt
                 ? pull
-                : Add(new Pull(content, isRetry: false, time), content);
+                : Add(new Pull(content, isRetry: false, time) { IsBackground = isBackground });
         }
     }
 
     public PullState StateOf(Pull pull)
     {
+        if (pull.IsBackground)
+        {
+            return pull.Measure(UpstreamCondition.Down);
+        }
+
         if (pull.Registry is not { } registry)
         {
             return pull.Measure(UpstreamCondition.Unknown);
@@ -102,9 +109,9 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
             foreach (var pull in _running.Where(pull => pull.Idle >= TransferTiming.Attempt).ToList())
             {
                 _running.Remove(pull);
-                if (_latest.GetValueOrDefault((pull.Registry, pull.Repository)) == pull)
+                if (_latest.GetValueOrDefault(KeyOf(pull)) == pull)
                 {
-                    _latest.Remove((pull.Registry, pull.Repository));
+                    _latest.Remove(KeyOf(pull));
                 }
 
                 if (pull.HasDownloads)
@@ -129,21 +136,23 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
         }
     }
 
-    private static (string?, string) KeyOf(ContentRequest content) => (content.Registry, content.Path.Repository);
+    private static PullKey KeyOf(ContentRequest content, bool isBackground) => new(content.Registry, content.Path.Repository, isBackground);
+
+    private static PullKey KeyOf(Pull pull) => new(pull.Registry, pull.Repository, pull.IsBackground);
 
     private int CountBusy()
     {
         lock (_lock)
         {
-            return _running.Count(pull => pull.HasRequests);
+            return _running.Count(pull => pull.HasRequests && !pull.IsBackground);
         }
     }
 
-    private Pull Add(Pull pull, ContentRequest content)
+    private Pull Add(Pull pull)
     {
         if (_running.Count < MaxRunning)
         {
-            _running.Add(_latest[KeyOf(content)] = pull);
+            _running.Add(_latest[KeyOf(pull)] = pull);
         }
 
         return pull;
@@ -155,4 +164,6 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
     private partial void LogPull(
         string image, double seconds, long peerBytes, long relayBytes, long upstreamBytes, string reasons, double waitedSeconds,
         double lostSeconds);
+
+    private readonly record struct PullKey(string? Registry, string Repository, bool IsBackground);
 }

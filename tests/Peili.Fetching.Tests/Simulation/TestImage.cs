@@ -9,16 +9,16 @@ internal sealed class TestImage
 
     private const int ConfigSize = 2000;
 
-    /// <summary>Every blob is a slice of these bytes, with a start of its own.</summary>
-    private static readonly byte[] s_noise = CreateNoise(121_000_000);
+    /// <summary>Every blob is a slice of these bytes, so the digests do not depend on the order of the tests.</summary>
+    private static readonly byte[] s_noise = CreateNoise(401_000_000);
     private static readonly Dictionary<(int, int, int), TestImage> s_images = [];
-    private static int s_blobs;
 
     private TestImage(int layers, int layerSize, int number)
     {
         Repository = $"team/app{number}";
-        Config = CreateBlob(ConfigSize);
-        Layers = [.. Enumerable.Range(0, layers).Select(_ => CreateBlob(layerSize))];
+        var start = (number * 1000) + layers;
+        Config = CreateBlob(start, ConfigSize);
+        Layers = [.. Enumerable.Range(start, layers).Select(offset => CreateBlob(offset, layerSize))];
         var manifest = $$"""
             {"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{"digest":"{{Config.Digest}}"},"layers":[]}
             """;
@@ -44,10 +44,12 @@ internal sealed class TestImage
         return s_images[key] = s_images.GetValueOrDefault(key) ?? new TestImage(layers, layerSize, number);
     }
 
+    public static Blob Find(Digest digest) => s_images.Values.SelectMany(image => image.Blobs).First(blob => blob.Digest == digest);
+
     public ContentRequest RequestFor(Blob blob) =>
         new(new RegistryPath(Repository, blob.Kind, new RegistryReference(blob.Digest, null)), Registry);
 
-    private static Blob CreateBlob(int size) => new(s_noise.AsMemory(s_blobs++, size), ContentKind.Blob);
+    private static Blob CreateBlob(int offset, int size) => new(s_noise.AsMemory(offset, size), ContentKind.Blob);
 
     private static byte[] CreateNoise(int length)
     {
