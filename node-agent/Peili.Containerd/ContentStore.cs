@@ -22,7 +22,7 @@ public sealed class ContentStore(string root)
     public string BlobDirectory { get; } = Path.Combine(root, "blobs", "sha256");
 
     /// <summary>The directory of what is being received; containerd makes it when it starts.</summary>
-    public string IngestDirectory { get; } = Path.Combine(root, "ingest");
+    public string IngestDirectory { get; } = Path.Combine(root, PullBehavior.IngestFolder);
 
     /// <summary>Opens a blob; null when it is not there.</summary>
     /// <exception cref="IOException">It is there but cannot be opened, for want of the permission or of a file descriptor.</exception>

@@ -1,3 +1,5 @@
+using Peili.Containerd;
+
 namespace Peili.NodeAgent.Common;
 
 /// <summary>The sizes on the path of a blob, in bytes.</summary>
@@ -13,5 +15,5 @@ internal static class TransferLimits
     public const int Block = 128 * 1024;
 
     /// <summary>containerd writes to an ingest only when it has received this much.</summary>
-    public const int IngestStep = 1024 * 1024;
+    public const int IngestStep = PullBehavior.IngestStep;
 }

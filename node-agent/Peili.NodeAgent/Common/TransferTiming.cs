@@ -1,3 +1,5 @@
+using Peili.Containerd;
+
 namespace Peili.NodeAgent.Common;
 
 /// <summary>The durations on the path of a blob. A wait for a peer also grows with the measured round trip to that peer.</summary>
@@ -48,14 +50,14 @@ internal static class TransferTiming
     /// <summary>The longest search for a source while upstream is down: three timeouts of a holder.</summary>
     public static readonly TimeSpan OutageSearch = TimeSpan.FromSeconds(10);
 
-    /// <summary>The latest that containerd gets headers. From 2.3 on it gives up after 30 s.</summary>
-    public static readonly TimeSpan MaxHeaderDelay = TimeSpan.FromSeconds(20);
+    /// <summary>The latest that containerd gets headers: 20 s.</summary>
+    public static readonly TimeSpan MaxHeaderDelay = PullBehavior.HeaderTimeout * 2 / 3;
 
     /// <summary>Lifetime of what is kept for kubelet's next two retries: a peer's slowness, and the good parts of a refused blob.</summary>
     public static readonly TimeSpan Retries = TimeSpan.FromMinutes(1);
 
-    /// <summary>Timeout of a transfer that is alive and moves no byte. containerd cancels such a pull after five minutes.</summary>
-    public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(2);
+    /// <summary>Timeout of a transfer that is alive and moves no byte: two minutes, so that upstream can still be tried.</summary>
+    public static readonly TimeSpan MaxSilence = PullBehavior.ProgressTimeout * 2 / 5;
 
     /// <summary>Twice kubelet's longest backoff: the lifetime of what is known about corrupt blobs and failed downloads.</summary>
     public static readonly TimeSpan Backoff = TimeSpan.FromMinutes(10);

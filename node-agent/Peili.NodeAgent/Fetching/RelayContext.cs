@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
@@ -8,8 +9,8 @@ namespace Peili.NodeAgent.Fetching;
 /// <summary>A fetch that answers a request of this node's containerd, or of another client.</summary>
 internal sealed class RelayContext : FetchContext
 {
-    /// <summary>containerd fails a pull after the fourth response in a row without a byte, and giving up may take one.</summary>
-    private const int MaxYields = 2;
+    /// <summary>Giving up may take one more response without a byte.</summary>
+    private const int MaxYields = PullBehavior.MaxEmptyResponses - 1;
 
     public RelayContext(FetchServices services, MirrorRequest request, Pull pull, BlobSession? session)
         : base(services, request.Content, pull, request.Http.RequestAborted)

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
-using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 
@@ -36,7 +35,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
     /// True for containerd 2.1 and newer. It holds a download slot for each request, not for each blob. After the agent's 404, a blob
     /// queues for a slot again, behind the requests that wait for other nodes.
     /// </summary>
-    public bool RequeuesDownloads => containerd.Release is { } release && release >= new ReleaseNumber(2, 1, 0);
+    public bool RequeuesDownloads => containerd.Release is { } release && PullBehavior.HasSlotPerRequest(release);
 
     /// <summary>True if a download from upstream may be waiting for a slot.</summary>
     public bool HasQueuedDownload =>

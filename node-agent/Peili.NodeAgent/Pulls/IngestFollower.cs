@@ -23,9 +23,6 @@ internal sealed partial class IngestFollower(
     TimeProvider time,
     ILogger<IngestFollower> logger)
 {
-    /// <summary>containerd's default of <c>max_concurrent_downloads</c>.</summary>
-    private const int DownloadSlots = 3;
-
     private static readonly TimeSpan s_idlePeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>Null only wakes the loop. The next heartbeat makes up for a lost change.</summary>
@@ -175,7 +172,8 @@ internal sealed partial class IngestFollower(
             containerd.ResetSocketBytes();
         }
 
-        var areSlotsTaken = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true }) >= DownloadSlots;
+        var relayed = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true });
+        var areSlotsTaken = relayed >= PullBehavior.DownloadSlots;
         foreach (var origin in origins)
         {
             // A request may have found it another source meanwhile.

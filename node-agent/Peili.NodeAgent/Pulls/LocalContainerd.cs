@@ -23,7 +23,7 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
 
     public GrowingBlob? FindIngest(Digest digest) => ingests.Find(digest);
 
-    public Task<bool> AbortIngestAsync(Digest layer) => client.AbortIngestAsync($"layer-{layer}");
+    public Task<bool> AbortIngestAsync(Digest layer) => client.AbortIngestAsync(PullBehavior.IngestNameOf(layer));
 
     public Task WriteContentAsync(
         Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken) =>

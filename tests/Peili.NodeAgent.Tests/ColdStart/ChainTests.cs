@@ -41,13 +41,13 @@ public sealed class ChainTests
 
         using var client = await RawClient.ConnectAsync(third.Registry);
         await client.SendAsync("GET", blob.Path, "Connection: close");
-        await Eventually.IsTrueAsync(() => SessionOf(third, blob)?.Candidates is ["second", ..], "the tracker names its parent");
+        await Eventually.IsTrueAsync(() => SessionOf(third, blob)?Role..Candidates is ["second", ..], "the tracker names its parent");
         late.Write(catchesUp ? Length : 0);
         origin.Write(Length - Beginning);
         var answer = await client.ReadHeadAsync();
         await client.ReadBodyAsync(answer);
 
-        string.Join(' ', SessionOf(third, blob)!.Path).ShouldBe(path);
+        string.Join(' ', SessionOf(third, blob)!.Role.Path).ShouldBe(path);
         answer.Body.ToArray().AsSpan().SequenceEqual(blob.Bytes).ShouldBeTrue();
     }
 

@@ -69,8 +69,8 @@ public sealed class DownloadSlotTests
         early.Write(blob.Length);
         (await RawClient.GetAsync(busy.Registry, blob.Path, Containerd)).Body.Length.ShouldBe(blob.Length);
 
-        earlySession.Path.ShouldBe(["far"]);
-        lateSession.Path.ShouldBe(["far", "idle"]);
+        earlySession.Role.Path.ShouldBe(["far"]);
+        lateSession.Role.Path.ShouldBe(["far", "idle"]);
 
         static AgentOptions Near(AgentOptions options) =>
             options with { Zone = "near", Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } };
