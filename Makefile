@@ -93,7 +93,7 @@ bench-herd: setup native ## Measure eight nodes that want one new image, with ag
 bench-worst: setup native ## Measure a pull with and without an agent, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)
 
-bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, and unpacking; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
+bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, unpacking, and a model on small disks; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench large $(ARGS)
 
 bench-field: setup native ## Measure pulls over four kinds of network, with agents and without (ARGS="--only edge.layers5")
@@ -111,12 +111,13 @@ soak: setup native ## Pull for 20 minutes while agents, containerds, links and t
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json
 	@dotnet run --project tests/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts
 
-fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_COVERAGE_WORKLOADS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
+fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_FETCH_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_COVERAGE_WORKLOADS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
 	@export PEILI_FUZZ_ROUNDS=$${PEILI_FUZZ_ROUNDS:-5000000} PEILI_FUZZ_SEED=$${PEILI_FUZZ_SEED:-$$RANDOM}; \
 	echo "PEILI_FUZZ_ROUNDS=$$PEILI_FUZZ_ROUNDS PEILI_FUZZ_SEED=$$PEILI_FUZZ_SEED"; \
 	artifacts/dotnet/bin/Peili.Overlay.Tests/release/Peili.Overlay.Tests -noLogo -noColor -class '*FuzzTests' && \
 	PEILI_HOSTS_ROUNDS=$${PEILI_HOSTS_ROUNDS:-10000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*HostsOracleTests' && \
 	PEILI_CONFIG_ROUNDS=$${PEILI_CONFIG_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*MergeAgainstContainerdTests' && \
+	PEILI_FETCH_ROUNDS=$${PEILI_FETCH_ROUNDS:-300} artifacts/dotnet/bin/Peili.Fetching.Tests/release/Peili.Fetching.Tests -noLogo -noColor -class '*DrawnFaultTests' && \
 	PEILI_IMAGESET_ROUNDS=$${PEILI_IMAGESET_ROUNDS:-3000} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*SetPlannerTests' && \
 	PEILI_COVERAGE_WORKLOADS=$${PEILI_COVERAGE_WORKLOADS:-200} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*DrawnClusterTests' && \
 	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \

@@ -37,7 +37,7 @@ public sealed class BackgroundFetchTests
                 cluster.Clock.Schedule(TimeSpan.FromSeconds(hangsAfterSeconds), () => cluster.Nodes[hung].IsAgentHung = true)));
         }
 
-        TestContext.Current.SendDiagnosticMessage($"a holder that hangs after {hangsAfterSeconds} s costs {seconds.Max() - control:0.00} s");
+        TestContext.Current.SendDiagnosticMessage($"a hang after {hangsAfterSeconds} s costs {seconds.Max() - control:0.00} s");
         seconds.Max().ShouldBeInRange(control + 0.01, control + 3);
     }
 
@@ -87,14 +87,15 @@ public sealed class BackgroundFetchTests
     });
 
     [Fact]
-    public Task A_blob_that_the_zone_holds_does_not_cross_into_it() => new VirtualCluster { NodeCount = 4, Zones = 2 }.RunAsync(async cluster =>
-    {
-        await HoldAsync(cluster, s_large, holders: 3);
+    public Task A_blob_that_the_zone_holds_does_not_cross_into_it() =>
+        new VirtualCluster { NodeCount = 4, Zones = 2 }.RunAsync(async cluster =>
+        {
+            await HoldAsync(cluster, s_large, holders: 3);
 
-        (await StoreAsync(cluster, s_large)).ShouldBeTrue();
+            (await StoreAsync(cluster, s_large)).ShouldBeTrue();
 
-        cluster.BetweenZones.Bytes.ShouldBe(0);
-    });
+            cluster.BetweenZones.Bytes.ShouldBe(0);
+        });
 
     [Fact]
     public Task Its_bytes_are_in_a_record_of_their_own_and_a_miss_leaves_none() => new VirtualCluster().RunAsync(async cluster =>

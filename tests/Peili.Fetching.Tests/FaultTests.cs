@@ -9,7 +9,8 @@ public sealed class FaultTests
 
     [Fact]
     public void Every_fault_of_the_benchmark_has_a_script() =>
-        FaultScripts.All.Keys.Concat(FaultScripts.OutsideTheEngine).ShouldBe(WorstFaults.All.Select(fault => fault.Name), ignoreOrder: true);
+        FaultScripts.All.Keys.Concat(FaultScripts.OutsideTheEngine)
+            .ShouldBe(WorstFaults.All.Select(fault => fault.Name), ignoreOrder: true);
 
     [Theory]
     [MemberData(nameof(Rows))]
@@ -34,7 +35,8 @@ public sealed class FaultTests
             await script(scene);
             var pull = await scene.Pull;
 
-            TestContext.Current.SendDiagnosticMessage($"{release} {name}: {pull.Seconds:0.000} s, without agents {control!.Seconds:0.000} s");
+            TestContext.Current.SendDiagnosticMessage(
+                $"{release} {name}: {pull.Seconds:0.000} s, without agents {control!.Seconds:0.000} s");
             pull.Errors.Count.ShouldBeLessThanOrEqualTo(mayFailOnce ? 1 : 0);
             pull.Duration.ShouldBeLessThan((1.2 * control.Duration) + fault.Allowed);
         });

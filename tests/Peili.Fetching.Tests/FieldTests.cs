@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Peili.Fetching.Tests;
 
-/// <summary>The rows of <c>make bench-field</c>, with its limits: six nodes on the networks of real clusters, with nothing broken.</summary>
+/// <summary>The rows of <c>make bench-field</c>, with its limits: six healthy nodes on the networks of real clusters.</summary>
 public sealed class FieldTests
 {
     private const double Mbit = 1e6 / 8;
@@ -31,7 +31,8 @@ public sealed class FieldTests
     {
         var network = s_networks[networkName];
         var (count, layers) = s_shapes[shape];
-        var images = Enumerable.Range(0, count).Select(number => TestImage.Of(layers, network.ImageBytes / count / layers, number)).ToList();
+        var layerSize = network.ImageBytes / count / layers;
+        var images = Enumerable.Range(0, count).Select(number => TestImage.Of(layers, layerSize, number)).ToList();
         var size = (double)images.Sum(image => image.Size);
         var control = 0.0;
 
@@ -43,7 +44,8 @@ public sealed class FieldTests
             var downloads = cluster.Registry.Uplink.Bytes / size;
             var crossings = cluster.BetweenZones.Bytes / size;
             TestContext.Current.SendDiagnosticMessage(
-                $"{networkName}.{shape}.{situation}: {seconds:0.000} s ({control:0.000}), upstream {downloads:0.00} x, zones {crossings:0.00} x");
+                $"{networkName}.{shape}.{situation}: {seconds:0.000} s ({control:0.000}), "
+                + $"upstream {downloads:0.00} x, zones {crossings:0.00} x");
             crossings.ShouldBeLessThanOrEqualTo(1.25 * (network.Zones - 1));
             if (situation != "outage")
             {

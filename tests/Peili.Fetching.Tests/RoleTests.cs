@@ -69,7 +69,7 @@ public sealed class RoleTests
         });
 
     [Fact]
-    public Task The_gateway_of_a_small_blob_searches_again_if_its_holder_is_gone() => new VirtualCluster { Zones = 3 }.RunAsync(async cluster =>
+    public Task A_small_blobs_gateway_searches_again_without_its_holder() => new VirtualCluster { Zones = 3 }.RunAsync(async cluster =>
     {
         await cluster.Nodes[1].HoldAsync(s_small);
         cluster.Nodes[0].Store.Add(s_small.Manifest);

@@ -11,7 +11,10 @@ public sealed record KeepLayersSpec
     /// <summary>Whether layers are kept: Enabled or Disabled. Kept layers are deleted with their image. Defaults to Enabled.</summary>
     public KeepLayersMode Mode { get; init; }
 
-    /// <summary>Maximum size of kept layers, in percent of containerd's file system. Between 1 and 100. Defaults to 10.</summary>
+    /// <summary>
+    /// Maximum size of kept layers, in percent of containerd's file system. At 10, the layers of ImageSets do not count; any other value
+    /// applies to all layers. Between 1 and 100. Defaults to 10.
+    /// </summary>
     [Range(1, 100)]
     public int MaxPercent { get; init => field = value == 0 ? DefaultMaxPercent : value; } = DefaultMaxPercent;
 

@@ -13,6 +13,9 @@ public sealed class LayerUnpacker(ContainerdClient client, string snapshotter, b
 {
     private const string TargetLabel = "containerd.io/snapshot.ref";
 
+    /// <summary>Bytes a second that the slowest disk unpacks. A large layer gets that much more time.</summary>
+    private const double MinApplyRate = 10e6;
+
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromHours(1);
 
     private readonly Snapshots.SnapshotsClient _snapshots = new(client.Calls);
@@ -75,7 +78,8 @@ public sealed class LayerUnpacker(ContainerdClient client, string snapshotter, b
             Mounts = { prepared.Mounts },
             SyncFs = syncsFileSystem,
         };
-        var options = client.SlowCall(lease, cancellationToken).WithDeadline(DateTime.UtcNow + s_applyTimeout);
+        var timeout = s_applyTimeout + TimeSpan.FromSeconds(layer.Blob.Size / MinApplyRate);
+        var options = client.SlowCall(lease, cancellationToken).WithDeadline(DateTime.UtcNow + timeout);
         var actual = (await _diff.ApplyAsync(request, options)).Applied?.Digest;
         if (actual != $"{layer.DiffId}")
         {

@@ -11,7 +11,9 @@ internal static class LayerArguments
     private static readonly LayerOptions s_defaults = new();
 
     private static readonly Option<int> s_maxPercent = Percent(
-        "--keep-layers-max-percent", "Maximum size of kept layers, in percent of containerd's file system.", s_defaults.MaxPercent);
+        "--keep-layers-max-percent",
+        "Maximum size of kept layers, in percent of containerd's file system. At the default, the layers of ImageSets do not count.",
+        s_defaults.MaxPercent);
 
     private static readonly Option<int> s_releasePercent = Percent(
         "--keep-layers-release-percent",

@@ -30,8 +30,8 @@ internal sealed record RelayOptions
     public long MinExpectedRate => MinRate;
 
     /// <summary>
-    /// Bytes a second below which an origin's child asks to download too; 0 for no such limit. The default does not set it: a thin uplink is
-    /// below that rate, and every node would get as little.
+    /// Bytes a second below which an origin's child asks to download too; 0 for no such limit. The default does not set it: a thin
+    /// uplink is below that rate, and every node would get as little.
     /// </summary>
     public long MinOriginRate => MinRate == DefaultMinRate ? 0 : MinRate;
 

@@ -109,7 +109,7 @@ internal sealed class NodeStatus(
             SandboxImage = sandbox.Find()?.Pinned ?? string.Empty,
             LeadsColdStart = sessions.Load > 0,
             Check = checker.Report is { } report ? CheckOf(report) : null,
-            Staging = stager.List.Report(),
+            Staging = stager.Report(),
         };
         images.Report(status);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);

@@ -194,8 +194,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private void CountAbsence(Peer peer) => _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
 
     /// <summary>Peers that are too slow, or failed and have not answered a probe since. Without upstream all are asked.</summary>
-    private IReadOnlyList<string> FindAvoided() =>
-        context.State.Upstream == UpstreamCondition.Down ? [] : [.. context.FindTooSlow().Select(peer => peer.Name), .. overlay.GetAvoided()];
+    private IReadOnlyList<string> FindAvoided() => context.State.Upstream == UpstreamCondition.Down
+        ? []
+        : [.. context.FindTooSlow().Select(peer => peer.Name), .. overlay.GetAvoided()];
 
     private bool IsUsable(Peer peer) =>
         !_services.Health.SentWrong(peer, session.Digest) && !_services.Health.IsOnProbation(peer, session.Digest);

@@ -28,7 +28,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
     public int Count => _senders.Count;
 
     /// <summary>Records the senders of a blob or of a part of it. Call it before containerd has the last byte.</summary>
-    /// <param name=PullBehavior.IngestFolder>containerd's ingest of the blob; null if there is none.</param>
+    /// <param name="ingest">containerd's ingest of the blob; null if there is none.</param>
     /// <param name="content">As what containerd asked for it.</param>
     /// <param name="senders">The nodes.</param>
     /// <param name="parts">Who sent what. The first list of an ingest counts, and is read after its last byte.</param>

@@ -155,7 +155,7 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var upstream = context.State.Upstream;
 
-        // A thorough lookup asks members directly. That is too dear for the blobs that no node has, which background fetches keep asking for.
+        // A thorough lookup asks members directly. That is too dear for background fetches, which keep asking for absent blobs.
         var isThorough = upstream == UpstreamCondition.Down && (!context.Pull.IsBackground || range is not null);
         var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, isThorough);
         if (upstream == UpstreamCondition.Down)

@@ -26,7 +26,7 @@ internal sealed class TimeAccount(FetchServices services, Pull pull)
     /// <summary>A parent has stopped responding to polls.</summary>
     public void AddSilentParent(long since) => pull.AddDelay(since);
 
-    /// <summary>A read of bytes that the source had has ended. Returns the time that it lost; negative if it was faster than upstream.</summary>
+    /// <summary>Bytes that the source had were read. Returns the time lost; negative if it was faster than upstream.</summary>
     public TimeSpan AddRead(long since, int bytes, in PullState state, bool isRelay, bool isInOtherZone)
     {
         var upstreamTime = services.Policy.EstimateUpstreamTime(state, bytes, isRelay);

@@ -23,12 +23,16 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
         return new DiskSpace(total, total - drive.TotalFreeSpace, drive.AvailableFreeSpace);
     }
 
-    /// <summary>Returns the most bytes that kept layers may take, given that they take <paramref name="kept"/> now.</summary>
-    public long Allowance(LayerOptions options, long kept) => WithinBudget(options, kept + Room(options));
+    /// <summary>Returns the most bytes that kept layers may take, given what they take now.</summary>
+    /// <param name="options">The limits.</param>
+    /// <param name="kept">The bytes that are kept.</param>
+    /// <param name="ofImageSets">The bytes that belong to ImageSets.</param>
+    public long Allowance(LayerOptions options, long kept, long ofImageSets = 0) =>
+        WithinBudget(options, kept + Room(options), ofImageSets);
 
     /// <summary>The same for layers in use, given that kubelet could free <paramref name="collectable"/> bytes.</summary>
-    public long AllowanceInUse(LayerOptions options, long kept, long collectable) =>
-        WithinBudget(options, kept + RoomInUse(options, collectable));
+    public long AllowanceInUse(LayerOptions options, long kept, long collectable, long ofImageSets = 0) =>
+        WithinBudget(options, kept + RoomInUse(options, collectable), ofImageSets);
 
     /// <summary>
     /// Returns the bytes that may be written before layers in use are released. They may stay above kubelet's threshold for garbage
@@ -55,5 +59,13 @@ internal sealed record DiskSpace(long Total, long Used, long Available)
         return Math.Min(room, roomForKubelet);
     }
 
-    private long WithinBudget(LayerOptions options, long bytes) => Math.Clamp(bytes, 0, (Used + Available) / 100 * options.MaxPercent);
+    /// <summary>Returns the share of the file system that kept layers may take, however empty it is.</summary>
+    public long Budget(LayerOptions options) => (Used + Available) / 100 * options.MaxPercent;
+
+    /// <summary>Somebody has asked for the images of ImageSets, so only a budget that somebody has set limits them.</summary>
+    private long WithinBudget(LayerOptions options, long bytes, long ofImageSets)
+    {
+        var beyondBudget = options.MaxPercent == LayerOptions.DefaultMaxPercent ? ofImageSets : 0;
+        return Math.Clamp(bytes, 0, Budget(options) + beyondBudget);
+    }
 }

@@ -120,15 +120,19 @@ internal sealed class KeptLayers
     /// <param name="allowance">The bytes that may stay.</param>
     /// <param name="preferred">The layers that go last.</param>
     /// <param name="exempt">The layers that stay even if the rest does not fit.</param>
+    /// <param name="budget">An image above this size goes first, unless it is preferred. It would otherwise displace all others.</param>
     /// <returns>The layers by manifest.</returns>
     public Dictionary<Digest, List<Digest>> SelectExcess(
-        long allowance, IReadOnlySet<Digest> preferred, IReadOnlySet<Digest>? exempt = null)
+        long allowance, IReadOnlySet<Digest> preferred, IReadOnlySet<Digest>? exempt = null, long budget = long.MaxValue)
     {
         var labels = new Dictionary<Digest, List<Digest>>();
         lock (_lock)
         {
             var excess = _bytes - allowance;
+            var oversized = _manifests.Where(manifest => manifest.Value.Sum(layer => _layers[layer].Value.Size) > budget)
+                .Select(manifest => manifest.Key).ToHashSet();
             var candidates = _order.Where(layer => !preferred.Contains(layer.Digest))
+                .OrderByDescending(layer => layer.Manifests.IsSubsetOf(oversized))
                 .Concat(_order.Where(layer => preferred.Contains(layer.Digest)))
                 .Where(layer => layer.Size > 0 && exempt?.Contains(layer.Digest) != true);
             foreach (var layer in candidates.TakeWhile(_ => excess > 0))

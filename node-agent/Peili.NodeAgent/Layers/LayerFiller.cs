@@ -31,6 +31,7 @@ internal sealed partial class LayerFiller(
     public void SetImages(IReadOnlyList<string> names)
     {
         _names = names;
+        keeper.ImageSets.SetNames(names);
         _changed.Writer.TryWrite(true);
     }
 
@@ -68,7 +69,7 @@ internal sealed partial class LayerFiller(
             }
         }
 
-        keeper.Prefer(images.Values.SelectMany(image => image.Layers).Select(layer => layer.Digest).ToHashSet());
+        keeper.ImageSets.SetCertain(images.Values.SelectMany(image => image.Layers).Select(layer => layer.Digest).ToHashSet());
         var failures = new Dictionary<string, LayerState>(StringComparer.Ordinal);
         foreach (var (name, image) in images.Where(image => image.Value.Completeness != ImageCompleteness.Complete))
         {

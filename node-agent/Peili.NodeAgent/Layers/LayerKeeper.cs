@@ -27,10 +27,10 @@ internal sealed partial class LayerKeeper(
 
     /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
     private readonly SemaphoreSlim _gate = new(1);
-    private volatile IReadOnlySet<Digest> _preferred = new HashSet<Digest>();
     private volatile string? _fault;
     private volatile bool _hasReleasedInUse;
     private bool _isDiscarding;
+    private bool _hasSeenLabels;
     private bool _isCollectionDue;
 
     private enum Goal
@@ -54,6 +54,9 @@ internal sealed partial class LayerKeeper(
     /// <summary>True if the file system is so full that no layer is kept, or that layers in use are being released.</summary>
     public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root)
         && (ReadAllowance() == 0 || (_hasReleasedInUse && IsAtLimit(ReadDisk())));
+
+    /// <summary>The layers of ImageSets, which count as in use, are released last, and may exceed the default budget.</summary>
+    public ImageSetLayers ImageSets { get; } = new(time);
 
     private bool IsOn => options.Layers.IsOn && MayWrite;
 
@@ -82,8 +85,16 @@ internal sealed partial class LayerKeeper(
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
         SyncAsync(manifest, Goal.Keep, cancellationToken);
 
-    /// <summary>Sets the layers of ImageSets, which count as in use and are released last.</summary>
-    public void Prefer(IReadOnlySet<Digest> layers) => _preferred = layers;
+    /// <summary>Presumes that a pull's manifest belongs to an ImageSet, if one has an image of its repository.</summary>
+    public void OnPull(ContentRequest manifest, IEnumerable<Descriptor> layers)
+    {
+        if (ImageSets.MayInclude(manifest) && manifest.Digest is { } digest)
+        {
+            ImageSets.Presume(
+                layers.Select(layer => layer.Digest),
+                () => kept.CountLabels(digest) > 0 && watcher.Current?.ImagesOf(digest).Count == 0);
+        }
+    }
 
     /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
     /// <exception cref="IOException">The file system cannot be measured.</exception>
@@ -96,9 +107,10 @@ internal sealed partial class LayerKeeper(
 
         // Preferred layers must not displace each other, or they would be fetched and released in turn.
         var discarded = layers.Where(layer => !labels.Others.Contains(layer.Digest)).ToList();
+        var preferred = kept.BytesOf(ImageSets.Certain);
         return discarded.Count == 0
             || (discarded.TrueForAll(layer => labels.Ours.Contains(layer.Digest))
-                && kept.BytesOf(_preferred) + discarded.Sum(layer => layer.Size) <= ReadAllowance());
+                && preferred + discarded.Sum(layer => layer.Size) <= ReadAllowance(preferred + SumOfImageSets(discarded)));
     }
 
     /// <summary>Removes all labels, after the node was released.</summary>
@@ -145,6 +157,7 @@ internal sealed partial class LayerKeeper(
         }
 
         await TryAsync(() => EnforceBudgetAsync(cancellationToken));
+        _hasSeenLabels = true;
 
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
     }
@@ -191,7 +204,7 @@ internal sealed partial class LayerKeeper(
     {
         var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
-        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance();
+        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance(SumOfImageSets(discarded));
         return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }
 
@@ -201,14 +214,21 @@ internal sealed partial class LayerKeeper(
         {
             var disk = ReadDisk();
             var bytes = kept.Bytes;
-            var allowance = disk.Allowance(options.Layers, bytes);
-            if (bytes > allowance || disk.Room(options.Layers) < 0)
+            if (!_hasSeenLabels && bytes > disk.Budget(options.Layers))
             {
-                await inUse.RefreshAsync(_preferred, cancellationToken);
-                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), _preferred), cancellationToken);
+                // An earlier process has kept them for ImageSets, which the operator has yet to name to this one.
+                ImageSets.Presume(kept.ListBlobs(), isPulling: () => false);
             }
 
-            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes);
+            var ofImageSets = kept.BytesOf(ImageSets.List());
+            var allowance = disk.Allowance(options.Layers, bytes, ofImageSets);
+            if (bytes > allowance || disk.Room(options.Layers) < 0)
+            {
+                await inUse.RefreshAsync(ImageSets.Certain, cancellationToken);
+                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), ImageSets.List()), cancellationToken);
+            }
+
+            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes, ofImageSets);
             _hasReleasedInUse = IsAtLimit(disk) && (_hasReleasedInUse || kept.Bytes > allowanceInUse);
             if (kept.Bytes > allowanceInUse)
             {
@@ -226,7 +246,7 @@ internal sealed partial class LayerKeeper(
     private async Task ReleaseAsync(long allowance, IReadOnlySet<Digest>? exempt, CancellationToken cancellationToken)
     {
         var before = kept.Bytes;
-        foreach (var (manifest, layers) in kept.SelectExcess(allowance, _preferred, exempt))
+        foreach (var (manifest, layers) in kept.SelectExcess(allowance, ImageSets.List(), exempt, ReadDisk().Budget(options.Layers)))
         {
             _isCollectionDue = true;
             await LockedAsync(
@@ -248,7 +268,14 @@ internal sealed partial class LayerKeeper(
     private DiskSpace ReadDisk() => DiskSpace.Read(watcher.ContentStore!.Root);
 
     /// <summary>The allowance for new layers: they are about to be used.</summary>
-    private long ReadAllowance() => ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes);
+    private long ReadAllowance(long ofImageSets = 0) =>
+        ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes, ofImageSets);
+
+    private long SumOfImageSets(List<Descriptor> layers)
+    {
+        var ofImageSets = ImageSets.List();
+        return layers.Where(layer => ofImageSets.Contains(layer.Digest)).Sum(layer => layer.Size);
+    }
 
     private bool IsAtLimit(DiskSpace disk) => disk.RoomInUse(options.Layers, inUse.CollectableBytes) < disk.Total / 100;
 

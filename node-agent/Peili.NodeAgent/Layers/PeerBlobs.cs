@@ -74,7 +74,8 @@ internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd
         ContentRequest image, ContentKind kind, Digest digest, long? length, CancellationToken cancellationToken)
     {
         var content = (image with { Path = image.Path with { Kind = kind } }).At(digest);
-        return new FetchContext(services, content, services.Pulls.Of(image, isBackground: true), cancellationToken) { ExpectedLength = length };
+        var pull = services.Pulls.Of(image, isBackground: true);
+        return new FetchContext(services, content, pull, cancellationToken) { ExpectedLength = length };
     }
 
     /// <summary>Returns the first sender; null on failure.</summary>

@@ -53,7 +53,7 @@ internal sealed partial class PulledManifests(
 
         foreach (var manifest in candidates)
         {
-            if (await TryFinishAsync(manifest.Digest!.Value, blob))
+            if (await TryFinishAsync(manifest, blob))
             {
                 lock (_lock)
                 {
@@ -64,14 +64,29 @@ internal sealed partial class PulledManifests(
     }
 
     /// <summary>Returns false if a later request is to try again: the manifest belongs to another pull, which is not as far yet.</summary>
-    private async Task<bool> TryFinishAsync(Digest manifest, Digest blob)
+    private async Task<bool> TryFinishAsync(ContentRequest request, Digest blob)
     {
+        var manifest = request.Digest!.Value;
         try
         {
-            return watcher.ContentStore?.TryReadChildren(manifest) is { } children
-                && (children.All(child => MediaTypes.IsManifest(child.MediaType))
-                    || (children.Any(child => child.Digest == blob)
-                        && await keeper.KeepAsync(manifest, CancellationToken.None).WaitAsync(s_timeout, time) is not null));
+            if (watcher.ContentStore?.TryReadChildren(manifest) is not { } children)
+            {
+                return false;
+            }
+
+            if (children.All(child => MediaTypes.IsManifest(child.MediaType)))
+            {
+                return true;
+            }
+
+            if (!children.Any(child => child.Digest == blob))
+            {
+                return false;
+            }
+
+            // The first child is the config.
+            keeper.OnPull(request, children.Skip(1));
+            return await keeper.KeepAsync(manifest, CancellationToken.None).WaitAsync(s_timeout, time) is not null;
         }
         catch (Exception exception) when (exception is IOException or TimeoutException)
         {

@@ -23,7 +23,7 @@ internal sealed record BlobRole
     /// <summary>The download from upstream. Only an origin has one.</summary>
     public OriginDownload? Download { get; init; }
 
-    /// <summary>Returns true if a child may wait here for its first byte. Waits that point only towards a source cannot form a cycle.</summary>
+    /// <summary>Returns true if a child may wait here for its first byte. Waits towards a source cannot form a cycle.</summary>
     public bool LetsWait(string child, uint childOrdinal) =>
         State is BlobState.Origin or BlobState.Gateway || (Ordinal < childOrdinal && !Path.Contains(child));
 }

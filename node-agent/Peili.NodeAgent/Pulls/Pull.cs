@@ -33,7 +33,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     public bool IsRetry => isRetry;
 
-    /// <summary>True if the agent fetches for itself, as for staging. No pod waits for it, and it has no upstream to fall back to.</summary>
+    /// <summary>True if the agent fetches for itself, as for staging. It has no upstream to fall back to.</summary>
     public bool IsBackground { get; init; }
 
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>

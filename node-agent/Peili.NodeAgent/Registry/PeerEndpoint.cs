@@ -49,7 +49,8 @@ internal sealed class PeerEndpoint(
     /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
     private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
     {
-        var hasName = request.Content.Digest is null || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
+        var hasName = request.Content.Digest is null
+            || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
         if (oldAgents.Check(request, hasName) is { } refusal)
         {
             return refusal;

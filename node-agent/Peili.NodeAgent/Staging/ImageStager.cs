@@ -47,6 +47,8 @@ internal sealed partial class ImageStager(
     /// <summary>The images of the last request.</summary>
     public StagingList List => _list;
 
+    public StagingStatus Report() => _list.Report(worker.Progress.Count);
+
     public long CountEnded(StagingOutcome outcome) => Interlocked.Read(ref _ended[(int)outcome]);
 
     /// <summary>Replaces the list.</summary>

@@ -37,6 +37,9 @@ internal sealed class ListedImage
     /// <summary>The disk space of the blobs and snapshots that were written for it.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
+    /// <summary>The size of its layers; 0 until its manifest is known.</summary>
+    public long Size { get; set; }
+
     /// <summary>The room that the next attempt needs at least, after the image has lost its place on a full disk.</summary>
     public long MinRoom { get; set; }
 

@@ -9,13 +9,19 @@ namespace Peili.NodeAgent.Staging;
 /// <summary>The leases of staged images, one for each. They expire, so that an agent that never returns leaves nothing behind.</summary>
 internal sealed class StagingLeases(AgentOptions options, ContainerdClient containerd, TimeProvider time)
 {
-    /// <summary>The longest attempt. The lease of an image is not renewed during one.</summary>
-    public static readonly TimeSpan MaxAttempt = TimeSpan.FromHours(1);
+    /// <summary>Bytes a second. At this rate, an image of any size is staged in one attempt.</summary>
+    private const double MinRate = 1e6;
+
+    /// <summary>A week. A manifest can claim any size.</summary>
+    private const double MaxExtraSeconds = 7 * 24 * 3600;
 
     private static readonly TimeSpan s_renewalAge = TimeSpan.FromHours(1);
-    private static readonly TimeSpan s_lifetime = TimeSpan.FromHours(3);
 
     public LeaseClient Client { get; } = new(containerd);
+
+    /// <summary>Returns the longest attempt for an image. Its lease is not renewed during one: the running write names it.</summary>
+    public static TimeSpan MaxAttemptOf(ListedImage image) =>
+        TimeSpan.FromHours(1) + TimeSpan.FromSeconds(Math.Clamp(image.Size / MinRate, 0, MaxExtraSeconds));
 
     /// <summary>Returns the image's lease, and creates it if necessary.</summary>
     public async Task<string> AcquireAsync(ListedImage image, CancellationToken cancellationToken)
@@ -24,7 +30,7 @@ internal sealed class StagingLeases(AgentOptions options, ContainerdClient conta
 
         // Recorded first, or a concurrent sweep would delete it.
         var id = image.Lease ??= Lease.NewStagingId();
-        await Client.CreateAsync(id, time.GetUtcNow() + s_lifetime, cancellationToken);
+        await Client.CreateAsync(id, time.GetUtcNow() + LifetimeOf(image), cancellationToken);
         return id;
     }
 
@@ -51,7 +57,7 @@ internal sealed class StagingLeases(AgentOptions options, ContainerdClient conta
             else if (time.GetUtcNow() - lease.CreatedAt >= s_renewalAge)
             {
                 var successor = Lease.NewStagingId();
-                await Client.CreateAsync(successor, time.GetUtcNow() + s_lifetime, cancellationToken);
+                await Client.CreateAsync(successor, time.GetUtcNow() + LifetimeOf(image), cancellationToken);
                 await Client.CopyAsync(lease.Id, successor, cancellationToken);
                 image.Lease = successor;
             }
@@ -64,4 +70,7 @@ internal sealed class StagingLeases(AgentOptions options, ContainerdClient conta
             await Client.DeleteAsync(id, waitForCollection && id == unowned[^1], cancellationToken);
         }
     }
+
+    /// <summary>A lease that is about to be renewed still outlasts a whole attempt, with time to spare.</summary>
+    private static TimeSpan LifetimeOf(ListedImage image) => (2 * s_renewalAge) + MaxAttemptOf(image);
 }

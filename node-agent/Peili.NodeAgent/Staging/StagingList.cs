@@ -45,7 +45,7 @@ internal sealed class StagingList
         return later.Sum(image => image.Bytes) >= missingBytes ? later.LastOrDefault() : null;
     }
 
-    public StagingStatus Report()
+    public StagingStatus Report(uint progress = 0)
     {
         var results = Array.ConvertAll(_positions, image => image.Result);
         var failures = results.Index().Where(result => result.Item.Message.Length > 0).Take(MaxFailures);
@@ -53,6 +53,7 @@ internal sealed class StagingList
         {
             Version = _version,
             SupportsRegistryOnly = true,
+            Progress = progress,
             States = ByteString.CopyFrom(Array.ConvertAll(results, result => (byte)result.State)),
             Failures = { failures.Select(result => DescribeFailure(result.Index, result.Item.Message)) },
         };

@@ -31,18 +31,22 @@ internal sealed class StagingWorker(
     /// <summary>The size of an unpacked layer is only an estimate, so the disk is measured all the time.</summary>
     private static readonly TimeSpan s_diskPeriod = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan s_unpackPeriod = TimeSpan.FromSeconds(10);
+
+    public StagingProgress Progress { get; } = new(time);
+
     /// <summary>Continues where the last attempt ended. Throws only if <paramref name="cancellationToken"/> fires.</summary>
     public async Task<StagingResult> AttemptAsync(ListedImage image, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(StagingLeases.MaxAttempt, time);
+        using var deadline = new CancellationTokenSource(StagingLeases.MaxAttemptOf(image), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return await StageAsync(image, either.Token);
+            return await StageAsync(image, deadline, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(StagingState.Failed, $"not finished within {StagingLeases.MaxAttempt.TotalMinutes} minutes");
+            return new(StagingState.Failed, $"not finished within {StagingLeases.MaxAttemptOf(image).TotalMinutes:0} minutes");
         }
         catch (BlobMissingException missing)
         {
@@ -58,7 +62,7 @@ internal sealed class StagingWorker(
         }
     }
 
-    private async Task<StagingResult> StageAsync(ListedImage image, CancellationToken cancellationToken)
+    private async Task<StagingResult> StageAsync(ListedImage image, CancellationTokenSource deadline, CancellationToken cancellationToken)
     {
         var snapshotter = await FindSnapshotterAsync(cancellationToken);
         if (snapshotter?.Name != SupportedSnapshotter)
@@ -76,6 +80,8 @@ internal sealed class StagingWorker(
             return new(StagingState.PlatformMissing, $"it has nothing for linux/{PlatformContent.NodeArchitecture}") { IsFinal = true };
         }
 
+        image.Size = layers.Sum(layer => layer.Blob.Size);
+        deadline.CancelAfter(StagingLeases.MaxAttemptOf(image));
         var unpacker = new LayerUnpacker(containerd, snapshotter.Name, checker.Report?.SyncsPulls == true);
         var needed = Math.Max(image.MinRoom, await EstimateAsync(layers, unpacker, cancellationToken));
         disk.Include(snapshotter);
@@ -148,13 +154,15 @@ internal sealed class StagingWorker(
             await leases.Client.AddSnapshotAsync(lease, SupportedSnapshotter, layer.ChainId, cancellationToken);
             if (await IsDueAsync(layer) && await containerd.GetContentInfoAsync(layer.Blob.Digest, cancellationToken) is null)
             {
-                _ = await peers.StoreAsync(image.Request!, layer.Blob, lease, cancellationToken)
+                _ = await peers.StoreAsync(image.Request!, layer.Blob, lease, cancellationToken, _ => Progress.Record())
                     ?? throw new BlobMissingException(layer.Blob.Digest);
                 image.AddProgress(layer.Blob.Size);
             }
 
             if (await IsDueAsync(layer))
             {
+                // containerd reports nothing while it unpacks. The call has a deadline.
+                await using var unpacking = time.CreateTimer(_ => Progress.Record(), null, s_unpackPeriod, s_unpackPeriod);
                 image.AddProgress(await unpacker.UnpackAsync(layer, lease, cancellationToken));
             }
         }

@@ -13,4 +13,7 @@ internal interface INodeStaging
 
     /// <summary>The state of a reference on a node; null until the agent has confirmed its current list.</summary>
     StagingState? StateOf(string node, string reference);
+
+    /// <summary>A number that changes while a node fetches or unpacks layers. It stays 0 for agents before 0.4.0.</summary>
+    uint ProgressOf(string node);
 }

@@ -9,7 +9,7 @@ namespace Peili.Operator.Images;
 /// </summary>
 internal sealed class StagePlan
 {
-    /// <summary>Staging pauses while kubelet pulls anything, so on a busy node it might never end.</summary>
+    /// <summary>The longest time without progress. Staging pauses while kubelet pulls, so on a busy node it might never end.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(15);
 
     /// <summary>Time in which an agent confirms a request.</summary>
@@ -102,6 +102,11 @@ internal sealed class StagePlan
         }
 
         var state = _seen.Staging?.StateOf(node.Name, staged.Reference);
+        if (state == StagingState.Staging && _seen.Staging!.ProgressOf(node.Name) is var progress && progress != staged.Progress)
+        {
+            staged = staged with { Progress = progress, ProgressAt = _seen.Now };
+        }
+
         var patience = state switch
         {
             null => staged.IsConfirmed ? s_deadline : s_confirmTime,
@@ -109,7 +114,7 @@ internal sealed class StagePlan
             StagingState.NoSource => s_announceTime,
             _ => TimeSpan.Zero,
         };
-        var isOver = _seen.Now - staged.Since >= patience;
+        var isOver = _seen.Now - staged.ProgressAt >= patience;
 
         // The last two would repeat for every image on such a node.
         if (isOver && state is not (StagingState.Staged or StagingState.Pulled or StagingState.Unsupported or StagingState.NotAllowed))

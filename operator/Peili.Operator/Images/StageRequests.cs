@@ -42,6 +42,8 @@ internal sealed partial class StageRequests(
 
     public bool SupportsRegistryOnly(string node) => reports.Of(node)?.Reply?.Staging?.SupportsRegistryOnly == true;
 
+    public uint ProgressOf(string node) => reports.Of(node)?.Reply?.Staging?.Progress ?? 0;
+
     /// <summary>Whether the agent of a node has accepted its current request.</summary>
     public bool IsAccepted(string node) => _requests.GetValueOrDefault(node)?.IsAccepted == true;
 

@@ -9,6 +9,12 @@ internal sealed record StagedImage(string Image, string Reference, DateTimeOffse
     /// <summary>Whether the agent has ever reported a state.</summary>
     public bool IsConfirmed { get; init; }
 
+    /// <summary>The node's last <see cref="INodeStaging.ProgressOf"/>.</summary>
+    public uint Progress { get; init; }
+
+    /// <summary>When that last changed, or else when the node was chosen.</summary>
+    public DateTimeOffset ProgressAt { get; init; } = Since;
+
     /// <summary>Whether kubelet's pull no longer waits: the image is staged, cannot be staged, or takes too long.</summary>
     public bool IsOver { get; init; }
 }

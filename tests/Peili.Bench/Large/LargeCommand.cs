@@ -21,6 +21,7 @@ internal static class LargeCommand
     private const string Herd = "herd";
     private const string Pair = "pair";
     private const string Unpack = "unpack";
+    private const string Model = "model";
     private const int Failure = 1;
     private const int Usage = 64;
     private const int HerdNodes = 8;
@@ -38,14 +39,16 @@ internal static class LargeCommand
             var isKnown = arguments[at] switch
             {
                 "--containerd" => value is "1.6" or "1.7" or "2.1" && Enum.TryParse($"V{value.Replace('.', '_')}", out release),
-                "--megabytes" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out megabytes) && megabytes is >= 100 and <= 20_000,
+                "--megabytes" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out megabytes)
+                    && megabytes is >= 100 and <= 200_000,
                 "--link" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out link) && link is >= 10 and <= 10_000,
-                "--only" => (only = value ?? "") is Sources or Herd or Pair or Unpack,
+                "--only" => (only = value ?? "") is Sources or Herd or Pair or Unpack or Model,
                 _ => false,
             };
             if (!isKnown)
             {
-                return Refuse("usage: large [--containerd 1.6|1.7|2.1] [--megabytes 100-20000] [--link 10-10000] [--only sources|herd|pair|unpack]", Usage);
+                const string Options = "[--containerd 1.6|1.7|2.1] [--megabytes 100-200000] [--link 10-10000]";
+                return Refuse($"usage: large {Options} [--only sources|herd|pair|unpack|model]", Usage);
             }
         }
 
@@ -92,6 +95,11 @@ internal static class LargeCommand
         if (only is "" or Unpack)
         {
             figures.AddRange(await UnpackMeasurement.RunAsync(release, screen, cancellationToken));
+        }
+
+        if (only is "" or Model)
+        {
+            figures.AddRange(await ModelMeasurement.RunAsync(release, size, screen, cancellationToken));
         }
 
         return FigureTable.Report(screen, figures);

@@ -12,7 +12,8 @@ internal sealed class NodeLog(VirtualCluster cluster, string node) : ILoggerProv
 
     public bool IsEnabled(LogLevel logLevel) => true;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         cluster.Trace(node, formatter(state, exception));
 
     public void Dispose()

@@ -94,7 +94,8 @@ internal sealed class ScriptedPull(VirtualCluster cluster, VirtualNode node, Tes
     private async Task DownloadAsync(Blob blob, ScriptedIngest ingest)
     {
         var hasBody = false;
-        await WithSlotAsync(HasSlotPerRequest, async () => hasBody = await TryReadAsync(AskAgentAsync(blob, ingest.Received), ingest, false));
+        await WithSlotAsync(HasSlotPerRequest, async () =>
+            hasBody = await TryReadAsync(AskAgentAsync(blob, ingest.Received), ingest, isUpstream: false));
         if (hasBody)
         {
             return;

@@ -82,7 +82,8 @@ internal sealed class VirtualAgent : IDisposable
         Probes.Probe();
         Get<PullRetries>().OnResolution(manifest);
         var http = new DefaultHttpContext { Request = { Method = HttpMethods.Head } };
-        await Get<RefusalCheck>().WaitForRefusedAsync(new MirrorRequest(http, Listener.Registry, manifest, null, _cluster.Clock.GetTimestamp()));
+        var request = new MirrorRequest(http, Listener.Registry, manifest, null, _cluster.Clock.GetTimestamp());
+        await Get<RefusalCheck>().WaitForRefusedAsync(request);
     }
 
     public void Dispose()

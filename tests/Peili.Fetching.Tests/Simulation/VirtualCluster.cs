@@ -79,7 +79,9 @@ internal sealed class VirtualCluster
     /// <summary>Returns the route from one agent to another.</summary>
     public Route RouteBetween(VirtualNode sender, VirtualNode receiver)
     {
-        Link[] links = sender.Zone == receiver.Zone ? [sender.Sending, receiver.Receiving] : [sender.Sending, BetweenZones, receiver.Receiving];
+        Link[] links = sender.Zone == receiver.Zone
+            ? [sender.Sending, receiver.Receiving]
+            : [sender.Sending, BetweenZones, receiver.Receiving];
         return new Route(Clock, links, () => sender.IsSilent || sender.IsAgentHung || receiver.IsSilent || receiver.IsAgentHung);
     }
 
@@ -99,7 +101,8 @@ internal sealed class VirtualCluster
 
     public void Trace(string node, string message)
     {
-        _trace.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{Clock.GetElapsedTime(_startedAt).TotalSeconds,8:0.000} {node} {message}"));
+        var seconds = Clock.GetElapsedTime(_startedAt).TotalSeconds;
+        _trace.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{seconds,8:0.000} {node} {message}"));
         if (_trace.Count > TraceLines)
         {
             _trace.Dequeue();

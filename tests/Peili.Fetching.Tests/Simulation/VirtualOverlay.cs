@@ -43,7 +43,8 @@ internal sealed class VirtualOverlay : IOverlayHost, IOverlayTransport, IRandomS
         if (IsRunning && !route.IsCut)
         {
             var bytes = datagram.ToArray();
-            _cluster.Clock.Schedule(route.RoundTrip / 2, () => target.Agent?.Overlay.Node.Received(bytes, PeerAddress.From(_owner.Address)));
+            var sender = PeerAddress.From(_owner.Address);
+            _cluster.Clock.Schedule(route.RoundTrip / 2, () => target.Agent?.Overlay.Node.Received(bytes, sender));
         }
     }
 

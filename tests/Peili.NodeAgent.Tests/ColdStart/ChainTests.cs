@@ -41,7 +41,7 @@ public sealed class ChainTests
 
         using var client = await RawClient.ConnectAsync(third.Registry);
         await client.SendAsync("GET", blob.Path, "Connection: close");
-        await Eventually.IsTrueAsync(() => SessionOf(third, blob)?Role..Candidates is ["second", ..], "the tracker names its parent");
+        await Eventually.IsTrueAsync(() => SessionOf(third, blob)?.Role.Candidates is ["second", ..], "the tracker names its parent");
         late.Write(catchesUp ? Length : 0);
         origin.Write(Length - Beginning);
         var answer = await client.ReadHeadAsync();

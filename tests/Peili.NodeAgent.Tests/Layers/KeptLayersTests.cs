@@ -102,6 +102,24 @@ public sealed class KeptLayersTests
         _kept.SelectExcess(0, new HashSet<Digest>(), exempt: new HashSet<Digest> { s_base, s_one })
             .Values.SelectMany(layers => layers).ShouldBe([s_two]);
 
+    [Theory]
+    [InlineData(10, 900, 400)]
+    [InlineData(10, 500, 200)]
+    [InlineData(11, 900, 110)]
+    public void ImageSets_exceed_the_default_budget_while_the_disk_allows(int maxPercent, long available, long allowance) =>
+        new DiskSpace(1000, 1000 - available, available).Allowance(new() { MaxPercent = maxPercent }, kept: 0, ofImageSets: 300)
+            .ShouldBe(allowance);
+
+    [Fact]
+    public void An_image_above_the_budget_goes_before_older_ones()
+    {
+        var model = Of(6);
+        _kept.SetLabels(Of(7), [model]);
+        _kept.SetSize(model, 1000);
+
+        _kept.SelectExcess(200, new HashSet<Digest>(), budget: 200).Values.SelectMany(layers => layers).ShouldBe([model]);
+    }
+
     private static Digest Of(byte number) => Digest.Of(SHA256.HashData([number]));
 
     private HashSet<Digest> Released(long allowance, Digest preferred = default) =>

@@ -166,6 +166,8 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     bool INodeStaging.SupportsRegistryOnly(string node) => true;
 
+    uint INodeStaging.ProgressOf(string node) => Find(node).StagingProgress;
+
     StagingState? INodeStaging.StateOf(string node, string reference) =>
         Find(node) is { Staging: not ModelStaging.NeverConfirms } found && found.Staged.TryGetValue(reference, out var state)
             ? state

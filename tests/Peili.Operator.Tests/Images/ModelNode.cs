@@ -17,6 +17,8 @@ internal sealed class ModelNode(string name, string architecture = "amd64")
 
     public ModelStaging Staging { get; set; }
 
+    public uint StagingProgress { get; set; }
+
     /// <summary>What each name stands for in the node's containerd.</summary>
     public Dictionary<string, ModelImage?> Images { get; } = [];
 

@@ -61,6 +61,26 @@ public sealed class StagingPlanTests
         cluster.Events.Contains("StagingSkipped").ShouldBe(isReported);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Staging_may_take_hours_while_it_makes_progress(bool endsWell)
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(4));
+        cluster.Nodes.ForEach(node => node.Staging = ModelStaging.Hangs);
+        for (var minutes = 0; minutes < 180; minutes += 5)
+        {
+            cluster.Run(TimeSpan.FromMinutes(5));
+            cluster.Nodes.ForEach(node => node.StagingProgress++);
+        }
+
+        cluster.Events.ShouldNotContain("StagingSkipped");
+        cluster.Nodes.ForEach(node => node.Staging = endsWell ? ModelStaging.Works : ModelStaging.Hangs);
+        cluster.Run(TimeSpan.FromMinutes(17));
+
+        (cluster.Condition("Ready").Reason, cluster.SlowPulls).ShouldBe(("Complete", endsWell ? 1 : 4));
+    }
+
     [Fact]
     public void A_new_node_with_the_startup_taint_pulls_at_once()
     {

@@ -1,0 +1,70 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Protocol;
+
+namespace Peili.NodeAgent.Layers;
+
+/// <summary>
+/// The layers that belong to ImageSets. An image's layers are certain only once containerd has the image and the operator has named it.
+/// A released layer does not return, so until then they are presumed to belong. Thread-safe.
+/// </summary>
+internal sealed class ImageSetLayers(TimeProvider time)
+{
+    /// <summary>The time in which the operator names an image, after its pull or after the agent's start.</summary>
+    private static readonly TimeSpan s_grace = TimeSpan.FromMinutes(5);
+
+    private readonly Lock _lock = new();
+    private readonly List<Presumption> _presumed = [];
+    private volatile IReadOnlySet<string> _repositories = new HashSet<string>(StringComparer.Ordinal);
+    private volatile IReadOnlySet<Digest> _certain = new HashSet<Digest>();
+
+    /// <summary>The layers of the images that the operator has named and containerd has.</summary>
+    public IReadOnlySet<Digest> Certain => _certain;
+
+    public void SetNames(IEnumerable<string> images) => _repositories =
+        images.Select(name => ContentRequest.Parse(name)?.QualifiedRepository).OfType<string>().ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Returns true if a pull may be for an ImageSet. Its requests name only the repository.</summary>
+    public bool MayInclude(ContentRequest request) => _repositories.Contains(request.QualifiedRepository);
+
+    public void SetCertain(IReadOnlySet<Digest> layers)
+    {
+        lock (_lock)
+        {
+            _certain = layers;
+            _presumed.RemoveAll(presumption => presumption.Layers.IsSubsetOf(layers));
+        }
+    }
+
+    /// <summary>Presumes that layers belong to an ImageSet.</summary>
+    /// <param name="layers">The layers.</param>
+    /// <param name="isPulling">Returns true while their pull runs. The grace period begins afterwards.</param>
+    public void Presume(IEnumerable<Digest> layers, Func<bool> isPulling)
+    {
+        lock (_lock)
+        {
+            HashSet<Digest> presumed = [.. layers];
+            _presumed.RemoveAll(presumption => presumption.Layers.SetEquals(presumed));
+            _presumed.Add(new Presumption(presumed, isPulling) { NeededAt = time.GetTimestamp() });
+        }
+    }
+
+    /// <summary>Returns the certain and the presumed layers.</summary>
+    public IReadOnlySet<Digest> List()
+    {
+        lock (_lock)
+        {
+            foreach (var pulling in _presumed.Where(presumption => presumption.IsPulling()))
+            {
+                pulling.NeededAt = time.GetTimestamp();
+            }
+
+            _presumed.RemoveAll(presumption => time.GetElapsedTime(presumption.NeededAt) >= s_grace);
+            return _presumed.Count == 0 ? _certain : _certain.Concat(_presumed.SelectMany(presumption => presumption.Layers)).ToHashSet();
+        }
+    }
+
+    private sealed record Presumption(HashSet<Digest> Layers, Func<bool> IsPulling)
+    {
+        public long NeededAt { get; set; }
+    }
+}

@@ -1,0 +1,73 @@
+using Peili.AgentApi;
+using Peili.LocalCluster;
+using Peili.LocalCluster.Containerd;
+using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Processes;
+
+namespace Peili.Pulls.Tests.Staging;
+
+/// <summary>An image of a sixth of the disk, on nodes that discard layers, with default settings.</summary>
+public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(nodes), IClassFixture<ModelTests.DiscardingNodes>
+{
+    private const long DiskSize = 120_000_000;
+
+    private ulong _watchVersion;
+
+    [Fact]
+    public async Task The_image_of_a_set_leaves_the_registry_once_and_is_kept_until_the_set_is_gone()
+    {
+        Assert.SkipWhen(Nodes.WhyNot is not null, Nodes.WhyNot ?? "");
+        await MountDiskAsync(Nodes.First);
+        await MountDiskAsync(Node);
+        var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = [new(DiskSize / 6)] };
+        var model = await Nodes.PublishAsync(recipe, Cancelled);
+        var layer = model.Image.Layers[0];
+        await WatchAsync(Nodes.First, model.ByTag);
+        await WatchAsync(Node, model.ByTag);
+
+        await PullAndAnnounceAsync(Nodes.First, model);
+        await StageAsync(model);
+        await WaitForAsync(StagingState.Staged);
+        var record = (await MirroredCluster.ReadStatusAsync(Node, Cancelled)).GetProperty("pulls")[0];
+        record.GetProperty("peerBytes").GetInt64().ShouldBeGreaterThanOrEqualTo(layer.Size);
+        await PullAsync(Node, model.ByTag);
+        await WaitForNoLeaseAsync();
+        Node.Containerd.Content.Has(layer).ShouldBeTrue();
+
+        await WatchAsync(Nodes.First);
+        await EventuallyAsync(() => Task.FromResult(!Nodes.First.Containerd.Content.Has(layer)), () => "the layer is still kept");
+
+        // The operator has not named the set's images to the new agent yet.
+        await Node.Agent.StopAsync(Cancelled);
+        await Node.Agent.StartAsync(Nodes.OptionsOf(), Cancelled);
+        await Nodes.Cluster.WaitJoinedAsync(Cancelled);
+        await Nodes.Cluster.WaitAnnouncedAsync(Node, model.Image, Cancelled);
+        Nodes.Cluster.Upstream.Refuse(500, isRefusing: true);
+        await PullAsync(Nodes.Cluster.Nodes[2], model.ByTag);
+
+        await WaitForNoLeaseAsync();
+        Node.Containerd.Content.Has(layer).ShouldBeTrue();
+        var requests = await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled);
+        requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes).ShouldBeLessThan(layer.Size * 11 / 10);
+    }
+
+    private Task WatchAsync(ClusterNode node, params string[] images) => AsOperatorAsync(
+        (client, agent) => client.WatchAsync(agent, new WatchRequest { Version = ++_watchVersion, Images = { images } }, Cancelled), node);
+
+    private async Task MountDiskAsync(ClusterNode node)
+    {
+        await node.Agent.KillAsync();
+        await node.Containerd.StopAsync(Signal.Kill, Cancelled);
+        string[] arguments = ["-t", "tmpfs", "-o", $"size={DiskSize}", "tmpfs", Path.GetDirectoryName(node.Containerd.Content.Root)!];
+        (await node.Machine.RunAsync("mount", arguments, Cancelled)).OutputOrThrow("mount");
+        await node.Containerd.StartAsync(Cancelled);
+        await node.Agent.StartAsync(Nodes.OptionsOf(), Cancelled);
+        await Nodes.Cluster.WaitJoinedAsync(Cancelled);
+    }
+
+    public sealed class DiscardingNodes() : MirroredCluster(new ClusterOptions
+    {
+        Nodes = 3,
+        Node = new() { Containerd = ContainerdRelease.V2_1, Settings = new() { DiscardUnpackedLayers = true } },
+    });
+}
