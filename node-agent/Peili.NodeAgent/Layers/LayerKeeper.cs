@@ -38,7 +38,10 @@ internal sealed partial class LayerKeeper(
         /// <summary>Label every layer that fits.</summary>
         Keep,
 
-        /// <summary>The same, unless the labels are as recorded: layers that the budget has released stay released.</summary>
+        /// <summary>The same, and presume that the layers belong to an ImageSet.</summary>
+        KeepForImageSet,
+
+        /// <summary>The same as Keep, unless the labels are as recorded: layers that the budget has released stay released.</summary>
         Reconcile,
 
         /// <summary>Remove the labels.</summary>
@@ -85,16 +88,9 @@ internal sealed partial class LayerKeeper(
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
         SyncAsync(manifest, Goal.Keep, cancellationToken);
 
-    /// <summary>Presumes that a pull's manifest belongs to an ImageSet, if one has an image of its repository.</summary>
-    public void OnPull(ContentRequest manifest, IEnumerable<Descriptor> layers)
-    {
-        if (ImageSets.MayInclude(manifest) && manifest.Digest is { } digest)
-        {
-            ImageSets.Presume(
-                layers.Select(layer => layer.Digest),
-                () => kept.CountLabels(digest) > 0 && watcher.Current?.ImagesOf(digest).Count == 0);
-        }
-    }
+    /// <summary>The same for a manifest that containerd is pulling. It is presumed to belong to an ImageSet of its repository.</summary>
+    public Task<ManifestLabels?> KeepPulledAsync(ContentRequest manifest) =>
+        SyncAsync(manifest.Digest!.Value, ImageSets.MayInclude(manifest) ? Goal.KeepForImageSet : Goal.Keep, CancellationToken.None);
 
     /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
     /// <exception cref="IOException">The file system cannot be measured.</exception>
@@ -177,7 +173,7 @@ internal sealed partial class LayerKeeper(
             return null;
         }
 
-        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels) : [];
+        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels, goal) : [];
         if (wanted.Count > 0)
         {
             new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
@@ -200,10 +196,17 @@ internal sealed partial class LayerKeeper(
     /// <summary>
     /// Absent layers are labelled too: another image may bring them. An image that can never fit must not displace the others.
     /// </summary>
-    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels)
+    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels, Goal goal)
     {
         var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
+        if (goal == Goal.KeepForImageSet && discarded.Count > 0)
+        {
+            ImageSets.Presume(
+                discarded.Select(layer => layer.Digest),
+                isPulling: () => kept.CountLabels(manifest) > 0 && watcher.Current?.ImagesOf(manifest).Count == 0);
+        }
+
         var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance(SumOfImageSets(discarded));
         return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }

@@ -84,9 +84,7 @@ internal sealed partial class PulledManifests(
                 return false;
             }
 
-            // The first child is the config.
-            keeper.OnPull(request, children.Skip(1));
-            return await keeper.KeepAsync(manifest, CancellationToken.None).WaitAsync(s_timeout, time) is not null;
+            return await keeper.KeepPulledAsync(request).WaitAsync(s_timeout, time) is not null;
         }
         catch (Exception exception) when (exception is IOException or TimeoutException)
         {

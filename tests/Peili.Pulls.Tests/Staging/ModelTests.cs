@@ -32,7 +32,7 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         record.GetProperty("peerBytes").GetInt64().ShouldBeGreaterThanOrEqualTo(layer.Size);
         await PullAsync(Node, model.ByTag);
         await WaitForNoLeaseAsync();
-        Node.Containerd.Content.Has(layer).ShouldBeTrue();
+        Node.Containerd.Content.Has(layer).ShouldBeTrue(Nodes.Cluster.ReadLogs());
 
         await WatchAsync(Nodes.First);
         await EventuallyAsync(() => Task.FromResult(!Nodes.First.Containerd.Content.Has(layer)), () => "the layer is still kept");
@@ -46,7 +46,7 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         await PullAsync(Nodes.Cluster.Nodes[2], model.ByTag);
 
         await WaitForNoLeaseAsync();
-        Node.Containerd.Content.Has(layer).ShouldBeTrue();
+        Node.Containerd.Content.Has(layer).ShouldBeTrue(Nodes.Cluster.ReadLogs());
         var requests = await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled);
         requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes).ShouldBeLessThan(layer.Size * 11 / 10);
     }
