@@ -25,7 +25,6 @@ using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Staging;
-using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Hosting;

@@ -14,7 +14,7 @@ internal sealed class ImageSetLayers(TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly List<Presumption> _presumed = [];
-    private volatile IReadOnlySet<string> _repositories = new HashSet<string>(StringComparer.Ordinal);
+    private volatile HashSet<string> _repositories = new(StringComparer.Ordinal);
     private volatile IReadOnlySet<Digest> _certain = new HashSet<Digest>();
 
     /// <summary>The layers of the images that the operator has named and containerd has.</summary>

@@ -56,7 +56,7 @@ internal sealed class ModelMeasurement(Cluster cluster, CertificateAuthority aut
         var downloads = requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes) / (double)size;
         cluster.Upstream.Refuse(500, isRefusing: true);
         var fourth = await PullAsync(cluster.Nodes[SetNodes], model);
-        var holders = members.Count(node => node.Containerd.Content.Has(model.Image.Layers[0]));
+        var holders = (await Task.WhenAll(members.Select(node => HasLayerAsync(node, model)))).Count(has => has);
         return
         [
             new("large.model.first_s", "the first node's pull", first, "s"),
@@ -83,6 +83,13 @@ internal sealed class ModelMeasurement(Cluster cluster, CertificateAuthority aut
         }
 
         await cluster.WaitJoinedAsync(cancellationToken);
+    }
+
+    /// <summary>The disk is mounted only in the node's namespace.</summary>
+    private async Task<bool> HasLayerAsync(ClusterNode node, PushedImage model)
+    {
+        var path = node.Containerd.Content.PathOf(model.Image.Layers[0]);
+        return (await node.Machine.RunAsync("test", ["-e", path], cancellationToken)).ExitCode == 0;
     }
 
     private async Task StageAsync(AgentClient client, IPEndPoint agent, PushedImage model)

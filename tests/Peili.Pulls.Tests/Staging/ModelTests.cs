@@ -32,10 +32,10 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         record.GetProperty("peerBytes").GetInt64().ShouldBeGreaterThanOrEqualTo(layer.Size);
         await PullAsync(Node, model.ByTag);
         await WaitForNoLeaseAsync();
-        Node.Containerd.Content.Has(layer).ShouldBeTrue(Nodes.Cluster.ReadLogs());
+        (await HasLayerAsync(Node, model)).ShouldBeTrue(Nodes.ReadAgentLogs());
 
         await WatchAsync(Nodes.First);
-        await EventuallyAsync(() => Task.FromResult(!Nodes.First.Containerd.Content.Has(layer)), () => "the layer is still kept");
+        await EventuallyAsync(async () => !await HasLayerAsync(Nodes.First, model), () => "the layer is still kept");
 
         // The operator has not named the set's images to the new agent yet.
         await Node.Agent.StopAsync(Cancelled);
@@ -46,10 +46,14 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         await PullAsync(Nodes.Cluster.Nodes[2], model.ByTag);
 
         await WaitForNoLeaseAsync();
-        Node.Containerd.Content.Has(layer).ShouldBeTrue(Nodes.Cluster.ReadLogs());
+        (await HasLayerAsync(Node, model)).ShouldBeTrue(Nodes.ReadAgentLogs());
         var requests = await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled);
         requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes).ShouldBeLessThan(layer.Size * 11 / 10);
     }
+
+    /// <summary>The disk is mounted only in the node's namespace.</summary>
+    private static async Task<bool> HasLayerAsync(ClusterNode node, PushedImage image) =>
+        (await node.Machine.RunAsync("test", ["-e", node.Containerd.Content.PathOf(image.Image.Layers[0])], Cancelled)).ExitCode == 0;
 
     private Task WatchAsync(ClusterNode node, params string[] images) => AsOperatorAsync(
         (client, agent) => client.WatchAsync(agent, new WatchRequest { Version = ++_watchVersion, Images = { images } }, Cancelled), node);
