@@ -713,7 +713,8 @@ spec:
                     default: Enabled
                   maxPercent:
                     description: >-
-                      Maximum size of kept layers, in percent of containerd's file system. Between 1 and 100. Defaults to 10.
+                      Maximum size of kept layers, in percent of containerd's file system. At 10, the layers of ImageSets do not count; any other
+                      value applies to all layers. Between 1 and 100. Defaults to 10.
                     type: integer
                     format: int32
                     minimum: 1
