@@ -112,7 +112,7 @@ internal sealed class NodeStatus(
             SandboxImage = sandbox.Find()?.Pinned ?? string.Empty,
             LeadsColdStart = sessions.Load > 0,
             Check = checker.Report is { } report ? CheckOf(report) : null,
-            Staging = stager.List.Report(),
+            Staging = stager.Report(),
         };
         images.Report(status);
         loading.AddTo(status);

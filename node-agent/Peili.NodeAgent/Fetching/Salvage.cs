@@ -4,6 +4,7 @@ using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Fetching;
@@ -12,7 +13,7 @@ namespace Peili.NodeAgent.Fetching;
 /// Keeps the deleted file of a refused blob open for the next pull, which then fetches only what the damaged node had sent. Otherwise one bad node among several
 /// would cost the whole transfer twice.
 /// </summary>
-internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher, TimeProvider time)
+internal sealed class Salvage(FetchServices services, ILocalContainerd containerd, TimeProvider time)
 {
     private const int Most = 3;
 
@@ -29,7 +30,7 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
     {
         var (blob, refused) = (reader.Blob, new Refused(reader, parts, cleared, new TaskCompletionSource()));
         if (parts is not [{ Offset: 0 }, .., var last] || last.End != blob.Total || _refused.Count >= Most
-            || new DriveInfo(watcher.ContentStore!.Root).AvailableFreeSpace < FreeSizes * blob.Total || !_refused.TryAdd(blob.Digest, refused))
+            || containerd.FreeBytes < FreeSizes * blob.Total || !_refused.TryAdd(blob.Digest, refused))
         {
             return;
         }
@@ -47,7 +48,7 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
     /// <param name="relayAsync">Sends one of the other parts, from a node that holds the blob.</param>
     /// <returns>Null if nothing can be saved; nothing was written then.</returns>
     public async Task<TransferOutcome?> SendAsync(
-        FetchContext context, Action<IReadOnlyCollection<Peer>> reuse, Func<FetchContext, SentPart, Task<TransferOutcome>> relayAsync)
+        RelayContext context, Action<IReadOnlyCollection<Peer>> reuse, Func<RelayContext, SentPart, Task<TransferOutcome>> relayAsync)
     {
         if (!_refused.TryRemove(context.Session!.Digest, out var refused))
         {
@@ -80,15 +81,15 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
         }
     }
 
-    private async Task<IReadOnlyCollection<Peer>> WaitForSendersAsync(FetchContext context, Task<IReadOnlyCollection<Peer>> cleared)
+    private async Task<IReadOnlyCollection<Peer>> WaitForSendersAsync(RelayContext context, Task<IReadOnlyCollection<Peer>> cleared)
     {
         var start = context.Now;
         await Task.WhenAny(cleared, Task.Delay(services.Policy.SilenceTimeout(context.State, isRelay: false), time, context.Aborted));
-        context.Pull.AddDelay(start);
+        context.Account.AddHolderRequest(start);
         return cleared.IsCompleted ? await cleared : [];
     }
 
-    private async Task<TransferOutcome> CopyAsync(FetchContext context, GrowingBlobReader reader, SentPart part)
+    private async Task<TransferOutcome> CopyAsync(RelayContext context, GrowingBlobReader reader, SentPart part)
     {
         using var watch = new StallWatch(time);
         var sink = new ClientSink(context.Request, watch);
@@ -103,7 +104,7 @@ internal sealed class Salvage(FetchServices services, ImageStoreWatcher watcher,
             offset += read;
         }
 
-        context.Pull.AddDelay(context.Now, services.Policy.EstimateUpstreamTime(context.State, part.End - part.Offset, isRelay: false));
+        context.Account.AddReusedBytes(part.End - part.Offset, context.State);
         return TransferOutcome.Complete;
     }
 

@@ -27,10 +27,10 @@ internal sealed partial class LayerKeeper(
 
     /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
     private readonly SemaphoreSlim _gate = new(1);
-    private volatile IReadOnlySet<Digest> _preferred = new HashSet<Digest>();
     private volatile string? _fault;
     private volatile bool _hasReleasedInUse;
     private bool _isDiscarding;
+    private bool _hasSeenLabels;
     private bool _isCollectionDue;
 
     private enum Goal
@@ -38,7 +38,10 @@ internal sealed partial class LayerKeeper(
         /// <summary>Label every layer that fits.</summary>
         Keep,
 
-        /// <summary>The same, unless the labels are as recorded: layers that the budget has released stay released.</summary>
+        /// <summary>The same, and presume that the layers belong to an ImageSet.</summary>
+        KeepForImageSet,
+
+        /// <summary>The same as Keep, unless the labels are as recorded: layers that the budget has released stay released.</summary>
         Reconcile,
 
         /// <summary>Remove the labels.</summary>
@@ -54,6 +57,9 @@ internal sealed partial class LayerKeeper(
     /// <summary>True if the file system is so full that no layer is kept, or that layers in use are being released.</summary>
     public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root)
         && (ReadAllowance() == 0 || (_hasReleasedInUse && IsAtLimit(ReadDisk())));
+
+    /// <summary>The layers of ImageSets, which count as in use, are released last, and may exceed the default budget.</summary>
+    public ImageSetLayers ImageSets { get; } = new(time);
 
     private bool IsOn => options.Layers.IsOn && MayWrite;
 
@@ -82,8 +88,9 @@ internal sealed partial class LayerKeeper(
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
         SyncAsync(manifest, Goal.Keep, cancellationToken);
 
-    /// <summary>Sets the layers of ImageSets, which count as in use and are released last.</summary>
-    public void Prefer(IReadOnlySet<Digest> layers) => _preferred = layers;
+    /// <summary>The same for a manifest that containerd is pulling. It is presumed to belong to an ImageSet of its repository.</summary>
+    public Task<ManifestLabels?> KeepPulledAsync(ContentRequest manifest) =>
+        SyncAsync(manifest.Digest!.Value, ImageSets.MayInclude(manifest) ? Goal.KeepForImageSet : Goal.Keep, CancellationToken.None);
 
     /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
     /// <exception cref="IOException">The file system cannot be measured.</exception>
@@ -96,9 +103,10 @@ internal sealed partial class LayerKeeper(
 
         // Preferred layers must not displace each other, or they would be fetched and released in turn.
         var discarded = layers.Where(layer => !labels.Others.Contains(layer.Digest)).ToList();
+        var preferred = kept.BytesOf(ImageSets.Certain);
         return discarded.Count == 0
             || (discarded.TrueForAll(layer => labels.Ours.Contains(layer.Digest))
-                && kept.BytesOf(_preferred) + discarded.Sum(layer => layer.Size) <= ReadAllowance());
+                && preferred + discarded.Sum(layer => layer.Size) <= ReadAllowance(preferred + SumOfImageSets(discarded)));
     }
 
     /// <summary>Removes all labels, after the node was released.</summary>
@@ -145,6 +153,7 @@ internal sealed partial class LayerKeeper(
         }
 
         await TryAsync(() => EnforceBudgetAsync(cancellationToken));
+        _hasSeenLabels = true;
 
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
     }
@@ -164,7 +173,7 @@ internal sealed partial class LayerKeeper(
             return null;
         }
 
-        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels) : [];
+        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels, goal) : [];
         if (wanted.Count > 0)
         {
             new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
@@ -187,11 +196,18 @@ internal sealed partial class LayerKeeper(
     /// <summary>
     /// Absent layers are labelled too: another image may bring them. An image that can never fit must not displace the others.
     /// </summary>
-    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels)
+    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels, Goal goal)
     {
         var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
-        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance();
+        if (goal == Goal.KeepForImageSet && discarded.Count > 0)
+        {
+            ImageSets.Presume(
+                discarded.Select(layer => layer.Digest),
+                isPulling: () => kept.CountLabels(manifest) > 0 && watcher.Current?.ImagesOf(manifest).Count == 0);
+        }
+
+        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance(SumOfImageSets(discarded));
         return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }
 
@@ -201,14 +217,21 @@ internal sealed partial class LayerKeeper(
         {
             var disk = ReadDisk();
             var bytes = kept.Bytes;
-            var allowance = disk.Allowance(options.Layers, bytes);
-            if (bytes > allowance || disk.Room(options.Layers) < 0)
+            if (!_hasSeenLabels && bytes > disk.Budget(options.Layers))
             {
-                await inUse.RefreshAsync(_preferred, cancellationToken);
-                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), _preferred), cancellationToken);
+                // An earlier process has kept them for ImageSets, which the operator has yet to name to this one.
+                ImageSets.Presume(kept.ListBlobs(), isPulling: () => false);
             }
 
-            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes);
+            var ofImageSets = kept.BytesOf(ImageSets.List());
+            var allowance = disk.Allowance(options.Layers, bytes, ofImageSets);
+            if (bytes > allowance || disk.Room(options.Layers) < 0)
+            {
+                await inUse.RefreshAsync(ImageSets.Certain, cancellationToken);
+                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), ImageSets.List()), cancellationToken);
+            }
+
+            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes, ofImageSets);
             _hasReleasedInUse = IsAtLimit(disk) && (_hasReleasedInUse || kept.Bytes > allowanceInUse);
             if (kept.Bytes > allowanceInUse)
             {
@@ -226,7 +249,7 @@ internal sealed partial class LayerKeeper(
     private async Task ReleaseAsync(long allowance, IReadOnlySet<Digest>? exempt, CancellationToken cancellationToken)
     {
         var before = kept.Bytes;
-        foreach (var (manifest, layers) in kept.SelectExcess(allowance, _preferred, exempt))
+        foreach (var (manifest, layers) in kept.SelectExcess(allowance, ImageSets.List(), exempt, ReadDisk().Budget(options.Layers)))
         {
             _isCollectionDue = true;
             await LockedAsync(
@@ -248,7 +271,14 @@ internal sealed partial class LayerKeeper(
     private DiskSpace ReadDisk() => DiskSpace.Read(watcher.ContentStore!.Root);
 
     /// <summary>The allowance for new layers: they are about to be used.</summary>
-    private long ReadAllowance() => ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes);
+    private long ReadAllowance(long ofImageSets = 0) =>
+        ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes, ofImageSets);
+
+    private long SumOfImageSets(List<Descriptor> layers)
+    {
+        var ofImageSets = ImageSets.List();
+        return layers.Where(layer => ofImageSets.Contains(layer.Digest)).Sum(layer => layer.Size);
+    }
 
     private bool IsAtLimit(DiskSpace disk) => disk.RoomInUse(options.Layers, inUse.CollectableBytes) < disk.Total / 100;
 

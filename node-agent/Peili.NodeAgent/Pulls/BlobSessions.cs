@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
-using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Pulls;
 
 /// <summary>The blobs that this node's containerd is receiving. <see cref="IngestFollower"/> ends their sessions.</summary>
-internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider time)
+internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider time)
 {
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
     private readonly ConcurrentDictionary<Digest, (BlobSession Session, long At)> _committed = new();
@@ -36,12 +35,11 @@ internal sealed class BlobSessions(ImageStoreWatcher containerd, TimeProvider ti
     /// True for containerd 2.1 and newer. It holds a download slot for each request, not for each blob. After the agent's 404, a blob
     /// queues for a slot again, behind the requests that wait for other nodes.
     /// </summary>
-    public bool RequeuesDownloads =>
-        ReleaseNumber.TryParse(containerd.State.Version?.Version, out var release) && release >= new ReleaseNumber(2, 1, 0);
+    public bool RequeuesDownloads => containerd.Release is { } release && PullBehavior.HasSlotPerRequest(release);
 
     /// <summary>True if a download from upstream may be waiting for a slot.</summary>
     public bool HasQueuedDownload =>
-        RequeuesDownloads && Active.Any(session => session is { IsOrigin: true, Progress.HasGrown: false, Ingest.IsActive: true });
+        RequeuesDownloads && Active.Any(session => session is { Role.Download.Progress.HasGrown: false, Ingest.IsActive: true });
 
     /// <summary>Records that other nodes want a blob that this node is receiving.</summary>
     public void MarkShared() => Volatile.Write(ref _sharedAt, time.GetTimestamp());

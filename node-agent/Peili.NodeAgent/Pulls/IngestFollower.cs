@@ -5,7 +5,6 @@ using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Upstream;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
@@ -17,23 +16,20 @@ namespace Peili.NodeAgent.Pulls;
 internal sealed partial class IngestFollower(
     AgentOptions options,
     BlobSessions sessions,
-    GrowingBlobs blobs,
-    ImageStoreWatcher images,
+    ILocalContainerd containerd,
     PullTable pulls,
     RegistryPolicy policy,
-    ClusterOverlay overlay,
+    IOverlayHost overlay,
     TimeProvider time,
     ILogger<IngestFollower> logger)
 {
-    /// <summary>containerd's default of <c>max_concurrent_downloads</c>.</summary>
-    private const int DownloadSlots = 3;
+    private static readonly TimeSpan s_idlePeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>Null only wakes the loop. The next heartbeat makes up for a lost change.</summary>
     private readonly Channel<GrowingBlob?> _changes =
         Channel.CreateBounded<GrowingBlob?>(new BoundedChannelOptions(4096) { FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly StallDetector _stalls = new(time);
-    private readonly OutgoingSockets _sockets = new();
     private long _heartbeatAt;
 
     private IEnumerable<BlobSession> Origins => sessions.Active.Where(session => session.IsOrigin);
@@ -41,7 +37,7 @@ internal sealed partial class IngestFollower(
     /// <summary>Runs until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        blobs.Changed = (blob, _) => _changes.Writer.TryWrite(blob);
+        containerd.TryWatchIngests(OnChange);
         sessions.Begun = () => _changes.Writer.TryWrite(null);
         await overlay.WaitForStartAsync(cancellationToken);
         using var timer = new PeriodicTimer(TransferTiming.Heartbeat, time);
@@ -66,8 +62,8 @@ internal sealed partial class IngestFollower(
             }
 
             // An idle agent wakes rarely.
-            var isBusy = blobs.Follow() is null || sessions.Count > 0 || sessions.JustCommitted.Any();
-            var period = isBusy ? TransferTiming.Heartbeat : TransferTiming.Attempt;
+            var isBusy = !containerd.TryWatchIngests(OnChange) || sessions.Count > 0 || sessions.JustCommitted.Any();
+            var period = isBusy ? TransferTiming.Heartbeat : s_idlePeriod;
             if (period != timer.Period)
             {
                 (timer.Period, _heartbeatAt) = (period, time.GetTimestamp());
@@ -75,6 +71,8 @@ internal sealed partial class IngestFollower(
             }
         }
     }
+
+    private void OnChange(GrowingBlob blob, GrowingBlobState state) => _changes.Writer.TryWrite(blob);
 
     private void Follow(GrowingBlob blob)
     {
@@ -99,7 +97,7 @@ internal sealed partial class IngestFollower(
         }
 
         RenewLeases([.. Origins]);
-        foreach (var gateway in sessions.Active.Where(session => session is { IsGateway: true, IsLive: true, IsOrigin: false }))
+        foreach (var gateway in sessions.Active.Where(session => session is { Role.State: BlobState.Gateway, IsLive: true }))
         {
             Report(gateway, LeasePhase.Granted);
         }
@@ -115,9 +113,11 @@ internal sealed partial class IngestFollower(
         var ingest = session.Ingest;
         var state = ingest.State;
         session.Pull?.KeepAlive();
-        if (session.IsOrigin)
+        var download = session.Role.Download;
+        if (download is not null)
         {
-            var growth = _stalls.AddLength(session.Progress, session.Received, Origins.Select(other => other.Progress));
+            var all = sessions.Active.Select(other => other.Role.Download?.Progress).OfType<DownloadProgress>();
+            var growth = _stalls.AddLength(download.Progress, session.Received, all);
             pulls.Rates.AddDirect(session.Pull?.Registry, growth);
             session.CountUpstreamBytes();
         }
@@ -126,7 +126,7 @@ internal sealed partial class IngestFollower(
             session.Writeback.Advance(ingest);
         }
 
-        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || !session.IsOrigin)
+        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || download is null)
         {
             return;
         }
@@ -135,9 +135,9 @@ internal sealed partial class IngestFollower(
         {
             Report(session, LeasePhase.Released);
         }
-        else if (session is { IsSmall: true, StartsAtOnce: true, Pull.Registry: { } registry })
+        else if (download.StartsAtOnce && session is { IsSmall: true, Pull.Registry: { } registry })
         {
-            pulls.Rates.AddLatency(registry, time.GetElapsedTime(session.OriginAt));
+            pulls.Rates.AddLatency(registry, time.GetElapsedTime(download.StartedAt));
         }
     }
 
@@ -146,7 +146,7 @@ internal sealed partial class IngestFollower(
     {
         try
         {
-            return sessions.Count > 0 && images.ContentStore?.TryReadChildren(manifest) is { } layers
+            return sessions.Count > 0 && containerd.TryReadChildren(manifest) is { } layers
                 && layers.Any(layer => sessions.Find(layer.Digest) is not null);
         }
         catch (IOException exception)
@@ -165,19 +165,27 @@ internal sealed partial class IngestFollower(
 
         if (_stalls.NeedsSockets)
         {
-            _stalls.AddSocketBytes(_sockets.ReadNewBytes(overlay.AdvertisedAddress?.Port ?? 0), origins.Count);
+            _stalls.AddSocketBytes(containerd.ReadNewSocketBytes(overlay.AdvertisedAddress?.Port ?? 0), origins.Count);
         }
         else
         {
-            _sockets.Reset();
+            containerd.ResetSocketBytes();
         }
 
-        var areSlotsTaken = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true }) >= DownloadSlots;
+        var relayed = sessions.Active.Count(session => session is { IsOrigin: false, IsLive: true });
+        var areSlotsTaken = relayed >= PullBehavior.DownloadSlots;
         foreach (var origin in origins)
         {
-            var mayBeQueued = sessions.RequeuesDownloads && !origin.Progress.HasGrown;
-            PullState? pull = origin is { IsInPieces: true, Pull: not null } ? pulls.StateOf(origin.Pull) : null;
-            var isStalled = _stalls.IsStalled(origin.Progress, origins.Count, mayBeQueued || origin.IsInPieces, pull);
+            // A request may have found it another source meanwhile.
+            var role = origin.Role;
+            if (role.Download is not { Progress: var progress })
+            {
+                continue;
+            }
+
+            var mayBeQueued = sessions.RequeuesDownloads && !progress.HasGrown;
+            PullState? pull = role.IsInPieces && origin.Pull is not null ? pulls.StateOf(origin.Pull) : null;
+            var isStalled = _stalls.IsStalled(progress, origins.Count, mayBeQueued || role.IsInPieces, pull);
             if (!isStalled || (mayBeQueued && areSlotsTaken))
             {
                 origin.KeepAlive();

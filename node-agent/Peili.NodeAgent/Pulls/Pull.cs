@@ -33,8 +33,14 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     public bool IsRetry => isRetry;
 
+    /// <summary>True if the agent fetches for itself, as for staging. It has no upstream to fall back to.</summary>
+    public bool IsBackground { get; init; }
+
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
+
+    /// <summary>The holders that it has left for upstream, because they were too slow.</summary>
+    public IReadOnlyList<Peer> LeftHolders { get; private set; } = [];
 
     /// <summary>The manifest that it requested last, which lists its layers.</summary>
     public Digest? Manifest { get; set; }
@@ -95,6 +101,15 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         }
     }
 
+    /// <summary>Records that the pull has left a holder for upstream, because it was too slow.</summary>
+    public void AddLeftHolder(Peer holder)
+    {
+        lock (_lock)
+        {
+            LeftHolders = [.. LeftHolders.Union([holder])];
+        }
+    }
+
     public void AddFallback(UpstreamReason reason)
     {
         lock (_lock)
@@ -105,6 +120,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
 
     public PullState Measure(UpstreamCondition upstream) => new(upstream)
     {
+        IsBackground = IsBackground,
         Delay = _delay,
         Waited = _waited,
         Elapsed = time.GetElapsedTime(_startedAt),

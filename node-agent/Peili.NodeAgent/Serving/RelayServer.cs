@@ -12,9 +12,9 @@ namespace Peili.NodeAgent.Serving;
 /// <summary>Answers agents that want to stream a blob from this node, whether it is complete or still being downloaded.</summary>
 internal sealed class RelayServer(
     AgentOptions options,
-    GrowingBlobs blobs,
+    ILocalContainerd containerd,
     BlobSessions sessions,
-    LocalContent local,
+    ILocalContent local,
     BlobSender sender,
     GrowingSender growing,
     RegistryPolicy policy,
@@ -36,7 +36,7 @@ internal sealed class RelayServer(
                 : Answer.Of(await sender.SendAsync(request, found, place));
         }
 
-        if (!options.Relay.IsOn || blobs.Find(digest) is not { } blob || !policy.Offers(digest, sessions.NamesOf(digest)))
+        if (!options.Relay.IsOn || containerd.FindIngest(digest) is not { } blob || !policy.Offers(digest, sessions.NamesOf(digest)))
         {
             return Answer.Missing(request.Content.Path, "this node neither holds nor fetches it");
         }
@@ -68,8 +68,7 @@ internal sealed class RelayServer(
         try
         {
             return sessions.Find(blob.Digest) is { IsLive: true } session
-                && (session.IsOrigin || session.IsGateway
-                    || (session.Ordinal < question.Ordinal && !session.Path.Contains(question.Child)))
+                && session.Role.LetsWait(question.Child, question.Ordinal)
                 && await blob.WaitPastAsync(offset, waiting);
         }
         catch (OperationCanceledException)
@@ -80,7 +79,7 @@ internal sealed class RelayServer(
 
     private async Task<Answer> SendAsync(MirrorRequest request, RelayQuestion question, GrowingBlob blob, CancellationToken waiting)
     {
-        var path = sessions.Find(blob.Digest)?.Path ?? [];
+        var path = sessions.Find(blob.Digest)?.Role.Path ?? [];
         var admitted = admission.TryAdmit(
             question.Child, AnnouncedKeys.Of(blob.Digest), request.Range?.First ?? 0, () => blob.Length, path);
         using var upload = admitted.Upload;
