@@ -113,7 +113,9 @@ public sealed class ManifestTests
     {
         foreach (var (name, text) in Manifests.All)
         {
-            text.Contains("x-kubernetes-validations", StringComparison.Ordinal).ShouldBe(!name.StartsWith("legacy/", StringComparison.Ordinal), name);
+            // The operator validates LoadedImages, so their schema has only bounds.
+            var hasRules = !name.StartsWith("legacy/", StringComparison.Ordinal) && name != "peili.dev_loadedimages.yaml";
+            text.Contains("x-kubernetes-validations", StringComparison.Ordinal).ShouldBe(hasRules, name);
         }
     }
 

@@ -244,6 +244,11 @@ public static class RuleCases
             ["""{"relay":{"wait":"2"}}""", """{"relay":{"wait":"-2s"}}""", """{"relay":{"wait":"2 s"}}""", """{"relay":{"wait":"1d"}}"""],
             IsPattern: true),
         new(
+            Patterns.QuantityMessage,
+            ["""{"loadedImages":{"maxSize":"1.5Gi"}}"""],
+            ["""{"loadedImages":{"maxSize":"20GB"}}"""],
+            IsPattern: true),
+        new(
             Patterns.RateMessage,
             ["""{"relay":{"minRate":"0"}}""", """{"relay":{"minRate":"1Gi"}}"""],
             ["""{"relay":{"minRate":"256KB"}}""", """{"relay":{"minRate":"1.5Mi"}}"""],
