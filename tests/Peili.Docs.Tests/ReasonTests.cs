@@ -15,7 +15,7 @@ public sealed partial class ReasonTests
         // Types and values of conditions, and actions of events
         "Ready", "Stalled", "Progressing", "Degraded", "Conflicted", "PodSecurityReady", "UpstreamAvailable", "AgentReachable",
         "PeersReachable", "ContainerdCompatible", "LayersKept", "True", "False", "Unknown",
-        "Pull", "Reconcile", "Release", "Remediate", "RemoveStartupTaint", "Rotate",
+        "Pull", "Reconcile", "Deliver", "Release", "Remediate", "RemoveStartupTaint", "Rotate",
 
         // Kinds and values of Kubernetes
         "ConfigMap", "DaemonSet", "Event", "Namespace", "Node", "NodeMirrorStatus", "Pod", "Secret", "Service", "ServiceAccount",
