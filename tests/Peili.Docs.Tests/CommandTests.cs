@@ -9,7 +9,10 @@ public sealed class CommandTests
 {
     // Programs of others, which are not asked.
     private static readonly string[] s_others =
-        ["$enter", "cp", "ctr", "curl", "docker", "echo", "helm", "install", "k0s", "k3s", "ls", "minikube", "openssl", "sed", "skopeo", "systemctl", "talosctl"];
+    [
+        "$enter", "cp", "ctr", "curl", "docker", "echo", "export", "helm", "install", "k0s", "k3s", "ls", "minikube", "mkdir", "openssl",
+        "sed", "skopeo", "systemctl", "talosctl", "tar",
+    ];
 
     [Fact]
     public async Task Every_command_of_a_block_is_one_that_there_is()
