@@ -8,6 +8,7 @@ using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Network;
+using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Security;
 using Peili.Reporting;
 
