@@ -32,12 +32,21 @@ internal sealed class SchemaComparison
 
     private static YamlMappingNode? Below(YamlMappingNode schema, string key) => schema.Children.TryGetValue(key, out var value) ? value as YamlMappingNode : null;
 
-    /// <summary>The default of an object may also name fields that the release did not have.</summary>
-    private static bool HasSameDefault(YamlMappingNode before, YamlMappingNode today) =>
-        Text(today, "default") == Text(before, "default")
-        || (Below(before, "default") is { } old && Below(today, "default") is { } now && Below(before, "properties") is { } fields
-            && old.Children.Keys.All(name => Text(now, $"{name}") == Text(old, $"{name}"))
-            && now.Children.Keys.Except(old.Children.Keys).All(name => !fields.Children.ContainsKey(name)));
+    private static bool HasSameDefault(YamlMappingNode before, YamlMappingNode today) => HasSameValue(before, today, "default", before);
+
+    /// <summary>An object, at any depth, may also name fields that the release's <paramref name="schema"/> did not have.</summary>
+    private static bool HasSameValue(YamlMappingNode before, YamlMappingNode today, string key, YamlMappingNode? schema)
+    {
+        if (Text(today, key) == Text(before, key))
+        {
+            return true;
+        }
+
+        return Below(before, key) is { } old && Below(today, key) is { } now
+            && schema is not null && Below(schema, "properties") is { } fields
+            && old.Children.Keys.All(name => HasSameValue(old, now, $"{name}", Below(fields, $"{name}")))
+            && now.Children.Keys.Except(old.Children.Keys).All(name => !fields.Children.ContainsKey(name));
+    }
 
     /// <summary>A correction: without a status, kstatus called a new object Current before the operator had seen it.</summary>
     private static bool IsUnreconciledStatus(YamlMappingNode before, YamlMappingNode today, string path) =>

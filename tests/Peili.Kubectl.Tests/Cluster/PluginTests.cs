@@ -195,7 +195,11 @@ public sealed class PluginTests : IClassFixture<Scene>
     [Fact]
     public async Task Shells_complete_commands_nodes_and_RegistryMirrors()
     {
-        (await CompleteAsync("")).ShouldBe(["bootstrap", "bundle", "check", "coverage", "images", "load", "locate", "nodes", "pulls", "save", "status", "unload", "version"]);
+        (await CompleteAsync("")).ShouldBe(
+        [
+            "bootstrap", "bundle", "check", "coverage", "images", "install", "load", "locate", "nodes", "pulls", "save", "status",
+            "uninstall", "unload", "version",
+        ]);
         (await CompleteAsync("check", "")).ShouldBe(["node-a", "node-b", "node-c"]);
         (await CompleteAsync("check", "node-b")).ShouldBe(["node-b"]);
         (await CompleteAsync("nodes", "--mirror", "")).ShouldBe(["default"]);

@@ -22,13 +22,17 @@ public sealed class ContentStore(string root)
         var problems = new List<string>();
         foreach (var blob in blobs)
         {
-            if (!Has(blob))
+            try
+            {
+                var hex = await HashAsync(PathOf(blob), cancellationToken);
+                if (hex != blob.Hex)
+                {
+                    problems.Add($"{blob.Digest} has the bytes of sha256:{hex}");
+                }
+            }
+            catch (IOException exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
             {
                 problems.Add($"{blob.Digest} is missing");
-            }
-            else if (await HashAsync(PathOf(blob), cancellationToken) is var hex && hex != blob.Hex)
-            {
-                problems.Add($"{blob.Digest} has the bytes of sha256:{hex}");
             }
         }
 

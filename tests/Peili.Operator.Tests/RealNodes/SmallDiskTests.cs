@@ -39,12 +39,16 @@ public sealed class SmallDiskTests(SharedRealCluster shared)
             Settings = new ContainerdSettings { DiscardUnpackedLayers = true },
             Labels = new Dictionary<string, string> { ["pool"] = Name },
         };
+
+        // Other tests of this cluster fill a disk beyond the threshold.
+        var evictions = await ListEvictionsAsync(cluster);
         var node = await cluster.Kubernetes.AddNodeAsync(options, Cancellation);
         try
         {
             await RealCluster.IsTrueAsync(async () => await ReadConditionAsync(cluster, node, "Ready") == "True", "the node mirrors");
             await KeepAsync(scene, node);
             await ReleaseAsync(scene, node);
+            (await ListEvictionsAsync(cluster)).Except(evictions, StringComparer.Ordinal).ShouldBeEmpty();
         }
         finally
         {
@@ -105,7 +109,6 @@ public sealed class SmallDiskTests(SharedRealCluster shared)
         var status = await cluster.PluginAsync("status");
         status.ExitCode.ShouldBe(1);
         status.Output.ShouldContain($"Node {node.Name}, DiskFull");
-        (await cluster.KubectlAsync("get", "events", "-A", "-o", "jsonpath={..reason}")).ShouldNotContain("Evict");
         (await scene.StartsAsync("running")).ShouldBeTrue();
 
         await FillAsync(node, thousandths: 800);
@@ -115,6 +118,13 @@ public sealed class SmallDiskTests(SharedRealCluster shared)
     internal static async Task FillAsync(KubernetesNode node, int thousandths) =>
         (await node.Machine.RunAsync("sh", ["-ec", Fill, Root, thousandths.ToString(CultureInfo.InvariantCulture)], Cancellation))
             .OutputOrThrow("fill");
+
+    private static async Task<string[]> ListEvictionsAsync(RealCluster cluster)
+    {
+        var events = await cluster.KubectlAsync(
+            "get", "events", "-A", "-o", """jsonpath={range .items[*]}{.metadata.name} {.reason}{"\n"}{end}""");
+        return [.. events.Split('\n').Where(line => line.Contains(" Evict", StringComparison.Ordinal))];
+    }
 
     private static async Task<bool> HasLayersAsync(KubernetesNode node, PushedImage image)
     {
