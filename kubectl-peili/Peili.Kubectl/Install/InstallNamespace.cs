@@ -6,15 +6,17 @@ using Peili.Operator.Resources;
 namespace Peili.Kubectl.Install;
 
 /// <summary>
-/// The installation's namespace. One that existed before Peili only gets the labels of Pod Security, and is never deleted.
+/// The installation's namespace. One that existed before Peili only gets the labels of Pod Security, until Peili is removed.
 /// </summary>
 internal sealed class InstallNamespace(ApiClient client, IEnumerable<Manifest> manifests, Steps steps)
 {
     private const string NameLabel = "app.kubernetes.io/name";
 
+    /// <summary>Lists the labels that Peili has added, separated by commas.</summary>
+    private const string AddedAnnotation = "peili.dev/added-labels";
+
     private readonly Manifest _manifest = manifests.Single(manifest => manifest.Kind.Kind == "Namespace");
     private bool _isCreated;
-    private string[] _addedLabels = [];
 
     public Task<ApiObject?> ReadAsync(CancellationToken cancellationToken) =>
         client.GetAsync(_manifest.Kind, _manifest.Key, cancellationToken);
@@ -42,18 +44,29 @@ internal sealed class InstallNamespace(ApiClient client, IEnumerable<Manifest> m
             return;
         }
 
-        _addedLabels =
+        string[] lacking =
         [
             .. _manifest.Json["metadata"]!["labels"]!.AsObject().Select(label => label.Key)
                 .Where(key => key.StartsWith("pod-security.", StringComparison.Ordinal))
                 .Where(key => existing.Metadata.Labels?.ContainsKey(key) != true),
         ];
-        await LabelAsync(PodSecurity.Privileged, cancellationToken);
+        var added = string.Join(',', AddedLabelsOf(existing).Union(lacking, StringComparer.Ordinal));
+        await PatchAsync(lacking, PodSecurity.Privileged, added, cancellationToken);
     }
 
     /// <summary>Undoes <see cref="PrepareAsync"/>.</summary>
     public Task RestoreAsync(CancellationToken cancellationToken) =>
-        _isCreated ? DeleteIfOwnAsync(cancellationToken) : LabelAsync(null, cancellationToken);
+        _isCreated ? DeleteIfOwnAsync(cancellationToken) : RemoveAddedLabelsAsync(cancellationToken);
+
+    /// <summary>Ends the admission of privileged pods in a namespace that existed before Peili.</summary>
+    public async Task RemoveAddedLabelsAsync(CancellationToken cancellationToken)
+    {
+        var existing = await ReadAsync(cancellationToken);
+
+        // Somebody may have chosen another level since.
+        var labels = AddedLabelsOf(existing).Where(key => existing?.Metadata.Labels?.GetValueOrDefault(key) == PodSecurity.Privileged);
+        await PatchAsync([.. labels], level: null, added: null, cancellationToken);
+    }
 
     public async Task<bool> IsOwnAsync(CancellationToken cancellationToken) =>
         (await ReadAsync(cancellationToken))?.Metadata.Labels?.GetValueOrDefault(NameLabel) == "peili";
@@ -69,16 +82,23 @@ internal sealed class InstallNamespace(ApiClient client, IEnumerable<Manifest> m
         }
     }
 
+    private static string[] AddedLabelsOf(ApiObject? space) =>
+        space?.Metadata.Annotations?.GetValueOrDefault(AddedAnnotation)?.Split(',') ?? [];
+
     private Task WaitWhileTerminatingAsync(CancellationToken cancellationToken) => steps.WaitAsync(
         async token => (await ReadAsync(token))?.Metadata.DeletionTimestamp is null ? null : $"the deletion of {_manifest}",
         cancellationToken);
 
-    private async Task LabelAsync(string? level, CancellationToken cancellationToken)
+    private async Task PatchAsync(string[] labels, string? level, string? added, CancellationToken cancellationToken)
     {
-        if (_addedLabels.Length > 0)
+        if (labels.Length > 0)
         {
-            var labels = new JsonObject(_addedLabels.Select(key => KeyValuePair.Create(key, (JsonNode?)level)));
-            var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } });
+            var metadata = new JsonObject
+            {
+                ["labels"] = new JsonObject(labels.Select(key => KeyValuePair.Create(key, (JsonNode?)level))),
+                ["annotations"] = new JsonObject { [AddedAnnotation] = added },
+            };
+            var patch = Patch.Merge(new JsonObject { ["metadata"] = metadata });
             await client.PatchAsync(_manifest.Kind, _manifest.Key, patch, cancellationToken);
         }
     }

@@ -61,6 +61,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
 
         await DeleteOperatorObjectsAsync(cancellationToken);
         await space.DeleteIfOwnAsync(cancellationToken);
+        await space.RemoveAddedLabelsAsync(cancellationToken);
         await steps.WaitAsync(token => FindRemainingAsync(objects, token), cancellationToken);
         steps.Report($"Peili is removed from {installation.Server}");
         return isComplete;

@@ -60,6 +60,18 @@ public sealed class RefusalTests : IDisposable
         await RefusesAsync("the cluster rejects the pod", "install", "--images", arm64, "--namespace", "shared");
         (await SnapshotAsync()).ShouldBe(before);
 
+        // No operator starts here, but the manifests are applied.
+        var installed = await Plugin.RunAsync(
+            server.KubeConfig, null, ["peili", "install", "--registry", "registry.example", "--namespace", "shared", "--timeout", "1s"]);
+        (await SnapshotAsync()).ShouldContain(
+            line => line.StartsWith("shared", StringComparison.Ordinal) && line.Contains("privileged", StringComparison.Ordinal),
+            installed.Error);
+        await kubectl.RunAsync("wait", "--for=condition=Established", "crds", "--all");
+        await kubectl.RunAsync("delete", "registrymirrors", "--all");
+        var removed = await Plugin.RunAsync(server.KubeConfig, null, ["peili", "uninstall", "--namespace", "shared"]);
+        removed.ExitCode.ShouldBe(ExitStatus.Success, removed.Error);
+        (await SnapshotAsync()).ShouldBe(before);
+
         await kubectl.RunAsync("create", "deployment", "peili-operator", "--image=none", "--namespace=shared");
         string[] deployment = ["deployment", "peili-operator", "--namespace=shared"];
         await kubectl.RunAsync(["label", .. deployment, "app.kubernetes.io/name=peili", "app.kubernetes.io/component=operator"]);
