@@ -196,7 +196,8 @@ internal sealed class BlobFetch : IDisposable
         _reviewedAt = _context.Now;
     }
 
-    /// <summary>Returns the reason to leave a working source for upstream; null to stay. Every such reason is decided here.</summary>
+    /// <summary>Returns the reason to leave a working source for upstream; null to stay.</summary>
+    /// <remarks>Each reason counts against the peer as slowness. The caller decides on a change to another peer.</remarks>
     private async ValueTask<UpstreamReason?> FindReasonToLeaveAsync(BodyStream body, bool isSlow)
     {
         if (isSlow)

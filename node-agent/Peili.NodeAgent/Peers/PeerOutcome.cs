@@ -13,6 +13,7 @@ internal enum PeerOutcome
     RangeNotSatisfiable,
 
     /// <summary>The peer has it, or has it coming, and serves it to others (503 with <c>X-Peili-Instead</c>).</summary>
+    /// <remarks>If it names no other node and has held the request for its whole wait, it is still waiting for the first byte.</remarks>
     Refused,
 
     /// <summary>No usable answer: refused, broken, too slow, or not what the protocol allows.</summary>
