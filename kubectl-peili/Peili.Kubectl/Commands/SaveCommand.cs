@@ -21,7 +21,7 @@ internal static class SaveCommand
     {
         var command = new HelpfulCommand(
             "save",
-            "Write loaded images into an OCI archive, with the same names and digests. Exit status 1 if a name is not loaded.",
+            "Write loaded images into an OCI archive, with the same names and digests. Exit status 1 if an image is missing.",
             "kubectl peili save --file backup.tar")
         {
             s_images, s_file,
@@ -35,12 +35,20 @@ internal static class SaveCommand
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var all = await LoadedImages.ListAsync(installation, cancellationToken);
-        var images = parsed.GetValue(s_images) is [_, ..] names
+        var wanted = parsed.GetValue(s_images) is [_, ..] names
             ? names.Select(name => LoadedImages.Find(all, name)).Distinct().ToList()
             : [.. all.Where(image => image.Spec.Content is not null)];
-        if (images.Count == 0)
+        if (wanted.Count == 0)
         {
             throw new LoadException("no image is loaded");
+        }
+
+        // One lost image must not prevent the backup of the others.
+        var images = wanted.FindAll(image => image.Status?.Nodes.Count > 0);
+        var lost = string.Join(", ", wanted.Except(images).Select(image => image.Spec.Image));
+        if (images.Count == 0)
+        {
+            throw new LoadException($"no node has a copy of {lost}");
         }
 
         var path = parsed.GetRequiredValue(s_file);
@@ -53,6 +61,8 @@ internal static class SaveCommand
 
         var size = await archive.CompleteAsync(cancellationToken);
         progress.WriteLine($"{path}: {ByteCount.Format(size)} with {string.Join(", ", images.Select(image => image.Spec.Image))}");
-        return ExitStatus.Success;
+        return images.Count == wanted.Count
+            ? ExitStatus.Success
+            : throw new LoadException($"the archive lacks {lost}, because no node has a copy");
     }
 }

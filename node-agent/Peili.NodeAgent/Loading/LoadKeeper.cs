@@ -4,6 +4,7 @@ using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Pinning;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;
@@ -87,6 +88,8 @@ internal sealed partial class LoadKeeper(
         {
             if (names.List.Stored.Any(stored => stored.Digest == image.Digest))
             {
+                // By this record, cleanup finds the pins without an agent.
+                new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
                 await _pins.PinAsync(image.Target, cancellationToken);
                 copies.SetHeld(image.Digest, blobs);
                 await MoveTagsAsync(isRoutine: true, cancellationToken);

@@ -50,4 +50,8 @@ internal static class LoadedImageReasons
     /// <summary><c>Uploading</c> is false: no node of the image's platforms has a ready agent that can load images.</summary>
     /// <remarks>Build the image for the nodes' platform, or check the agents.</remarks>
     public const string NoSuitableNode = nameof(NoSuitableNode);
+
+    /// <summary><c>Uploading</c> is false: the same index is already loaded, but with other platforms.</summary>
+    /// <remarks>Unload the name in the message, and load one archive that has all platforms.</remarks>
+    public const string OtherPlatforms = nameof(OtherPlatforms);
 }

@@ -66,6 +66,24 @@ internal sealed class LoadPlan
         Size = content.Size,
     };
 
+    /// <summary>Agents report copies by digest. So all names of an index must have the same manifests, or some would get no copy.</summary>
+    private static LoadRefusal? CheckPlatforms(LoadedContent content, List<(string Name, LoadedContent Content)> admitted)
+    {
+        var manifests = content.Manifests.ToHashSet(StringComparer.Ordinal);
+        foreach (var (name, other) in admitted)
+        {
+            if (other.Digest == content.Digest && !manifests.SetEquals(other.Manifests))
+            {
+                return new(
+                    LoadedImageReasons.OtherPlatforms,
+                    $"{name} has the same index for {string.Join(", ", other.Platforms)}, and this archive has it for "
+                    + $"{string.Join(", ", content.Platforms)}. Unload that name, and load one archive with all platforms");
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Returns the contents that are within the budget, with their names.</summary>
     private List<(string Name, LoadedContent Content)> Admit()
     {
@@ -141,7 +159,9 @@ internal sealed class LoadPlan
             }
 
             var others = admitted.Where(other => other.Name != image.Name).Select(other => other.Content);
-            image.UploadRefusal = image.IsAllowed ? _admission.CheckBudget(image.Name, content, others) : image.Refusal;
+            image.UploadRefusal = image.IsAllowed
+                ? CheckPlatforms(content, admitted) ?? _admission.CheckBudget(image.Name, content, others)
+                : image.Refusal;
             if (image.UploadRefusal is not null)
             {
                 continue;

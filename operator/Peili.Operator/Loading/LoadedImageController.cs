@@ -60,13 +60,14 @@ internal sealed partial class LoadedImageController(
             using var either = CancellationTokenSource.CreateLinkedTokenSource(period.Token, cancellationToken);
             Task change = _changed.Reader.ReadAsync(either.Token).AsTask();
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Parallel.ForEachAsync(copying, cancellationToken, AskAsync);
+            await Parallel.ForEachAsync(copying.Select(node => node.Node), cancellationToken, AskAsync);
         }
     }
 
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
         var images = cache.LoadedImages.Items.Values.ToList();
+        await Parallel.ForEachAsync(FindUploaded(images), cancellationToken, AskAsync);
         var mirrors = cache.Mirrors.Items.Values
             .Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
             .ToDictionary(mirror => mirror.Key.Name, mirror => mirror.Spec, StringComparer.Ordinal);
@@ -77,7 +78,9 @@ internal sealed partial class LoadedImageController(
         _plan = new LoadPlan(images, nodes, admission, _plan);
         await requests.SendAsync(_plan, nodes, cancellationToken);
 
-        var unconfirmed = requests.Failed.Count() + nodes.Count(node => !node.IsReachable);
+        // Agents before 0.4.0, and those that have never answered, are not among the nodes.
+        var mirroring = cache.Nodes.Items.Values.Count(node => node.Mirror is { } name && mirrors.ContainsKey(name));
+        var unconfirmed = requests.Failed.Count() + Math.Max(0, mirroring - nodes.Count(node => node.IsReachable));
         foreach (var planned in _plan.Images)
         {
             var error = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
@@ -125,6 +128,14 @@ internal sealed partial class LoadedImageController(
         }
     }
 
+    /// <summary>The nodes of uploads that have just ended. Their last report may still say that the image is lost.</summary>
+    private IEnumerable<Node> FindUploaded(List<LoadedImage> images)
+    {
+        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode)
+            .ToHashSet(StringComparer.Ordinal);
+        return cache.Nodes.Items.Values.Where(node => names.Contains(node.Name));
+    }
+
     /// <summary>The nodes that work on the copy of an image, and have not failed.</summary>
     private List<LoadNode> FindCopying() =>
     [
@@ -135,9 +146,9 @@ internal sealed partial class LoadedImageController(
             .DistinctBy(node => node.Name, StringComparer.Ordinal),
     ];
 
-    private async ValueTask AskAsync(LoadNode node, CancellationToken cancellationToken)
+    private async ValueTask AskAsync(Node node, CancellationToken cancellationToken)
     {
-        if (addresses.Of(node.Node) is { } agent)
+        if (addresses.Of(node) is { } agent)
         {
             await poller.AskAsync(node.Name, agent, cancellationToken);
         }

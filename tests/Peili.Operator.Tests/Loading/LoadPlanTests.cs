@@ -65,6 +65,20 @@ public sealed class LoadPlanTests
             .Select(image => image.UploadRefusal?.Reason).OfType<string>().ShouldBe([LoadedImageReasons.OverBudget]);
     }
 
+    [Theory]
+    [InlineData(App)]
+    [InlineData($"{App}b")]
+    public void Loaded_index_is_refused_with_other_manifests(string name)
+    {
+        var upload = Image(name, content: name == App ? 1 : null, upload: 1);
+        var other = upload.Spec.Upload! with { Content = ContentOf(1) with { Manifests = [DigestOf(2)] } };
+        LoadedImage[] stored = name == App ? [] : [Image(App, 1)];
+
+        Plan([.. stored, upload], [NodeOf("a")]).Images.ShouldAllBe(image => image.UploadRefusal == null);
+        Plan([.. stored, upload with { Spec = upload.Spec with { Upload = other } }], [NodeOf("a")]).Images
+            .Select(image => image.UploadRefusal?.Reason).OfType<string>().ShouldBe([LoadedImageReasons.OtherPlatforms]);
+    }
+
     [Fact]
     public void Node_of_an_upload_keeps_the_only_copy_before_it_reports_it()
     {

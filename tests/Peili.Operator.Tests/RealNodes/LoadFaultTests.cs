@@ -109,6 +109,28 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
     }
 
     [Fact]
+    public async Task Lost_image_does_not_prevent_a_backup_and_is_restored_by_loading_it_again()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "load-lost");
+        var recipe = LoadScene.Recipe(583, 1000);
+        var archive = await scene.WriteArchiveAsync(recipe);
+        await scene.PluginAsync(0, "load", archive, "--copies", "1");
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(584, 1000), $"{scene.Name}-other"));
+        var holders = (await scene.ReadAsync()).Status!.Nodes;
+        var holder = scene.Cluster.Nodes.First(node => node.Name == holders[0]);
+        var image = await scene.Cluster.Machines.BuildAsync(recipe, Cancellation);
+
+        await LoadScene.CtrAsync(holder, "content", "rm", image.Layers[^1].Digest);
+        await RealCluster.IsTrueAsync(
+            async () => (await scene.Cluster.PluginAsync("images")).Output.Contains("NoCopy", StringComparison.Ordinal),
+            "the image is lost");
+
+        (await scene.PluginAsync(1, "save", "--file", scene.PathOf("backup.tar"))).ShouldContain($"the archive lacks {scene.Name},");
+        File.Exists(scene.PathOf("backup.tar")).ShouldBeTrue();
+        (await scene.PluginAsync(0, "load", archive)).ShouldContain("1 of 1 copies");
+    }
+
+    [Fact]
     public async Task Interrupted_plugin_withdraws_its_upload()
     {
         await using var scene = await LoadScene.StartAsync(shared, "load-stop");
