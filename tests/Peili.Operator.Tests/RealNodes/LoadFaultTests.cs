@@ -78,6 +78,9 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         using var http = node.Machine.CreateHttpClient();
         http.BaseAddress = new Uri($"http://127.0.0.1:{new PortsSpec().Ops}/loaded/");
 
+        // The agent closes a connection whose body it has refused unread.
+        http.DefaultRequestHeaders.ConnectionClose = true;
+
         (await PutAsync(image.Root)).ShouldBe(HttpStatusCode.Forbidden);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "wrong");
         (await PutAsync(image.Root)).ShouldBe(HttpStatusCode.Forbidden);
