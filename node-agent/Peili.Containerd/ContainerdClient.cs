@@ -15,10 +15,6 @@ namespace Peili.Containerd;
 public sealed class ContainerdClient : IDisposable
 {
     private const string ContentPlugin = "io.containerd.content.v1";
-    private const int WriteBlock = 32 * 1024;
-
-    // Each block costs a round trip. With its header, this one still fits a pooled buffer of 512 KiB.
-    private const int LoadBlock = 496 * 1024;
 
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
@@ -166,7 +162,7 @@ public sealed class ContainerdClient : IDisposable
     /// <summary>Writes a blob. containerd verifies it, and deletes it at the next garbage collection unless something holds it.</summary>
     /// <param name="blob">The digest and size that the content must have.</param>
     /// <param name="content">The content, read to its end.</param>
-    /// <param name="stallTimeout">The maximum time for one block.</param>
+    /// <param name="stallTimeout">The maximum time without progress.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
     /// <param name="owner">The lease that holds the blob; null if a label of a manifest does.</param>
     /// <exception cref="IOException">The content cannot be read, or stalls.</exception>
@@ -176,36 +172,25 @@ public sealed class ContainerdClient : IDisposable
     {
         ArgumentNullException.ThrowIfNull(content);
 
-        // Not containerd's own name for the blob: a pull would wait for this write.
-        var reference = $"{owner?.Lease ?? "peili-fill"}-{blob.Digest.Hex}";
-        var request = new WriteContentRequest { Ref = reference, Total = blob.Size, Expected = $"{blob.Digest}" };
-        if (owner is not null)
-        {
-            request.Labels[$"containerd.io/distribution.source.{owner.Host}"] = owner.Repository;
-        }
+        await using var writer = new ContentWriter(this, blob, owner, stallTimeout, _timeProvider, cancellationToken);
+        await writer.CopyFromAsync(content);
+    }
 
-        using var stall = new CancellationTokenSource(stallTimeout, _timeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
+    /// <summary>Begins the same write before the content is at hand. Its bytes can be read from the store while they arrive.</summary>
+    /// <exception cref="IOException">containerd does not create the ingest.</exception>
+    public async Task<IContentWriter> OpenWriterAsync(
+        Descriptor blob, ContentStore store, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken)
+    {
+        var writer = new ContentWriter(this, blob, owner, stallTimeout, _timeProvider, cancellationToken);
         try
         {
-            using var call = _content.Write(new CallOptions(HeadersOf(owner?.Lease), cancellationToken: either.Token));
-            var isLoad = owner?.Lease.StartsWith(Lease.LoadingPrefix, StringComparison.Ordinal) == true;
-            var buffer = new byte[isLoad && blob.Size > LoadBlock ? LoadBlock : WriteBlock];
-            await SendContentAsync(call, request, content, buffer, () => stall.CancelAfter(stallTimeout), either.Token);
+            await writer.OpenIngestAsync(store);
+            return writer;
         }
-        catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
+        catch
         {
-            // A pull has committed the blob meanwhile.
-        }
-        catch (Exception failure) when (failure is RpcException or IOException or OperationCanceledException)
-        {
-            // An ingest that stays is reused by the next write, or expires after a day.
-            cancellationToken.ThrowIfCancellationRequested();
-            await AbortIngestAsync(request.Ref, cancellationToken);
-            var reason = stall.IsCancellationRequested ? $"no progress for {stallTimeout.TotalSeconds} s" : failure.Message;
-            throw failure is RpcException { StatusCode: StatusCode.FailedPrecondition }
-                ? new InvalidDataException(reason, failure)
-                : new IOException(reason, failure);
+            await writer.DisposeAsync();
+            throw;
         }
     }
 
@@ -309,48 +294,15 @@ public sealed class ContainerdClient : IDisposable
     internal Task<ByteString?> GetRawContentInfoAsync(Digest digest, CancellationToken cancellationToken) =>
         GetRawContentInfoAsync(digest, s_callTimeout, cancellationToken);
 
+    internal AsyncDuplexStreamingCall<WriteContentRequest, Empty> BeginWriteCall(string? lease, CancellationToken cancellationToken) =>
+        _content.Write(new CallOptions(HeadersOf(lease), cancellationToken: cancellationToken));
+
     /// <summary>Returns the options of a call that may wait for the disk. A lease holds what the call creates.</summary>
     internal CallOptions SlowCall(string? lease, CancellationToken cancellationToken) =>
         SocketChannel.Within(s_diskTimeout, cancellationToken, HeadersOf(lease));
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
-
-    private static async Task SendContentAsync(
-        AsyncDuplexStreamingCall<WriteContentRequest, Empty> call,
-        WriteContentRequest request,
-        Stream content,
-        byte[] buffer,
-        Action onProgress,
-        CancellationToken cancellationToken)
-    {
-        while (request.Action != WriteAction.Commit)
-        {
-            request.Offset += request.Data.Length;
-            var block = buffer.AsMemory(0, (int)Math.Min(buffer.Length, request.Total - request.Offset));
-            try
-            {
-                await content.ReadExactlyAsync(block, cancellationToken);
-            }
-            catch (IOException)
-            {
-                // containerd closes the ingest before it ends the call. Until then, an abort or the next write can fail.
-                await call.RequestStream.CompleteAsync();
-                await call.ResponseStream.MoveNext(cancellationToken);
-                throw;
-            }
-
-            request.Data = UnsafeByteOperations.UnsafeWrap(block);
-            request.Action = request.Offset + block.Length == request.Total ? WriteAction.Commit : WriteAction.Write;
-            await call.RequestStream.WriteAsync(request, cancellationToken);
-            if (!await call.ResponseStream.MoveNext(cancellationToken))
-            {
-                throw new IOException("containerd ended the write early");
-            }
-
-            onProgress();
-        }
-    }
 
     private async Task<ByteString?> GetRawContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken)
     {

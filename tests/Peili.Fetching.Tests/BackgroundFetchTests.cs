@@ -1,5 +1,3 @@
-using Peili.NodeAgent.Layers;
-
 namespace Peili.Fetching.Tests;
 
 /// <summary>The fetches of staging and filling, which write into the content store.</summary>
@@ -49,7 +47,7 @@ public sealed class BackgroundFetchTests
             await holder.HoldAsync(s_large);
             holder.Sending.Rate = 11e3;
             var start = cluster.Clock.GetTimestamp();
-            var storing = StoreAsync(cluster, s_large);
+            var storing = cluster.Nodes[0].StageAsync(s_large);
 
             await cluster.WaitAsync(seconds: 3600);
             holder.KillAgent();
@@ -68,7 +66,7 @@ public sealed class BackgroundFetchTests
         var start = cluster.Clock.GetTimestamp();
         cluster.Clock.Schedule(TimeSpan.FromMilliseconds(50), cluster.Nodes[1].KillAgent);
 
-        (await StoreAsync(cluster, s_image)).ShouldBeFalse();
+        (await cluster.Nodes[0].StageAsync(s_image)).ShouldBeFalse();
 
         cluster.Clock.GetElapsedTime(start).ShouldBeLessThan(TimeSpan.FromSeconds(15));
     });
@@ -83,7 +81,7 @@ public sealed class BackgroundFetchTests
         await HoldAsync(cluster, image, holders: 2);
         cluster.Nodes[damaged].Store.Corrupt(image.Layers[0], stretch: 100_000);
 
-        (await StoreAsync(cluster, image)).ShouldBeTrue();
+        (await cluster.Nodes[0].StageAsync(image)).ShouldBeTrue();
     });
 
     [Fact]
@@ -92,7 +90,7 @@ public sealed class BackgroundFetchTests
         {
             await HoldAsync(cluster, s_large, holders: 3);
 
-            (await StoreAsync(cluster, s_large)).ShouldBeTrue();
+            (await cluster.Nodes[0].StageAsync(s_large)).ShouldBeTrue();
 
             cluster.BetweenZones.Bytes.ShouldBe(0);
         });
@@ -101,11 +99,11 @@ public sealed class BackgroundFetchTests
     public Task Its_bytes_are_in_a_record_of_their_own_and_a_miss_leaves_none() => new VirtualCluster().RunAsync(async cluster =>
     {
         var pulls = cluster.Nodes[0].Agent!.Get<PullTable>();
-        (await StoreAsync(cluster, s_image)).ShouldBeFalse();
+        (await cluster.Nodes[0].StageAsync(s_image)).ShouldBeFalse();
         pulls.List().ShouldBeEmpty();
         await cluster.Nodes[1].HoldAsync(s_image);
 
-        await StoreAsync(cluster, s_image);
+        await cluster.Nodes[0].StageAsync(s_image);
         await cluster.Nodes[0].PullAsync(s_image);
 
         pulls.List().Select(pull => pull.PeerBytes).ShouldBe([s_image.Manifest.Length + s_image.Config.Length, s_image.Layers[0].Length]);
@@ -119,7 +117,7 @@ public sealed class BackgroundFetchTests
         cluster.Clock.Schedule(TimeSpan.FromMilliseconds(200), () => cluster.Nodes[1].IsAgentHung = true);
         var start = cluster.Clock.GetTimestamp();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => StoreAsync(cluster, s_image, cancellation));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster.Nodes[0].StageAsync(s_image, cancellation));
 
         cluster.Clock.GetElapsedTime(start).ShouldBe(TimeSpan.FromMilliseconds(300));
         cluster.Nodes[0].Agent!.Overlay.Node.GetAvoided().ShouldBeEmpty();
@@ -133,7 +131,7 @@ public sealed class BackgroundFetchTests
             await HoldAsync(cluster, image, holders);
             prepare?.Invoke(cluster);
             var start = cluster.Clock.GetTimestamp();
-            (await StoreAsync(cluster, image)).ShouldBeTrue();
+            (await cluster.Nodes[0].StageAsync(image)).ShouldBeTrue();
             seconds = cluster.Clock.GetElapsedTime(start).TotalSeconds;
         });
         return seconds;
@@ -146,15 +144,5 @@ public sealed class BackgroundFetchTests
             await holder.HoldAsync(image);
             holder.Sending.Rate = LinkRate;
         }
-    }
-
-    /// <summary>Has the first node store the first layer. Returns true if it has it afterwards.</summary>
-    private static async Task<bool> StoreAsync(VirtualCluster cluster, TestImage image, CancellationTokenSource? cancellation = null)
-    {
-        var node = cluster.Nodes[0];
-        var sender = await node.Agent!.Get<PeerBlobs>().StoreAsync(
-            image.RequestFor(image.Manifest), image.Layers[0].Descriptor, lease: null, cancellation?.Token ?? CancellationToken.None);
-        node.Store.Has(image.Layers[0]).ShouldBe(sender is not null);
-        return sender is not null;
     }
 }

@@ -181,19 +181,36 @@ internal sealed class BlobFetch : IDisposable
         }
         else if (_context.IsNeeded(Offset) && await FindReasonToLeaveAsync(body, isSlow) is { } reason)
         {
-            _services.Counters.CountStall(RelayStall.TooSlow);
-            _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
-            if (!body.IsGrowing)
-            {
-                _context.Pull.AddLeftHolder(body.Peer);
-            }
-
-            _context.Reason = reason;
-            _body = null;
-            body.Dispose();
+            await LeaveAsync(body, reason);
         }
 
         _reviewedAt = _context.Now;
+    }
+
+    /// <summary>Leaves a working source for upstream. A background fetch has none, and changes to a holder if it finds one.</summary>
+    private async ValueTask LeaveAsync(BodyStream body, UpstreamReason reason)
+    {
+        if (_context.Pull.IsBackground)
+        {
+            if (await _finder.FindFasterAsync(body, Offset, End) is { } holder)
+            {
+                body.Dispose();
+                Take(holder, body.Peer);
+            }
+
+            return;
+        }
+
+        _services.Counters.CountStall(RelayStall.TooSlow);
+        _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
+        if (!body.IsGrowing)
+        {
+            _context.Pull.AddLeftHolder(body.Peer);
+        }
+
+        _context.Reason = reason;
+        _body = null;
+        body.Dispose();
     }
 
     /// <summary>Returns the reason to leave a working source for upstream; null to stay.</summary>

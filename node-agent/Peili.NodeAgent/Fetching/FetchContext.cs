@@ -26,8 +26,14 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     /// <summary>The content's length, if it is known. A peer that reports another one has a damaged copy.</summary>
     public long? ExpectedLength { get; init; }
 
-    /// <summary>The session of containerd's ingest; null for other clients.</summary>
-    public virtual BlobSession? Session => null;
+    /// <summary>The session of the ingest that the bytes go into; null if other nodes cannot stream them from here.</summary>
+    public BlobSession? Session { get; init; }
+
+    /// <summary>True if its caller keeps asking for absent content. A lookup that asks members directly is too dear for that.</summary>
+    public bool IsPolled { get; init; }
+
+    /// <summary>The metrics of cold starts; null for a background fetch, which is no part of one.</summary>
+    public RelayCounters? Counters => pull.IsBackground ? null : services.Counters;
 
     /// <summary>True for a later piece of a layer that containerd fetches in parallel.</summary>
     public virtual bool IsPiece => false;
@@ -67,6 +73,10 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
 
     /// <summary>Called each heartbeat of a wait for another node's download.</summary>
     public virtual ValueTask KeepClientWaitingAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Returns the header of a request to a parent.</summary>
+    public RelayQuestion CreateQuestion(uint ordinal, TimeSpan wait) =>
+        new(services.Options.NodeName, ordinal, wait) { IsBackground = pull.IsBackground };
 
     /// <summary>Returns a request to a peer for a part of the content.</summary>
     public PeerRequest CreateRequest(ByteRange? range, bool isRelay = false) =>

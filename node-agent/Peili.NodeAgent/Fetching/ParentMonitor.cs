@@ -1,6 +1,5 @@
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Fetching;
 
@@ -36,7 +35,7 @@ internal sealed class ParentMonitor(FetchContext context, BodyStream body)
     /// <summary>Agents before 0.3.0 report no length until they have all. They close a stream whose download has stalled.</summary>
     private async Task<bool> AskAsync()
     {
-        var question = new RelayQuestion(context.Services.Options.NodeName, 0, TimeSpan.Zero);
+        var question = context.CreateQuestion(ordinal: 0, TimeSpan.Zero);
         var request = context.CreateRequest(null, isRelay: true) with { Method = HttpMethod.Head, Relay = question };
         using var answer = (await context.Services.Opener.SendAsync(request, body.Peer, CancellationToken.None)).Answer;
         Volatile.Write(ref _length, Math.Max(_length, answer.Outcome == PeerOutcome.Found ? answer.TotalLength : answer.Received));

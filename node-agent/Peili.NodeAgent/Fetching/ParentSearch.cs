@@ -1,5 +1,4 @@
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
@@ -67,7 +66,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             return (default, true);
         }
 
-        _services.Sessions.MarkShared();
+        if (!context.Pull.IsBackground)
+        {
+            _services.Sessions.MarkShared();
+        }
+
         if (grant.IsPending)
         {
             return (new Opening(null) { IsPending = true }, false);
@@ -84,7 +87,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     public void Leave()
     {
         session.Leave();
-        overlay.ReportLease(AnnouncedKeys.Of(session.Digest), LeasePhase.Released, 0);
+        overlay.ReportLease(session.Key, LeasePhase.Released, 0);
     }
 
     /// <summary>Returns true if a tracker lets this node become one more origin. It lets one node go at a time.</summary>
@@ -99,16 +102,18 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         // A containerd that requeues claims all blobs of an image at once, and cannot wait for other origins to be found.
         var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
         var request = new GrantRequest(
-            AnnouncedKeys.Of(session.Digest), _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
+            session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
-            InZoneOnly = context.State.StaysInZone,
+
+            // The trackers of a background fetch know no holders. So each zone gets a gateway, which finds the nearest ones.
+            InZoneOnly = context.State.StaysInZone || context.Pull.IsBackground,
             IsPatient = context.State.Upstream == UpstreamCondition.Down,
         };
         var grant = await overlay.AskRoleAsync(request, s_trackerTimeout, CancellationToken.None);
         if (!grant.IsPending)
         {
-            _services.Counters.CountGrant(grant.Kind);
+            context.Counters?.CountGrant(grant.Kind);
             _hasAsked = true;
         }
 
@@ -161,10 +166,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
             // A parent that waits is as silent as one that hangs, so its first poll is short.
             var hold = name == awaited || wait < TransferTiming.RetryDelay ? wait : TransferTiming.RetryDelay;
-            var question = new RelayQuestion(_services.Options.NodeName, session.Role.Ordinal, hold);
+            var question = context.CreateQuestion(session.Role.Ordinal, hold);
             var start = context.Now;
             var request = context.CreateRequest(range, isRelay: true) with { Relay = question };
-            var answer = name == awaited
+            var isDownloading = name == awaited || context.Pull.IsBackground;
+            var answer = isDownloading
                 ? await _services.Opener.AskAsync(request, peer, context.Aborted)
                 : await new HolderHedge(_services, request, holder => IsUsable(holder) && !avoided.Contains(holder.Name))
                     .AskAsync(peer, context.Aborted);

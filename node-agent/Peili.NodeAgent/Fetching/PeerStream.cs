@@ -6,7 +6,7 @@ using Peili.NodeAgent.Transfers;
 namespace Peili.NodeAgent.Fetching;
 
 /// <summary>
-/// A whole content from other nodes, for the agent's own use. It has all that <see cref="BlobFetch"/> has: hedging, several sources and
+/// Content from other nodes, for the agent's own use. It has all that <see cref="BlobFetch"/> has: hedging, several sources and
 /// resumption. If no node can continue, it waits for one as long as the bytes so far have taken, which starting again would cost too.
 /// </summary>
 internal sealed class PeerStream : Stream
@@ -20,27 +20,26 @@ internal sealed class PeerStream : Stream
     private readonly StallWatch _watch;
     private readonly CancellationTokenRegistration _aborting;
     private readonly HashSet<Peer> _earlierSenders = [];
+    private readonly Peer _firstSource;
     private readonly long _startedAt;
     private BlobFetch _fetch;
     private long _progressAt;
     private bool _isDisposed;
 
-    private PeerStream(SourceFinder finder, BodyStream body)
+    private PeerStream(SourceFinder finder, BodyStream body, long end)
     {
         _context = finder.Context;
         _watch = new StallWatch(_context.Services.Time);
         _aborting = _context.Aborted.Register(_watch.Cut);
-        _fetch = new BlobFetch(finder, body, body.Answer.TotalLength, _watch, maySplit: true);
+        _fetch = BeginFetch(finder, body, end);
         _startedAt = _context.Now;
         _progressAt = _startedAt;
-        FirstSource = body.Peer;
+        _firstSource = body.Peer;
         _context.Pull.BeginRequest(isDownload: true);
     }
 
-    public Peer FirstSource { get; }
-
     /// <summary>The nodes that have sent bytes, or else the one that has responded.</summary>
-    public IReadOnlyCollection<Peer> Senders => [.. _earlierSenders.Union(_fetch.Contributors).DefaultIfEmpty(FirstSource)];
+    public IReadOnlyCollection<Peer> Senders => [.. _earlierSenders.Union(_fetch.Contributors).DefaultIfEmpty(_firstSource)];
 
     /// <summary>Told the number of bytes of each read.</summary>
     public Action<int>? OnBytes { get; set; }
@@ -56,11 +55,18 @@ internal sealed class PeerStream : Stream
     public override bool CanWrite => false;
 
     /// <summary>Returns null if no node has the content.</summary>
-    public static async Task<PeerStream?> OpenAsync(FetchContext context)
+    /// <param name="context">The fetch.</param>
+    /// <param name="range">The bytes that will be read; null for all.</param>
+    public static async Task<PeerStream?> OpenAsync(FetchContext context, ByteRange? range = null)
     {
         var finder = new SourceFinder(context);
-        var opening = await finder.FindAsync(range: null);
-        return opening.Body is { } body ? new PeerStream(finder, body) : null;
+        if ((await finder.FindAsync(range)).Body is not { } body)
+        {
+            return null;
+        }
+
+        var total = body.Answer.TotalLength;
+        return new PeerStream(finder, body, range?.Of(total)?.End ?? total);
     }
 
     /// <exception cref="IOException">No node can continue.</exception>
@@ -68,7 +74,7 @@ internal sealed class PeerStream : Stream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        while (Position < Length && !buffer.IsEmpty)
+        while (Position < _fetch.End && !buffer.IsEmpty)
         {
             cancellationToken.ThrowIfCancellationRequested();
             _context.Aborted.ThrowIfCancellationRequested();
@@ -113,6 +119,9 @@ internal sealed class PeerStream : Stream
         base.Dispose(disposing);
     }
 
+    private BlobFetch BeginFetch(SourceFinder finder, BodyStream body, long end) =>
+        new(finder, body, end, _watch, maySplit: end == body.Answer.TotalLength);
+
     private async Task SearchAgainAsync()
     {
         _context.Aborted.ThrowIfCancellationRequested();
@@ -125,7 +134,7 @@ internal sealed class PeerStream : Stream
 
         await Task.Delay(s_searchInterval, _context.Services.Time, _context.Aborted);
         var finder = new SourceFinder(_context);
-        var opening = await finder.FindAsync(new ByteRange(Position, Length - 1));
+        var opening = await finder.FindAsync(new ByteRange(Position, _fetch.End - 1));
         if (opening.Body?.Answer.TotalLength != Length)
         {
             opening.Body?.Dispose();
@@ -134,6 +143,6 @@ internal sealed class PeerStream : Stream
 
         _earlierSenders.UnionWith(_fetch.Contributors);
         _fetch.Dispose();
-        _fetch = new BlobFetch(finder, opening.Body, Length, _watch, maySplit: true);
+        _fetch = BeginFetch(finder, opening.Body, _fetch.End);
     }
 }

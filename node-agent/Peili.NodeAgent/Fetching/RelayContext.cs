@@ -26,8 +26,6 @@ internal sealed class RelayContext : FetchContext
 
     public override ContentRequest Content => Request.Content;
 
-    public override BlobSession? Session { get; }
-
     /// <summary>
     /// True for a later piece of a layer that containerd fetches in parallel. containerd asks only the host that sent the first piece,
     /// and fails on 404. So a piece is waited for, and if that ends, the response closes short. containerd then continues upstream.

@@ -33,7 +33,7 @@ internal sealed class SourceFinder(FetchContext context)
         }
         else if (_parents is not null && !opening.IsPending)
         {
-            _services.Counters.RecordWait(context.Since(start), opening.Body is not null);
+            context.Counters?.RecordWait(context.Since(start), opening.Body is not null);
         }
 
         return opening;
@@ -48,7 +48,7 @@ internal sealed class SourceFinder(FetchContext context)
         context.Reason = UpstreamReason.PeerFailed;
         if (_parents is not null)
         {
-            _services.Counters.CountStall(RelayStall.SourceLost);
+            context.Counters?.CountStall(RelayStall.SourceLost);
         }
 
         ended.Report(_services.Health, context.Content.Digest);
@@ -154,9 +154,7 @@ internal sealed class SourceFinder(FetchContext context)
     private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)
     {
         var upstream = context.State.Upstream;
-
-        // A thorough lookup asks members directly. That is too dear for background fetches, which keep asking for absent blobs.
-        var isThorough = upstream == UpstreamCondition.Down && (!context.Pull.IsBackground || range is not null);
+        var isThorough = upstream == UpstreamCondition.Down && (!context.IsPolled || range is not null);
         var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, isThorough);
         if (upstream == UpstreamCondition.Down)
         {
@@ -214,7 +212,7 @@ internal sealed class SourceFinder(FetchContext context)
             context.Pull.FirstHolder = [body.Peer];
         }
 
-        context.Session?.Follow([body.Peer.Name], isGateway: context.IsInOtherZone(body.Peer));
+        context.Session?.Follow([body.Peer.Name], isGateway: context.Pull.IsBackground || context.IsInOtherZone(body.Peer));
         return opening;
     }
 

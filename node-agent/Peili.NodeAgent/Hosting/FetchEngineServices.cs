@@ -39,6 +39,7 @@ internal static class FetchEngineServices
         services.AddSingleton<PeerBlobs>();
         services.AddSingleton<RelayCounters>();
         services.AddSingleton<BlobSessions>();
+        services.AddSingleton<BackgroundSessions>();
         services.AddSingleton<IngestFollower>();
         services.AddSingleton<GrowingSender>();
         services.AddSingleton<RelayServer>();

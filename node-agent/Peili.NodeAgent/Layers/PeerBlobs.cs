@@ -10,8 +10,9 @@ using Peili.NodeAgent.Transfers;
 
 namespace Peili.NodeAgent.Layers;
 
-/// <summary>Fetches whole blobs that no client waits for, through the fetch engine.</summary>
-internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd containerd, WrongContent wrong, ILogger<PeerBlobs> logger)
+/// <summary>The fetch engine for the agent's own use: into the content store, into memory, or as a stream.</summary>
+internal sealed partial class PeerBlobs(
+    FetchServices services, ILocalContainerd containerd, BackgroundSessions sessions, WrongContent wrong, ILogger<PeerBlobs> logger)
 {
     /// <summary>An attempt is repeated only after wrong bytes, and then without their sender.</summary>
     private const int MaxAttempts = 4;
@@ -30,9 +31,17 @@ internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd
     public async Task<Peer?> StoreAsync(
         ContentRequest image, Descriptor layer, string? lease, CancellationToken cancellationToken, Action<int>? onBytes = null)
     {
-        var owner = lease is null ? null : new LeasedWrite(lease, RegistryName.WithoutPort(image.Registry!), image.Path.Repository);
-        var context = CreateContext(image, ContentKind.Blob, layer.Digest, layer.Size, cancellationToken);
-        var sender = await FetchAsync(context, WriteAsync);
+        var content = PartOf(image, ContentKind.Blob, layer.Digest);
+        var pull = services.Pulls.Of(image, isBackground: true);
+
+        // Callers keep asking for absent layers, and each attempt creates an ingest.
+        if (pull.FirstHolder.Count == 0 && (await services.Opener.LocateAsync(content, cancellationToken)).Count == 0)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+
+        var sender = await RetryAsync(content, AttemptAsync, cancellationToken);
         if (sender is not null)
         {
             services.Statistics.Registries.Of(image.Registry).Add(TransferSource.Peer, layer.Size);
@@ -40,21 +49,35 @@ internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd
 
         return sender;
 
-        Task WriteAsync(PeerStream body)
+        // The ingest exists before the search, as in a pull. Other nodes can then wait here for the first byte.
+        async Task<Attempt> AttemptAsync()
         {
-            body.OnBytes = onBytes;
-            return containerd.WriteContentAsync(layer, body, s_writeStall, owner, cancellationToken);
+            var owner = lease is null ? null : new LeasedWrite(lease, RegistryName.WithoutPort(image.Registry!), image.Path.Repository);
+            await using var writer = await containerd.OpenWriterAsync(layer, s_writeStall, owner, cancellationToken);
+            return await sessions.RunAsync(writer.Ingest, pull, session => FetchAsync(ContextOf(session), writer.CopyFromAsync, onBytes));
         }
+
+        FetchContext ContextOf(BlobSession? session) =>
+            new(services, content, pull, cancellationToken) { ExpectedLength = layer.Size, Session = session, IsPolled = true };
     }
 
     /// <summary>Reads and verifies a manifest or config. Returns null if no peer sends it.</summary>
-    public async Task<byte[]?> ReadAsync(ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken)
+    /// <param name="image">Its image.</param>
+    /// <param name="kind">Its kind.</param>
+    /// <param name="digest">Its digest.</param>
+    /// <param name="cancellationToken">Cancels the transfer.</param>
+    /// <param name="isThorough">True if a pull fails unless a holder is found.</param>
+    public async Task<byte[]?> ReadAsync(
+        ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken, bool isThorough = false)
     {
         byte[] bytes = [];
-        var context = CreateContext(image, kind, digest, length: null, cancellationToken);
-        return await FetchAsync(context, ReadBodyAsync) is null ? null : bytes;
+        var content = PartOf(image, kind, digest);
+        var pull = services.Pulls.Of(image, isBackground: true);
+        var context = new FetchContext(services, content, pull, cancellationToken) { IsPolled = !isThorough };
+        var sender = await RetryAsync(content, () => FetchAsync(context, ReadBodyAsync), cancellationToken);
+        return sender is null ? null : bytes;
 
-        async Task ReadBodyAsync(PeerStream body)
+        async Task ReadBodyAsync(Stream body)
         {
             if (body.Length > Manifest.MaxLength)
             {
@@ -70,48 +93,73 @@ internal sealed partial class PeerBlobs(FetchServices services, ILocalContainerd
         }
     }
 
-    private FetchContext CreateContext(
-        ContentRequest image, ContentKind kind, Digest digest, long? length, CancellationToken cancellationToken)
+    /// <summary>Opens content for a client that verifies it. Returns null if no peer has it.</summary>
+    /// <param name="content">The content, by digest.</param>
+    /// <param name="length">Its length.</param>
+    /// <param name="range">The bytes that will be read; null for all.</param>
+    /// <param name="cancellationToken">Ends the search and all reads.</param>
+    public Task<PeerStream?> OpenAsync(ContentRequest content, long length, ByteRange? range, CancellationToken cancellationToken)
     {
-        var content = (image with { Path = image.Path with { Kind = kind } }).At(digest);
-        var pull = services.Pulls.Of(image, isBackground: true);
-        return new FetchContext(services, content, pull, cancellationToken) { ExpectedLength = length };
+        var pull = services.Pulls.Of(content, isBackground: true);
+        return PeerStream.OpenAsync(new FetchContext(services, content, pull, cancellationToken) { ExpectedLength = length }, range);
     }
 
-    /// <summary>Returns the first sender; null on failure.</summary>
+    private static ContentRequest PartOf(ContentRequest image, ContentKind kind, Digest digest) =>
+        (image with { Path = image.Path with { Kind = kind } }).At(digest);
+
     /// <param name="context">The fetch.</param>
     /// <param name="consume">Reads all bytes. It throws <see cref="InvalidDataException"/> if they do not have the digest.</param>
-    private async Task<Peer?> FetchAsync(FetchContext context, Func<PeerStream, Task> consume)
+    /// <param name="onBytes">Told of the bytes as they arrive.</param>
+    private static async Task<Attempt> FetchAsync(FetchContext context, Func<Stream, Task> consume, Action<int>? onBytes = null)
     {
-        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        await using var body = await PeerStream.OpenAsync(context);
+        context.Aborted.ThrowIfCancellationRequested();
+        if (body is null)
         {
-            await using var body = await PeerStream.OpenAsync(context);
-            context.Aborted.ThrowIfCancellationRequested();
-            if (body is null)
-            {
-                return null;
-            }
+            return new Attempt([], IsCorrupt: false);
+        }
 
-            try
+        try
+        {
+            body.OnBytes = onBytes;
+            await consume(body);
+            return new Attempt(body.Senders, IsCorrupt: false);
+        }
+        catch (InvalidDataException)
+        {
+            return new Attempt(body.Senders, IsCorrupt: true);
+        }
+    }
+
+    /// <summary>Repeats an attempt while its bytes are corrupt. Returns the first sender; null on failure.</summary>
+    private async Task<Peer?> RetryAsync(ContentRequest content, Func<Task<Attempt>> attemptAsync, CancellationToken cancellationToken)
+    {
+        try
+        {
+            for (var count = 0; count < MaxAttempts; count++)
             {
-                await consume(body);
-                return body.Senders.First();
+                var attempt = await attemptAsync();
+                if (!attempt.IsCorrupt)
+                {
+                    return attempt.Senders.Count > 0 ? attempt.Senders.First() : null;
+                }
+
+                await wrong.ReportOneOfAsync(attempt.Senders, content.Digest!.Value).WaitAsync(cancellationToken);
             }
-            catch (InvalidDataException)
-            {
-                await wrong.ReportOneOfAsync(body.Senders, context.Content.Digest!.Value).WaitAsync(context.Aborted);
-            }
-            catch (IOException failure)
-            {
-                context.Aborted.ThrowIfCancellationRequested();
-                LogFailed(context.Content.QualifiedName, body.FirstSource, failure.Message);
-                return null;
-            }
+        }
+        catch (IOException failure)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            LogFailed(content.QualifiedName, failure.Message);
         }
 
         return null;
     }
 
-    [LoggerMessage(EventId = 1212, Level = LogLevel.Warning, Message = "Cannot fetch {Content} from {Peer}: {Reason}")]
-    private partial void LogFailed(string content, Peer peer, string reason);
+    [LoggerMessage(EventId = 1212, Level = LogLevel.Warning, Message = "Cannot fetch {Content} from other nodes: {Reason}")]
+    private partial void LogFailed(string content, string reason);
+
+    /// <param name="Senders">The nodes that have sent the bytes; empty if no node has them.</param>
+    /// <param name="IsCorrupt">True if the bytes do not have the digest.</param>
+    private sealed record Attempt(IReadOnlyCollection<Peer> Senders, bool IsCorrupt);
 }

@@ -13,8 +13,12 @@ internal readonly record struct RelayQuestion(string Child, uint Ordinal, TimeSp
 {
     public const string Header = "X-Peili-Relay";
 
+    private const string BackgroundSuffix = " background";
     private const int LongestName = 253;
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>True if the child follows a background fetch, not a pull. Agents before 0.4.0 then send only a whole blob.</summary>
+    public bool IsBackground { get; init; }
 
     /// <summary>Reads the header; null when there is none that makes sense.</summary>
     public static RelayQuestion? Read(IHeaderDictionary headers)
@@ -24,14 +28,21 @@ internal readonly record struct RelayQuestion(string Child, uint Ordinal, TimeSp
             return null;
         }
 
-        return text.Split(' ') is [{ Length: > 0 and <= LongestName } child, var ordinal, var wait]
+        var isBackground = text.EndsWith(BackgroundSuffix, StringComparison.Ordinal);
+        var fields = isBackground ? text[..^BackgroundSuffix.Length] : text;
+        return fields.Split(' ') is [{ Length: > 0 and <= LongestName } child, var ordinal, var wait]
             && uint.TryParse(ordinal, NumberStyles.None, CultureInfo.InvariantCulture, out var place)
             && uint.TryParse(wait, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
             && milliseconds <= MaxWait.TotalMilliseconds
-            ? new RelayQuestion(child, place, TimeSpan.FromMilliseconds(milliseconds))
+            ? new RelayQuestion(child, place, TimeSpan.FromMilliseconds(milliseconds)) { IsBackground = isBackground }
             : null;
     }
 
     /// <summary>The header's value.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Child} {Ordinal} {Math.Clamp(Wait.TotalMilliseconds, 0, MaxWait.TotalMilliseconds):0}");
+    public override string ToString()
+    {
+        var milliseconds = Math.Clamp(Wait.TotalMilliseconds, 0, MaxWait.TotalMilliseconds);
+        var suffix = IsBackground ? BackgroundSuffix : "";
+        return string.Create(CultureInfo.InvariantCulture, $"{Child} {Ordinal} {milliseconds:0}{suffix}");
+    }
 }

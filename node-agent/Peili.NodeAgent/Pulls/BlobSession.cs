@@ -1,7 +1,9 @@
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Transfers;
+using Peili.Overlay;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
@@ -11,7 +13,7 @@ namespace Peili.NodeAgent.Pulls;
 /// Requests and <see cref="IngestFollower"/> call it from different threads, and only these methods change the state:
 /// <code>
 /// any state         Follow(path)              Child     a source in this zone, or one that is still receiving, has responded
-/// any state         Follow(path, isGateway)   Gateway   a holder in another zone has responded
+/// any state         Follow(path, isGateway)   Gateway   a holder in another zone has responded; to a background fetch, any holder
 /// Searching, Child  ClaimGateway()            Gateway   it is about to ask a holder in another zone for a small blob
 /// Gateway           ReleaseGateway(), Leave() Child     or Searching, if it has had no source yet
 /// any state         BecomeOrigin()            Origin    containerd continues upstream
@@ -38,6 +40,12 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
 
     /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
     public Pull? Pull { get; set; }
+
+    /// <summary>The key under which trackers assign its roles. Background fetches have a tree of their own.</summary>
+    public DirectoryKey Key => Pull is { IsBackground: true } ? DirectoryKey.OfName($"background {Digest}") : AnnouncedKeys.Of(Digest);
+
+    /// <summary>The name under which the blob was requested, if it is known.</summary>
+    public IReadOnlyCollection<string> Names => Pull is { Registry: { } registry } pull ? [$"{registry}/{pull.Repository}@{Digest}"] : [];
 
     public BlobRole Role => _role;
 

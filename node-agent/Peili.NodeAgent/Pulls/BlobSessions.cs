@@ -59,8 +59,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
     public BlobSession? FindRecent(Digest digest) => Find(digest) ?? _committed.GetValueOrDefault(digest).Session;
 
     /// <summary>Returns the name under which containerd asked for a blob that is not in its lists yet.</summary>
-    public IReadOnlyCollection<string> NamesOf(Digest digest) =>
-        FindRecent(digest)?.Pull is { Registry: { } registry } pull ? [$"{registry}/{pull.Repository}@{digest}"] : [];
+    public IReadOnlyCollection<string> NamesOf(Digest digest) => FindRecent(digest)?.Names ?? [];
 
     /// <summary>Returns the session of an ingest, and begins one if there is none.</summary>
     public BlobSession Begin(GrowingBlob ingest)

@@ -9,7 +9,10 @@ internal enum BlobState
     /// <summary>From a node that holds the blob, or that is receiving it too.</summary>
     Child,
 
-    /// <summary>From a holder in another zone. It holds a lease at the trackers, so that the rest of its zone follows it.</summary>
+    /// <summary>
+    /// From a holder in another zone; for a background fetch, from any holder. It holds a lease at the trackers, so that the rest of its
+    /// zone follows it.
+    /// </summary>
     Gateway,
 
     /// <summary>From upstream. It holds a lease at the trackers, so that all other nodes follow it.</summary>

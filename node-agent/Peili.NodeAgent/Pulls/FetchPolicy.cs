@@ -16,6 +16,9 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
     private const double DefaultUpstreamRate = 8e6;
 
+    /// <summary>Below this rate a background fetch asks to leave its parent for a holder. A link of 100 Mbit/s gives more.</summary>
+    private const double MinBackgroundRelayRate = 8e6;
+
     /// <summary>A peer with this rate is never slow, whatever the registry gives.</summary>
     private const double MaxExpectedRate = 32e6;
 
@@ -118,12 +121,14 @@ internal sealed class FetchPolicy(RelayOptions options)
             return TimeSpan.Zero;
         }
 
-        return options.MaxTotalWait is { } limit
+        // The limit sends a pull upstream, which a background fetch does not have.
+        return options.MaxTotalWait is { } limit && !pull.IsBackground
             ? Max(Min(limit - pull.Waited, TransferTiming.Heartbeat), TimeSpan.Zero)
             : TransferTiming.Heartbeat;
     }
 
     /// <summary>Returns true if an origin is so slow that a second download from upstream is worth trying.</summary>
+    /// <remarks>For a background fetch, the gateway takes the place of the origin, and the holders that of upstream.</remarks>
     /// <param name="pull">The pull.</param>
     /// <param name="rate">Bytes a second that this blob arrives at.</param>
     /// <param name="downloads">The blobs that this node is receiving, which may all share one uplink.</param>
@@ -131,9 +136,18 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="remaining">The bytes that are still to come.</param>
     public bool IsOriginTooSlow(in PullState pull, double rate, int downloads, double pullRate, long remaining)
     {
+        if (remaining <= Math.Max(TransferLimits.MaxBuffered, rate * s_minEscapeGain.TotalSeconds))
+        {
+            return false;
+        }
+
+        if (pull.IsBackground)
+        {
+            return rate < MinBackgroundRelayRate;
+        }
+
         var minRate = Math.Max(pull.UpstreamRate / 4, options.MinOriginRate);
-        return pull.Upstream == UpstreamCondition.Up && Math.Max(rate * downloads, pullRate) < minRate
-            && remaining > Math.Max(TransferLimits.MaxBuffered, rate * s_minEscapeGain.TotalSeconds);
+        return pull.Upstream == UpstreamCondition.Up && Math.Max(rate * downloads, pullRate) < minRate;
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;

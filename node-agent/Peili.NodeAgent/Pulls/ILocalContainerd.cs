@@ -25,8 +25,9 @@ internal interface ILocalContainerd
     /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
     Task<bool> AbortIngestAsync(Digest layer);
 
-    /// <inheritdoc cref="ContainerdClient.WriteContentAsync"/>
-    Task WriteContentAsync(Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken);
+    /// <summary>Begins the write of a blob into the content store.</summary>
+    /// <exception cref="IOException">containerd does not create the ingest.</exception>
+    Task<IContentWriter> OpenWriterAsync(Descriptor blob, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken);
 
     /// <summary>Returns the blobs that a manifest names; null if containerd does not have the manifest.</summary>
     /// <exception cref="IOException">The manifest cannot be read.</exception>

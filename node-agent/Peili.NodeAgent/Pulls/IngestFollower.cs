@@ -204,7 +204,7 @@ internal sealed partial class IngestFollower(
     {
         if (options.Relay.IsOn)
         {
-            overlay.Node?.ReportLease(AnnouncedKeys.Of(origin.Digest), phase, origin.Ingest.Length);
+            overlay.Node?.ReportLease(origin.Key, phase, origin.Ingest.Length);
         }
     }
 

@@ -25,9 +25,12 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
 
     public Task<bool> AbortIngestAsync(Digest layer) => client.AbortIngestAsync(PullBehavior.IngestNameOf(layer));
 
-    public Task WriteContentAsync(
-        Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken) =>
-        client.WriteContentAsync(blob, content, stallTimeout, cancellationToken, owner);
+    public Task<IContentWriter> OpenWriterAsync(
+        Descriptor blob, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken)
+    {
+        var store = images.ContentStore ?? throw new IOException("containerd has not reported its content store yet");
+        return client.OpenWriterAsync(blob, store, stallTimeout, owner, cancellationToken);
+    }
 
     public IReadOnlyList<Descriptor>? TryReadChildren(Digest manifest) => images.ContentStore?.TryReadChildren(manifest);
 

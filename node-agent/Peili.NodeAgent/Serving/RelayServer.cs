@@ -14,6 +14,7 @@ internal sealed class RelayServer(
     AgentOptions options,
     ILocalContainerd containerd,
     BlobSessions sessions,
+    BackgroundSessions background,
     ILocalContent local,
     BlobSender sender,
     GrowingSender growing,
@@ -36,7 +37,7 @@ internal sealed class RelayServer(
                 : Answer.Of(await sender.SendAsync(request, found, place));
         }
 
-        if (!options.Relay.IsOn || containerd.FindIngest(digest) is not { } blob || !policy.Offers(digest, sessions.NamesOf(digest)))
+        if (!options.Relay.IsOn || FindOfferedIngest(digest, question) is not { } blob)
         {
             return Answer.Missing(request.Content.Path, "this node neither holds nor fetches it");
         }
@@ -57,6 +58,19 @@ internal sealed class RelayServer(
         return new Answer(RequestOutcome.Redirected);
     }
 
+    private BlobSession? FindSession(Digest digest, RelayQuestion question) =>
+        question.IsBackground ? background.Find(digest) : sessions.Find(digest);
+
+    private GrowingBlob? FindOfferedIngest(Digest digest, RelayQuestion question)
+    {
+        if (question.IsBackground)
+        {
+            return background.Find(digest) is { } session && policy.Offers(digest, session.Names) ? session.Ingest : null;
+        }
+
+        return policy.Offers(digest, sessions.NamesOf(digest)) ? containerd.FindIngest(digest) : null;
+    }
+
     /// <summary>Waits for a byte only if this node expects it, and not from the child. The headers are sent after the first byte.</summary>
     private async ValueTask<bool> HasByteAsync(GrowingBlob blob, long offset, RelayQuestion question, CancellationToken waiting)
     {
@@ -67,7 +81,7 @@ internal sealed class RelayServer(
 
         try
         {
-            return sessions.Find(blob.Digest) is { IsLive: true } session
+            return FindSession(blob.Digest, question) is { IsLive: true } session
                 && session.Role.LetsWait(question.Child, question.Ordinal)
                 && await blob.WaitPastAsync(offset, waiting);
         }
@@ -79,15 +93,16 @@ internal sealed class RelayServer(
 
     private async Task<Answer> SendAsync(MirrorRequest request, RelayQuestion question, GrowingBlob blob, CancellationToken waiting)
     {
-        var path = sessions.Find(blob.Digest)?.Role.Path ?? [];
-        var admitted = admission.TryAdmit(
-            question.Child, AnnouncedKeys.Of(blob.Digest), request.Range?.First ?? 0, () => blob.Length, path);
+        var session = FindSession(blob.Digest, question);
+        var path = session?.Role.Path ?? [];
+        var key = session?.Key ?? AnnouncedKeys.Of(blob.Digest);
+        var admitted = admission.TryAdmit(question.Child, key, request.Range?.First ?? 0, () => blob.Length, path);
         using var upload = admitted.Upload;
         using var reader = upload is null ? null : blob.TryOpenReader();
         if (reader is not null)
         {
             RelayHeaders.WriteNames(request.Response, RelayHeaders.Path, [.. path, options.NodeName]);
-            return Answer.Of(await growing.SendAsync(request, reader, upload!));
+            return Answer.Of(await growing.SendAsync(request, reader, upload!, () => FindSession(blob.Digest, question)?.IsLive == true));
         }
 
         if (admitted is { Verdict: AdmissionVerdict.Full, Instead.Count: 0 })

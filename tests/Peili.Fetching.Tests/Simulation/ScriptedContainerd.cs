@@ -1,7 +1,6 @@
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
 using Peili.Containerd.Unpacking;
-using Peili.NodeAgent.Common;
 
 namespace Peili.Fetching.Tests.Simulation;
 
@@ -78,28 +77,9 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
         return Task.FromResult(exists);
     }
 
-    public async Task WriteContentAsync(
-        Descriptor blob, Stream content, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken)
-    {
-        var expected = TestImage.Find(blob.Digest);
-        var buffer = new byte[TransferLimits.IngestStep];
-        var isIntact = true;
-        for (var offset = 0; offset < expected.Length; offset += buffer.Length)
-        {
-            var block = buffer.AsMemory(0, Math.Min(buffer.Length, expected.Length - offset));
-            var start = cluster.Clock.GetTimestamp();
-            await content.ReadExactlyAsync(block, cancellationToken);
-            cluster.Clock.GetElapsedTime(start).ShouldBeLessThan(stallTimeout);
-            isIntact &= block.Span.SequenceEqual(expected.Bytes.Span.Slice(offset, block.Length));
-        }
-
-        if (!isIntact)
-        {
-            throw new InvalidDataException($"unexpected commit digest of {blob.Digest}");
-        }
-
-        node.Store.Add(expected);
-    }
+    public Task<IContentWriter> OpenWriterAsync(
+        Descriptor blob, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken) =>
+        Task.FromResult<IContentWriter>(new ScriptedWriter(cluster, node, TestImage.Find(blob.Digest), stallTimeout, cancellationToken));
 
     /// <summary>The test images share no layers, so no pull waits for another one's.</summary>
     public IReadOnlyList<Descriptor>? TryReadChildren(Digest manifest) => null;

@@ -1,4 +1,5 @@
 using System.Net;
+using Peili.NodeAgent.Layers;
 
 namespace Peili.Fetching.Tests.Simulation;
 
@@ -89,6 +90,15 @@ internal sealed class VirtualNode : IDisposable
         }
 
         return new PullResult(_cluster.Clock.GetElapsedTime(start), errors);
+    }
+
+    /// <summary>Has the agent fetch the first layer, as staging does. Returns true if it was stored.</summary>
+    public async Task<bool> StageAsync(TestImage image, CancellationTokenSource? cancellation = null)
+    {
+        var sender = await Agent!.Get<PeerBlobs>().StoreAsync(
+            image.RequestFor(image.Manifest), image.Layers[0].Descriptor, lease: null, cancellation?.Token ?? CancellationToken.None);
+        Store.Has(image.Layers[0]).ShouldBe(sender is not null);
+        return sender is not null;
     }
 
     /// <summary>Makes one attempt. Returns the error; null on success.</summary>
