@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
 using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
@@ -66,7 +65,7 @@ internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSource
 
     private async Task ReadImagesAsync()
     {
-        using var bound = new CancellationTokenSource(TransferTiming.Attempt, time);
+        using var bound = new CancellationTokenSource(TransferTiming.OutageSearch, time);
         try
         {
             await Task.WhenAll(options.Images.Select(image => ReadTreeAsync(image, MaxIndexDepth, bound.Token)));
@@ -89,22 +88,14 @@ internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSource
     /// <summary>Adds a manifest and its blobs. Returns its children; null if no node has an intact copy.</summary>
     private async Task<Descriptor[]?> ReadAsync(ContentRequest manifest, CancellationToken cancellationToken)
     {
-        await foreach (var body in sources.OpenAsync(manifest, null, cancellationToken))
+        var children = new List<Descriptor>();
+        if (await sources.ReadManifestAsync(manifest, cancellationToken) is not { } bytes || !Manifest.TryReadChildren(bytes, children))
         {
-            using (body)
-            {
-                var bytes = new byte[body.Length <= Manifest.MaxLength ? body.Length : 0];
-                var children = new List<Descriptor>();
-                if (await body.ReadAsync(bytes, 0) == body.Length && Digest.Of(SHA256.HashData(bytes)) == manifest.Digest
-                    && Manifest.TryReadChildren(bytes, children))
-                {
-                    Add(new BootstrapPart(manifest, Manifest.DetectMediaType(bytes)!, bytes.Length), children);
-                    return _children[manifest.Path] = [.. children];
-                }
-            }
+            return null;
         }
 
-        return null;
+        Add(new BootstrapPart(manifest, Manifest.DetectMediaType(bytes)!, bytes.Length), children);
+        return _children[manifest.Path] = [.. children];
     }
 
     private void Add(BootstrapPart manifest, List<Descriptor> children)

@@ -79,16 +79,11 @@ internal sealed partial class BootstrapEndpoint(
 
     private async Task<bool> TrySendBodyAsync(MirrorRequest request, BootstrapPart part)
     {
-        await foreach (var body in sources.OpenAsync(part.Content, request.Range, request.Http.RequestAborted))
+        using var body = await sources.OpenAsync(part, request.Range, request.Http.RequestAborted);
+        if (body is not null)
         {
-            using (body)
-            {
-                if (body.Length == part.Length)
-                {
-                    await sender.SendAsync(request, part.Content.Digest!.Value, part.ContentType, part.Length, ReadAsync, upload: null);
-                    return true;
-                }
-            }
+            await sender.SendAsync(request, part.Content.Digest!.Value, part.ContentType, part.Length, ReadAsync, upload: null);
+            return true;
 
             async ValueTask<int> ReadAsync(Memory<byte> buffer, long offset) =>
                 await TryPayAsync(buffer.Length) ? await body.ReadAsync(buffer, offset) : 0;

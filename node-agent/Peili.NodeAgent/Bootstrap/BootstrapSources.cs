@@ -1,44 +1,48 @@
-using System.Runtime.CompilerServices;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Peers;
+using System.Security.Cryptography;
+using Peili.Containerd;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Serving;
 
 namespace Peili.NodeAgent.Bootstrap;
 
 /// <summary>
-/// Opens copies of a content for a new node. The agent behind the bootstrap address may lack it, for example for another platform.
-/// The fetch engine does not fit here, because it follows the ingests of this node's containerd.
+/// Reads content for a new node: from this node, or else through the fetch engine. The agent behind the bootstrap address may lack it,
+/// for example for another platform.
 /// </summary>
-internal sealed partial class BootstrapSources(
-    LocalContent local, IPeerLocator locator, PeerClient peers, ILogger<BootstrapSources> logger)
+internal sealed partial class BootstrapSources(LocalContent local, PeerBlobs peers, ILogger<BootstrapSources> logger)
 {
-    private const int MaxHolders = 3;
-
-    /// <summary>Opens this node's copy, then those of peers. The caller disposes each.</summary>
-    /// <param name="content">The content, by digest.</param>
-    /// <param name="range">The bytes that will be read; null for all.</param>
-    /// <param name="cancellationToken">Ends the search. It does not end later reads.</param>
-    public async IAsyncEnumerable<BootstrapBody> OpenAsync(
-        ContentRequest content, ByteRange? range, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Returns a verified manifest; null if no node has an intact copy.</summary>
+    public async Task<byte[]?> ReadManifestAsync(ContentRequest manifest, CancellationToken cancellationToken)
     {
-        if (await local.OpenAsync(content, cancellationToken) is { } blob)
+        using var own = await local.OpenAsync(manifest, cancellationToken);
+        if (own?.File.Length <= Manifest.MaxLength)
         {
-            yield return new BootstrapBody(blob.File.Length, (buffer, offset) => new(Read(blob, buffer.Span, offset)), blob);
-        }
-
-        foreach (var holder in (await locator.LocateAsync(content, isThorough: true, cancellationToken)).Take(MaxHolders))
-        {
-            using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            bound.CancelAfter(TransferTiming.OutageTimeout);
-            var answer = await peers.SendAsync(HttpMethod.Get, holder, content, range, bound.Token);
-            if (answer.Outcome == PeerOutcome.Found)
+            var bytes = new byte[own.File.Length];
+            if (Read(own, bytes, 0) == bytes.Length && Digest.Of(SHA256.HashData(bytes)) == manifest.Digest)
             {
-                bound.CancelAfter(Timeout.InfiniteTimeSpan);
-                var stream = await answer.OpenBodyAsync(CancellationToken.None);
-                yield return new BootstrapBody(answer.TotalLength, (buffer, _) => ReadAsync(stream, buffer, content, holder), answer);
+                return bytes;
             }
         }
+
+        return await peers.ReadAsync(manifest, ContentKind.Manifest, manifest.Digest!.Value, cancellationToken, isThorough: true);
+    }
+
+    /// <summary>Opens a part, which the new node's containerd verifies. Returns null if no node has it.</summary>
+    /// <param name="part">The part.</param>
+    /// <param name="range">The bytes that will be read; null for all.</param>
+    /// <param name="cancellationToken">Fires when the client leaves.</param>
+    public async Task<BootstrapBody?> OpenAsync(BootstrapPart part, ByteRange? range, CancellationToken cancellationToken)
+    {
+        var own = await local.OpenAsync(part.Content, cancellationToken);
+        if (own?.File.Length == part.Length)
+        {
+            return new BootstrapBody((buffer, offset) => new(Read(own, buffer.Span, offset)), own);
+        }
+
+        own?.Dispose();
+        var stream = await peers.OpenAsync(part.Content, part.Length, range, cancellationToken);
+        return stream is null ? null : new BootstrapBody((buffer, _) => ReadAsync(stream, buffer, part.Content), stream);
     }
 
     private int Read(LocalBlob blob, Span<byte> buffer, long offset)
@@ -54,16 +58,20 @@ internal sealed partial class BootstrapSources(
         }
     }
 
-    private async ValueTask<int> ReadAsync(Stream stream, Memory<byte> buffer, ContentRequest content, Peer holder)
+    private async ValueTask<int> ReadAsync(Stream stream, Memory<byte> buffer, ContentRequest content)
     {
-        using var bound = new CancellationTokenSource(TransferTiming.Attempt);
         try
         {
-            return await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, bound.Token);
+            return await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false);
         }
-        catch (Exception exception) when (exception is IOException or HttpRequestException or OperationCanceledException)
+        catch (IOException exception)
         {
-            LogUnreadable(content.QualifiedName, holder.Name, exception.Message);
+            LogUnreadable(content.QualifiedName, "other nodes", exception.Message);
+            return 0;
+        }
+        catch (OperationCanceledException)
+        {
+            // The client has left.
             return 0;
         }
     }

@@ -82,6 +82,31 @@ public sealed class BootstrapEndpointTests(Nodes nodes)
     }
 
     [Fact]
+    public async Task A_layer_is_resumed_when_its_holder_breaks_off()
+    {
+        var layer = new TestBlob(nodes.Image.Blobs[nodes.Layer]);
+        var manifest = new TestBlob(nodes.Image.Blobs[nodes.Image.Target]);
+        var layerRequests = 0;
+        await using var holder = new FakePeer(exchange =>
+        {
+            if (exchange.Request.Target.Contains($"{layer.Digest}", StringComparison.Ordinal))
+            {
+                var isFirst = Interlocked.Increment(ref layerRequests) == 1;
+                return isFirst ? exchange.SendBlobShortAsync(layer, 1000) : exchange.SendBlobAsync(layer);
+            }
+
+            var isManifest = exchange.Request.Target.Contains($"{manifest.Digest}", StringComparison.Ordinal);
+            return isManifest ? exchange.SendBlobAsync(manifest) : exchange.SendEmptyAsync(404);
+        });
+        await using var agent = await StartAsync(await nodes.EmptyAsync(), [holder.Address]);
+
+        var answer = await RawClient.GetAsync(AddressOf(agent), $"/v2/team/app/blobs/{layer.Digest}");
+
+        answer.Body.ToArray().SequenceEqual(layer.Bytes).ShouldBeTrue();
+        layerRequests.ShouldBeGreaterThan(1);
+    }
+
+    [Fact]
     public async Task The_rate_holds_for_all_clients_together()
     {
         var length = nodes.Image.Blobs[nodes.Layer].Length;
