@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Pulls;
 
@@ -12,9 +13,6 @@ namespace Peili.NodeAgent.Fetching;
 /// <param name="isUsable">Returns false for a holder that must not be asked.</param>
 internal sealed class HolderHedge(FetchServices services, PeerRequest request, Func<Peer, bool> isUsable)
 {
-    /// <summary>A lookup that returns this many holders may have left some out.</summary>
-    private const int LookupSize = 3;
-
     /// <summary>Returns the parent's answer, or the body of a holder in this zone that has responded before it.</summary>
     public async Task<PeerAnswer> AskAsync(Peer parent, CancellationToken cancellationToken)
     {
@@ -46,7 +44,7 @@ internal sealed class HolderHedge(FetchServices services, PeerRequest request, F
     private async Task<BodyStream?> OpenOtherHolderAsync(Peer parent, CancellationToken cancellationToken)
     {
         var holders = await services.Opener.LocateAsync(request.Content, cancellationToken);
-        var mayBeHolder = holders.Contains(parent) || holders.Count >= LookupSize;
+        var mayBeHolder = holders.Contains(parent) || holders.Count >= HolderSearch.LookupSize;
         List<Peer> others = [.. holders.Where(holder => holder != parent && IsNearAndHealthy(holder))];
         if (!mayBeHolder || others.Count == 0)
         {

@@ -210,5 +210,5 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private Peer? Find(string name) =>
         overlay.FindMember(name) is { } member ? Remember(member) : _named.TryGetValue(name, out var peer) ? peer : null;
 
-    private Peer Remember(LookupCandidate member) => _named[member.Name] = new Peer(member.Name, member.Address.ToEndPoint());
+    private Peer Remember(LookupCandidate member) => _named[member.Name] = Peer.Of(member);
 }

@@ -38,7 +38,7 @@ internal sealed class OverlayLocator(
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);
-            return [.. result.Candidates.Select(candidate => new Peer(candidate.Name, candidate.Address.ToEndPoint()))];
+            return [.. result.Candidates.Select(Peer.Of)];
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

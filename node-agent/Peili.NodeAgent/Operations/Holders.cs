@@ -1,5 +1,6 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
@@ -12,12 +13,8 @@ namespace Peili.NodeAgent.Operations;
 /// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
 /// so that the answer is complete; in large ones those that the directory names.
 /// </summary>
-internal sealed class Holders(
-    AgentOptions options, ClusterOverlay overlay, PeerClient client, ImageStoreWatcher watcher, LocalTags tags, TimeProvider time)
+internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags)
 {
-    /// <summary>Up to so many live members, each of them is asked.</summary>
-    private const int MaxAsked = 64;
-
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Looks a reference up: a digest, <c>host/repository@digest</c>, or an image's name. Null when it is none of these.</summary>
@@ -30,16 +27,14 @@ internal sealed class Holders(
         }
 
         var node = await overlay.WaitForStartAsync(cancellationToken);
-        var announced = (await node.LookupAsync(AnnouncedKeys.Of(request), cancellationToken)).Candidates
-            .ToDictionary(candidate => candidate.Name, candidate => new OverlayPeer(candidate.Address, candidate.Zone));
-        var live = overlay.Others.Where(member => member.IsLive)
-            .ToDictionary(member => member.Name, member => new OverlayPeer(member.Address, member.Zone));
-        var isComplete = live.Count <= MaxAsked;
-        var asked = isComplete ? live.Concat(announced.Where(candidate => !live.ContainsKey(candidate.Key))) : announced;
-        var answers = await Task.WhenAll(asked.Select(peer => AskAsync(request, peer.Key, peer.Value, announced.ContainsKey(peer.Key), cancellationToken)));
+        var search = HolderSearch.Create(node, overlay.Others);
+        var holders = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
+        var announced = holders.Announced.Select(member => AskAsync(request, member, announced: true, cancellationToken));
+        var others = holders.Others.Select(member => AskAsync(request, member, announced: false, cancellationToken));
+        var answers = await Task.WhenAll(announced.Concat(others));
         return new LocateReport(
             name,
-            isComplete,
+            search.IsSmallCluster,
             [
                 .. await SelfAsync(request, cancellationToken),
                 .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
@@ -75,18 +70,17 @@ internal sealed class Holders(
         return [Holding(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, announced: true, version)];
     }
 
-    private async Task<HolderReport> AskAsync(ContentRequest request, string name, OverlayPeer peer, bool announced, CancellationToken cancellationToken)
+    private async Task<HolderReport> AskAsync(
+        ContentRequest request, LookupCandidate member, bool announced, CancellationToken cancellationToken)
     {
-        using var bound = new CancellationTokenSource(AnswerTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(bound.Token, cancellationToken);
-        using var answer = await client.SendAsync(
-            HttpMethod.Head, new Peer(name, peer.Address.ToEndPoint()), request, range: null, either.Token,
-            architecture: PlatformContent.NodeArchitecture);
-        return answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest
-            ? Holding(name, peer.Address.ToString(), peer.Zone, announced, TagVersion.Parse(digest, answer.TagVersion))
-            : new HolderReport(name, peer.Address.ToString(), peer.Zone, announced, answer.Outcome == PeerOutcome.Absent ? false : null);
-    }
+        var head = new PeerRequest(HttpMethod.Head, request, AnswerTimeout) { Architecture = PlatformContent.NodeArchitecture };
+        using var answer = (await peers.SendAsync(head, Peer.Of(member), cancellationToken)).Answer;
+        var address = member.Address.ToString();
+        if (answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest)
+        {
+            return Holding(member.Name, address, member.Zone, announced, TagVersion.Parse(digest, answer.TagVersion));
+        }
 
-    /// <summary>Where a node is.</summary>
-    private readonly record struct OverlayPeer(PeerAddress Address, string Zone);
+        return new HolderReport(member.Name, address, member.Zone, announced, answer.Outcome == PeerOutcome.Absent ? false : null);
+    }
 }

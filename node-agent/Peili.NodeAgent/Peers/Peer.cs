@@ -1,4 +1,5 @@
 using System.Net;
+using Peili.Overlay;
 
 namespace Peili.NodeAgent.Peers;
 
@@ -7,5 +8,7 @@ namespace Peili.NodeAgent.Peers;
 /// <param name="Address">Of its peer endpoint.</param>
 internal readonly record struct Peer(string Name, IPEndPoint Address)
 {
+    public static Peer Of(LookupCandidate member) => new(member.Name, member.Address.ToEndPoint());
+
     public override string ToString() => $"{Name} ({Address})";
 }

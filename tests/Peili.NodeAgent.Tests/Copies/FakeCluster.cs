@@ -41,7 +41,8 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     public Task<ImageCopies> RehearseAsync(IReadOnlyList<string> withoutNodes, IReadOnlyList<string> withoutZones)
     {
         var query = new CopiesQuery("amd64", [image.Name], withoutNodes, withoutZones);
-        var search = new HolderSearch(LookupAsync, new Source("self", "z0", null), Nodes, query);
+        var members = Nodes.Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone));
+        var search = new QuerySources(new HolderSearch(LookupAsync, [.. members]), new Source("self", "z0", null), query);
         return new PullRehearsal(image.Name, ContentRequest.Parse(image.Name)!, "amd64", search, this).RunAsync(CancellationToken.None);
     }
 

@@ -82,12 +82,8 @@ internal sealed class CopiesEndpoint(
     private async Task RehearseAsync(CopiesQuery query, ImageCopies[] results, CancellationToken cancellationToken)
     {
         var node = await overlay.WaitForStartAsync(cancellationToken);
-        List<Source> others =
-        [
-            .. overlay.Others.Where(member => member.IsLive && member.Status != MemberStatus.Leaving)
-                .Select(member => new Source(member.Name, member.Zone, member.Address.ToEndPoint())),
-        ];
-        var search = new HolderSearch(node.LookupMoreAsync, new Source(options.NodeName, overlay.Zone, null), others, query);
+        var staying = overlay.Others.Where(member => member.Status != MemberStatus.Leaving);
+        var search = new QuerySources(HolderSearch.Create(node, staying), new Source(options.NodeName, overlay.Zone, null), query);
 
         // The shared client would keep idle connections to thousands of nodes.
         using var own = search.IsSmallCluster ? null : new PeerClient(tls);
@@ -103,7 +99,7 @@ internal sealed class CopiesEndpoint(
     }
 
     private async Task<ImageCopies> RehearseAsync(
-        string image, CopiesQuery query, HolderSearch search, SourceClient client, CancellationToken cancellationToken)
+        string image, CopiesQuery query, QuerySources search, SourceClient client, CancellationToken cancellationToken)
     {
         if (ContentRequest.Parse(ImageName.SpellOut(image)) is not { Registry: not null } request)
         {

@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Operations.Copies;
 /// Goes through one pull as an empty node would in an outage, but downloads no layer. Like a pull, it resolves the name by
 /// <see cref="TagVersion.Choose"/> and takes each blob from any node, so an image needs no complete copy.
 /// </summary>
-internal sealed class PullRehearsal(string image, ContentRequest request, string architecture, HolderSearch search, ISourceClient client)
+internal sealed class PullRehearsal(string image, ContentRequest request, string architecture, QuerySources search, ISourceClient client)
 {
     /// <summary>In a large cluster so many holders are asked at a time, until two are complete.</summary>
     private const int SampleSize = 6;
