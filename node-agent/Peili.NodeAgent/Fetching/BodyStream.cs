@@ -52,7 +52,8 @@ internal class BodyStream(PeerAnswer answer) : IDisposable
         }
         catch (Exception exception) when (exception is IOException or HttpRequestException)
         {
-            (Failure, WasClosed) = (exception.InnerException?.Message ?? exception.Message, true);
+            Failure = exception.InnerException?.Message ?? exception.Message;
+            WasClosed = true;
             return 0;
         }
         finally

@@ -19,7 +19,8 @@ internal sealed class ChunkQueue
     /// <param name="buffers">One for each chunk. Each is used again when its chunk has been read.</param>
     public ChunkQueue(long start, long end, IEnumerable<Memory<byte>> buffers)
     {
-        (_next, _end) = (start, end);
+        _next = start;
+        _end = end;
         foreach (var buffer in buffers)
         {
             Add(buffer);
@@ -60,12 +61,14 @@ internal sealed class ChunkQueue
                 Add(_unread.Dequeue().Memory);
             }
 
-            (Head, _position) = (ended.Ended.Task.Result ?? _unread.FirstOrDefault(), 0);
+            Head = ended.Ended.Task.Result ?? _unread.FirstOrDefault();
+            _position = 0;
         }
 
         var count = Math.Min(destination.Length, (Head?.Filled ?? 0) - _position);
         Head?.Memory.Span.Slice(_position, count).CopyTo(destination);
-        (_position, sender) = (_position + count, Head?.Sender ?? default);
+        _position += count;
+        sender = Head?.Sender ?? default;
         return count;
     }
 

@@ -52,9 +52,13 @@ internal sealed class ChunkStream(FetchContext context, Peer peer, long totalLen
                 context.Services.Statistics.CountResumption();
             }
 
-            (ChunkStartedAt, Chunk, chunk.Sender) = (context.Now, chunk, peer);
+            ChunkStartedAt = context.Now;
+            Chunk = chunk;
+            chunk.Sender = peer;
             await FillAsync(chunk, watch, onBytes);
-            (_busy, _bytes, Chunk) = (_busy + context.Since(ChunkStartedAt), _bytes + chunk.Filled, null);
+            _busy += context.Since(ChunkStartedAt);
+            _bytes += chunk.Filled;
+            Chunk = null;
             Rate = _bytes / Math.Max(0.001, _busy.TotalSeconds);
             if (chunk.Filled < chunk.Memory.Length && !_cancellation.IsCancellationRequested)
             {
@@ -83,7 +87,8 @@ internal sealed class ChunkStream(FetchContext context, Peer peer, long totalLen
 
     private async ValueTask FillAsync(Chunk chunk, StallWatch watch, Action<int> onBytes)
     {
-        var (services, cancelled) = (context.Services, _cancellation.Token);
+        var services = context.Services;
+        var cancelled = _cancellation.Token;
         var request = context.CreateRequest(new ByteRange(chunk.Offset, chunk.Offset + chunk.Memory.Length - 1));
         using var body = (await services.Opener.OpenAsync(request with { Total = totalLength }, [peer], cancelled)).Body;
         var timeout = FetchPolicy.WithRoundTrips(request.Timeout, services.Locator.RoundTripOf(peer).Timeout);

@@ -39,8 +39,12 @@ internal sealed class ParallelDownload : IDisposable
     /// <param name="window">The reorder buffer, which this instance returns to the budget.</param>
     public ParallelDownload(FetchContext context, BodyStream first, long start, double rate, byte[] window)
     {
-        (_context, _first, Start, _startedAt) = (context, first, start, context.Now);
-        (_count, _holders) = (new StreamCount(rate), [first.Peer]);
+        _context = context;
+        _first = first;
+        Start = start;
+        _startedAt = context.Now;
+        _count = new StreamCount(rate);
+        _holders = [first.Peer];
 
         // The round trip between two chunks should be a small part of a chunk's time.
         var duration = TransferTiming.RebalanceInterval + (4 * context.Services.Locator.RoundTripOf(first.Peer).Smoothed);
@@ -88,7 +92,11 @@ internal sealed class ParallelDownload : IDisposable
     /// <summary>Waits for the first chunk. Returns false if no byte has arrived: a second connection can fail on a full link.</summary>
     public async ValueTask<bool> HasBegunAsync()
     {
-        await (Interlocked.Read(ref _received) > 0 || HasFailed ? Task.CompletedTask : WaitAsync(_queue.Head!, TransferTiming.Heartbeat));
+        if (Interlocked.Read(ref _received) == 0 && !HasFailed)
+        {
+            await WaitAsync(_queue.Head!, TransferTiming.Heartbeat);
+        }
+
         return Interlocked.Read(ref _received) > 0;
     }
 
@@ -135,7 +143,8 @@ internal sealed class ParallelDownload : IDisposable
         EndStraggler();
         var hasChanged = _streams.RemoveAll(stream => stream.HasEnded) > 0 || _rebalancedAt == 0;
         var hasUnused = _holders.Any(peer => StreamsOf(peer) == 0 && IsUsable(peer));
-        var (isStarting, received) = (Active.Any(stream => stream.Rate == 0), Interlocked.Read(ref _received));
+        var isStarting = Active.Any(stream => stream.Rate == 0);
+        var received = Interlocked.Read(ref _received);
         hasChanged |= _count.Value > 1 && _count.Measure(_context.Since(_startedAt), received, isStarting, hasUnused);
         if (_count.Value == 1)
         {
@@ -149,7 +158,11 @@ internal sealed class ParallelDownload : IDisposable
             Active.LastOrDefault(stream => StreamsOf(stream.Peer) > 1)?.IsRetired = true;
         }
 
-        await (hasChanged || hasUnused ? AddStreamsAsync() : default);
+        if (hasChanged || hasUnused)
+        {
+            await AddStreamsAsync();
+        }
+
         _rebalancedAt = _context.Now;
     }
 

@@ -111,7 +111,8 @@ internal sealed partial class PeerOpener(
         var timeout = FetchPolicy.WithRoundTrips(request.Timeout + (request.Relay?.Wait ?? default), locator.RoundTripOf(peer).Timeout);
         using var deadline = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var (digest, start) = (request.Content.Digest ?? default, time.GetTimestamp());
+        var digest = request.Content.Digest ?? default;
+        var start = time.GetTimestamp();
         _streams.Add(digest, peer, 1);
         var answer = await client.SendAsync(
             request.Method, peer, request.Content, request.Range, either.Token, request.Relay, request.Architecture);

@@ -28,7 +28,8 @@ internal sealed class Salvage(FetchServices services, ILocalContainerd container
     /// <param name="cleared">The senders that turn out not to be to blame.</param>
     public async Task KeepAsync(GrowingBlobReader reader, IReadOnlyList<SentPart> parts, Task<IReadOnlyCollection<Peer>> cleared)
     {
-        var (blob, refused) = (reader.Blob, new Refused(reader, parts, cleared, new TaskCompletionSource()));
+        var blob = reader.Blob;
+        var refused = new Refused(reader, parts, cleared, new TaskCompletionSource());
         if (parts is not [{ Offset: 0 }, .., var last] || last.End != blob.Total || _refused.Count >= Most
             || containerd.FreeBytes < FreeSizes * blob.Total || !_refused.TryAdd(blob.Digest, refused))
         {

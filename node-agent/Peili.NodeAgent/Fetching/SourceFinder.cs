@@ -55,9 +55,13 @@ internal sealed class SourceFinder(FetchContext context)
 
         // A holder closes its connections when certificates rotate, and behind a full link it can seem gone.
         var mayRecover = (ended.WasClosed && offset > ended.Answer.Offset) || context.State.Upstream == UpstreamCondition.Down;
-        return offset == _offset && ++_attempts >= MaxAttempts
-            ? null
-            : (await SearchAsync(new ByteRange(offset, end - 1), mayRecover && !ended.IsGrowing ? ended.Peer : null, mayYield: false)).Body;
+        if (offset == _offset && ++_attempts >= MaxAttempts)
+        {
+            return null;
+        }
+
+        Peer? lastResort = mayRecover && !ended.IsGrowing ? ended.Peer : null;
+        return (await SearchAsync(new ByteRange(offset, end - 1), lastResort, mayYield: false)).Body;
     }
 
     /// <summary>Returns a holder in place of a slow source; null if all others have been slow too.</summary>
@@ -183,7 +187,12 @@ internal sealed class SourceFinder(FetchContext context)
 
         context.Reason = opening.HasFailed || holders.Count < found.Count ? UpstreamReason.PeerFailed : context.Reason;
         var mayRetry = opening.HasFailed && (upstream == UpstreamCondition.Down || lastResort is not null);
-        return (opening, !mayRetry || (_attempts = Math.Min(_attempts + 1, MaxAttempts)) == MaxAttempts);
+        if (mayRetry)
+        {
+            _attempts = Math.Min(_attempts + 1, MaxAttempts);
+        }
+
+        return (opening, !mayRetry || _attempts == MaxAttempts);
     }
 
     private bool HasFailed(Peer peer) => context.Content.Digest is { } digest && _services.Health.HasFailed(peer, digest);

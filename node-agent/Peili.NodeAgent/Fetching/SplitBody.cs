@@ -40,11 +40,17 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     public override async ValueTask<int> ReadAsync(
         Memory<byte> buffer, StallWatch watch, TimeSpan timeout, Func<ValueTask<bool>>? keepWaiting = null)
     {
-        await (_single is not null && (_offset == _parallel?.Start || IsTrialDue()) ? SwitchAsync(_single) : default);
+        if (_single is not null && (_offset == _parallel?.Start || IsTrialDue()))
+        {
+            await SwitchAsync(_single);
+        }
+
         if (_single is null && _parallel is { } parallel)
         {
             var (count, sender) = await parallel.ReadAsync(buffer, timeout);
-            (_offset, Peer, WasClosed) = (_offset + count, count > 0 ? sender : Peer, parallel.HasFailed);
+            _offset += count;
+            Peer = count > 0 ? sender : Peer;
+            WasClosed = parallel.HasFailed;
             if (count > 0 || parallel.Successor is not { } successor)
             {
                 return count;
@@ -62,7 +68,9 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
 
         var length = (int)Math.Min(buffer.Length, _parallel?.Start - _offset ?? long.MaxValue);
         var read = await single.ReadAsync(buffer[..length], watch, timeout, keepWaiting);
-        (_offset, Peer, WasClosed) = (_offset + read, single.Peer, single.WasClosed);
+        _offset += read;
+        Peer = single.Peer;
+        WasClosed = single.WasClosed;
         return read;
     }
 
@@ -82,7 +90,8 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     /// <summary>Begins a trial. The single stream continues until the others have begun, and ends only if they have.</summary>
     private async ValueTask SwitchAsync(BodyStream single)
     {
-        var (services, rate) = (context.Services, (_offset - _sample.Offset) / context.Since(_sample.At).TotalSeconds);
+        var services = context.Services;
+        var rate = (_offset - _sample.Offset) / context.Since(_sample.At).TotalSeconds;
         if (_parallel is { } parallel)
         {
             if (!await parallel.HasBegunAsync())
@@ -97,7 +106,8 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
         else if (services.Statistics.ActiveCount > MaxTransfers)
         {
             // The others may end soon, but their memory is not free at once.
-            (_sample, _trialDelay) = ((context.Now, _offset), s_longTrialDelay);
+            _sample = (context.Now, _offset);
+            _trialDelay = s_longTrialDelay;
         }
         else if (services.Health.IsDoubtful(_digest) || services.Memory.TryRentWindow(_digest) is not { } window)
         {
@@ -115,7 +125,9 @@ internal sealed class SplitBody(FetchContext context, BodyStream first) : BodySt
     private void EndTrial(ParallelDownload trial)
     {
         var ticks = trial.KnowsSeveralHolders ? Math.Min(2 * _trialDelay.Ticks, s_longTrialDelay.Ticks) : 40 * _trialDelay.Ticks;
-        (_trialDelay, _sample, _parallel) = (TimeSpan.FromTicks(ticks), (context.Now, _offset), null);
+        _trialDelay = TimeSpan.FromTicks(ticks);
+        _sample = (context.Now, _offset);
+        _parallel = null;
         trial.Dispose();
     }
 }

@@ -41,15 +41,20 @@ internal sealed class StreamCount(double rate)
             return false;
         }
 
-        var intervals = !_isSettled ? SampleIntervals : hasUnusedHolder ? UnusedRetryIntervals : RetryIntervals;
+        var retryIntervals = hasUnusedHolder ? UnusedRetryIntervals : RetryIntervals;
+        var intervals = _isSettled ? retryIntervals : SampleIntervals;
         if (elapsed - sample.At < intervals * TransferTiming.RebalanceInterval)
         {
             return false;
         }
 
         var measured = (bytes - sample.Bytes) / (elapsed - sample.At).TotalSeconds;
-        (Value, _isSettled) = !_isSettled && measured < MinGain * _rate ? (Value / 2, true) : (Math.Min(2 * Value, Max), Value == Max);
-        (_rate, _changedAt, _sample) = (measured, elapsed, null);
+        var wasStepInVain = !_isSettled && measured < MinGain * _rate;
+        _isSettled = wasStepInVain || Value == Max;
+        Value = wasStepInVain ? Value / 2 : Math.Min(2 * Value, Max);
+        _rate = measured;
+        _changedAt = elapsed;
+        _sample = null;
         return true;
     }
 }

@@ -18,7 +18,8 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
     {
         // A manifest is always fetched whole.
         context.Request = context.Request.Kind == RequestKind.Blob ? context.Request : context.Request with { Range = null };
-        var (range, total) = (context.Request.Range, body.Answer.TotalLength);
+        var range = context.Request.Range;
+        var total = body.Answer.TotalLength;
         var end = range?.Of(total)?.End ?? total;
         var contentType = context.Request.Kind == RequestKind.Blob ? ContentTypes.Blob : body.Answer.ContentType;
         using var watch = new StallWatch(services.Time);

@@ -1,13 +1,18 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
-using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Pulls;
 
 /// <summary>The blobs that this node's containerd is receiving. <see cref="IngestFollower"/> ends their sessions.</summary>
 internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider time)
 {
+    /// <summary>After another node has wanted one of its blobs, this node counts as part of a cold start for this long.</summary>
+    private static readonly TimeSpan s_sharedPeriod = TimeSpan.FromSeconds(10);
+
+    /// <summary>A committed blob is in containerd's lists within this time. Until then its session has its name.</summary>
+    private static readonly TimeSpan s_listingDelay = TimeSpan.FromSeconds(10);
+
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
     private readonly ConcurrentDictionary<Digest, (BlobSession Session, long At)> _committed = new();
     private long _sharedAt = long.MinValue;
@@ -29,7 +34,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
     public int Load => IsShared ? Origins : 0;
 
     public bool IsShared =>
-        Volatile.Read(ref _sharedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < TransferTiming.Attempt;
+        Volatile.Read(ref _sharedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < s_sharedPeriod;
 
     /// <summary>
     /// True for containerd 2.1 and newer. It holds a download slot for each request, not for each blob. After the agent's 404, a blob
@@ -85,7 +90,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
 
     public void ForgetCommitted()
     {
-        foreach (var entry in _committed.Where(entry => time.GetElapsedTime(entry.Value.At) > TransferTiming.Attempt))
+        foreach (var entry in _committed.Where(entry => time.GetElapsedTime(entry.Value.At) > s_listingDelay))
         {
             _committed.TryRemove(entry);
         }

@@ -17,7 +17,8 @@ internal sealed class EarlyWriteback
     /// <summary>Starts on what is new, unless the disk is still busy with the last part, or its file system refused. Never waits.</summary>
     public void Advance(GrowingBlob blob)
     {
-        var (start, end) = (_end, blob.Length / Step * Step);
+        var start = _end;
+        var end = blob.Length / Step * Step;
         if (end > start && _writing is { IsCompletedSuccessfully: true, Result: true })
         {
             _end = end;

@@ -66,7 +66,8 @@ internal sealed partial class IngestFollower(
             var period = isBusy ? TransferTiming.Heartbeat : s_idlePeriod;
             if (period != timer.Period)
             {
-                (timer.Period, _heartbeatAt) = (period, time.GetTimestamp());
+                timer.Period = period;
+                _heartbeatAt = time.GetTimestamp();
                 _stalls.Reset();
             }
         }

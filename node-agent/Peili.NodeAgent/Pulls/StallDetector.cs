@@ -38,12 +38,20 @@ internal sealed class StallDetector(TimeProvider time)
 
         Reset();
         _receivedAt = _grewAt;
-        (download.Length, download.GrewAt, download.HasGrown, download.OvertakenBy) = (length, _grewAt, true, 0);
+        download.Length = length;
+        download.GrewAt = _grewAt;
+        download.HasGrown = true;
+        download.OvertakenBy = 0;
         return growth;
     }
 
     /// <summary>Forgets the bytes on the sockets, as when no download is running.</summary>
-    public void Reset() => (_grewAt, _unwritten, _uncounted) = (time.GetTimestamp(), 0, 0);
+    public void Reset()
+    {
+        _grewAt = time.GetTimestamp();
+        _unwritten = 0;
+        _uncounted = 0;
+    }
 
     /// <summary>Records bytes that the node's outgoing connections have received.</summary>
     /// <remarks>More than containerd can hold back for its downloads cannot be theirs, and does not count.</remarks>
@@ -53,7 +61,8 @@ internal sealed class StallDetector(TimeProvider time)
         _uncounted += bytes;
         if (_uncounted >= MinSocketBytes && _unwritten <= (downloads + 1L) * TransferLimits.IngestStep)
         {
-            (_receivedAt, _uncounted) = (time.GetTimestamp(), 0);
+            _receivedAt = time.GetTimestamp();
+            _uncounted = 0;
         }
     }
 

@@ -66,7 +66,8 @@ internal sealed class UpstreamRates
             var isLowerBound = !isDownloading && _bytes + direct < SampleBytes;
             if (relayed > 0 || isLowerBound)
             {
-                (_seconds, _bytes) = (0, 0);
+                _seconds = 0;
+                _bytes = 0;
                 return;
             }
 
@@ -82,7 +83,8 @@ internal sealed class UpstreamRates
             {
                 var rate = _bytes / Math.Max(_seconds, 0.001);
                 Volatile.Write(ref Average, Average == 0 ? rate : Average + ((rate - Average) * Math.Min(1, _seconds / AverageSeconds)));
-                (_seconds, _bytes) = (0, 0);
+                _seconds = 0;
+                _bytes = 0;
             }
         }
     }

@@ -41,10 +41,12 @@ internal sealed class ZoneLink(TimeProvider time)
     {
         lock (_lock)
         {
-            var (before, from) = (Delay, Math.Max(_countedUntil, since));
+            var before = Delay;
+            var from = Math.Max(_countedUntil, since);
             _countedUntil = time.GetTimestamp();
             var after = before + time.GetElapsedTime(from, _countedUntil) - credit;
-            _delay = (after > (before > Threshold ? Ceiling : Threshold) ? Ceiling : after, _countedUntil);
+            var hasBecomeSlow = before <= Threshold && after > Threshold;
+            _delay = (hasBecomeSlow || after > Ceiling ? Ceiling : after, _countedUntil);
         }
     }
 
@@ -53,7 +55,10 @@ internal sealed class ZoneLink(TimeProvider time)
     {
         lock (_lock)
         {
-            _delay = delay > Delay ? (delay < Ceiling ? delay : Ceiling, time.GetTimestamp()) : _delay;
+            if (delay > Delay)
+            {
+                _delay = (delay < Ceiling ? delay : Ceiling, time.GetTimestamp());
+            }
         }
     }
 }
