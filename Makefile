@@ -93,7 +93,7 @@ bench-herd: setup native ## Measure eight nodes that want one new image, with ag
 bench-worst: setup native ## Measure a pull with and without an agent, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)
 
-bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, unpacking, and a model on small disks; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
+bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, unpacking, staging, and a model on small disks; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench large $(ARGS)
 
 bench-field: setup native ## Measure pulls over four kinds of network, with agents and without (ARGS="--only edge.layers5")

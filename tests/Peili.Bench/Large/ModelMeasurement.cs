@@ -1,13 +1,9 @@
 using System.Diagnostics;
-using System.Net;
-using Peili.AgentApi;
-using Peili.AgentApi.Security;
 using Peili.Bench.Results;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
-using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Security;
 using Peili.Reporting;
@@ -41,15 +37,14 @@ internal sealed class ModelMeasurement(Cluster cluster, CertificateAuthority aut
         var recipe = new ImageRecipe { Seed = 9900, Layers = [new LayerRecipe(size)] };
         var model = await cluster.PublishAsync(recipe, "large/model", "v1", cancellationToken);
         var members = cluster.Nodes.Take(SetNodes).ToList();
-        var watch = new WatchRequest { Version = 1, Images = { model.ByTag } };
-        await Task.WhenAll(members.Select(node =>
-            AsOperatorAsync(node, (client, agent) => client.WatchAsync(agent, watch, cancellationToken))));
+        var calls = new OperatorCalls(authority, cancellationToken);
+        await Task.WhenAll(members.Select(node => calls.WatchAsync(node, model)));
         await cluster.Upstream.ForgetRequestsAsync(cancellationToken);
 
         var first = await PullAsync(members[0], model);
         await cluster.WaitAnnouncedAsync(members[0], model.Image, cancellationToken);
         var start = Stopwatch.GetTimestamp();
-        await Task.WhenAll(members.Skip(1).Select(node => AsOperatorAsync(node, (client, agent) => StageAsync(client, agent, model))));
+        await Task.WhenAll(members.Skip(1).Select(node => calls.StageAsync(node, model)));
         var staging = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var staged = await Task.WhenAll(members.Skip(1).Select(node => PullAsync(node, model)));
 
@@ -93,27 +88,6 @@ internal sealed class ModelMeasurement(Cluster cluster, CertificateAuthority aut
         return (await node.Machine.RunAsync("test", ["-e", path], cancellationToken)).ExitCode == 0;
     }
 
-    private async Task StageAsync(AgentClient client, IPEndPoint agent, PushedImage model)
-    {
-        await client.StageAsync(agent, new StageRequest { Version = 1, Images = { model.ByDigest } }, cancellationToken);
-        for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < s_patience;)
-        {
-            var status = (await client.StatusAsync(agent, cancellationToken)).Staging;
-            switch ((StagingState)status.States[0])
-            {
-                case StagingState.Staged:
-                    return;
-                case StagingState.Staging:
-                    await Task.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
-                    break;
-                default:
-                    throw new InvalidOperationException($"a node could not stage {model.ByTag}: {status.Failures}");
-            }
-        }
-
-        throw new TimeoutException($"a node did not stage {model.ByTag} within {s_patience}");
-    }
-
     /// <summary>Returns the seconds of the pull.</summary>
     private async Task<double> PullAsync(ClusterNode node, PushedImage model)
     {
@@ -122,14 +96,5 @@ internal sealed class ModelMeasurement(Cluster cluster, CertificateAuthority aut
         return pull.Error is null
             ? Stopwatch.GetElapsedTime(start).TotalSeconds
             : throw new InvalidOperationException($"{node.Name} could not pull {model.ByTag}: {pull.Error}\n{cluster.ReadLogs()}");
-    }
-
-    private async Task AsOperatorAsync(ClusterNode node, Func<AgentClient, IPEndPoint, Task> call)
-    {
-        var (certificate, key) = authority.Issue(PeerIdentity.Operator);
-        var credentials = PeerCredentials.Parse(authority.Pem, certificate, key);
-        using var client = new AgentClient(() => credentials, TimeProvider.System, TimeSpan.FromSeconds(30));
-        await using var forward = new PortForward(node.Machine, node.Agent.AdvertisedEndpoint);
-        await call(client, forward.EndPoint);
     }
 }
