@@ -36,7 +36,7 @@ internal static class LocateTable
 
         if (!report.Complete)
         {
-            page.Paragraph("(in large clusters, only the three nearest nodes are listed)");
+            page.Paragraph("(in large clusters, more than ten holders are only sampled)");
         }
     }
 

@@ -19,7 +19,11 @@ internal sealed class AllHolders(PeerOpener peers, IOverlayHost overlay, OtherMe
             return first;
         }
 
-        var holders = await HolderSearch.Create(node, members()).FindAsync(AnnouncedKeys.Of(request), cancellationToken);
-        return [.. first.Union(holders.Announced.Concat(holders.Others).Select(Peer.Of))];
+        // A pull waits for this. Asking every member takes one round trip, and listing the holders takes several.
+        var search = HolderSearch.Create(node, members());
+        var others = search.IsSmallCluster
+            ? search.Members
+            : (await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken)).Announced;
+        return [.. first.Union(others.Select(Peer.Of))];
     }
 }

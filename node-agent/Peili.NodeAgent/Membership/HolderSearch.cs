@@ -21,6 +21,9 @@ internal sealed class HolderSearch(
     /// <summary>These further lookups draw samples of the remaining holders.</summary>
     private const int SamplingLookups = 12;
 
+    /// <summary>The other live members.</summary>
+    public IReadOnlyList<LookupCandidate> Members => members;
+
     /// <summary>True if every member can be asked.</summary>
     public bool IsSmallCluster => members.Count <= MaxMembersAsked;
 

@@ -68,7 +68,7 @@ public sealed class OperationsCommandsTests
 
         var (status, output, _) = await RunAsync(JsonSerializer.Serialize(report, AgentStatusJson.Default.LocateReport), "locate", "redis:7");
 
-        foreach (var said in new[] { "yes\n", "yes, not announced yet", "no more", "does not answer", "three nearest nodes" })
+        foreach (var said in new[] { "yes\n", "yes, not announced yet", "no more", "does not answer", "only sampled" })
         {
             output.ShouldContain(said);
         }
