@@ -76,10 +76,24 @@ public sealed class BackgroundRelayTests
         s_faults[fault](cluster.Nodes[faulty]);
         stagings.RemoveAt(faulty - 1);
 
-        // A slow parent is measured for 9 s, and the first measurement may include its good time.
-        var allowed = fault == "receives slowly" ? 20 : 8;
+        // A parent below the gateway is measured for 9 s and up to its next mebibyte, and the tracker may deny the first change.
+        var allowed = fault == "receives slowly" ? 23 : 6;
         (await MeasureAsync(cluster, stagings)).ShouldBeLessThan(s_oneTransfer + allowed);
     });
+
+    [Theory]
+    [InlineData(400e3)]
+    [InlineData(2e6)]
+    public Task Only_one_more_node_tries_a_holder_whose_link_is_thin(double rate) =>
+        new VirtualCluster { NodeCount = 9 }.RunAsync(async cluster =>
+        {
+            await PrepareAsync(cluster);
+            cluster.Nodes[0].Sending.Rate = rate;
+
+            await MeasureAsync(cluster, await BeginInOrderAsync(cluster));
+
+            CopiesOn(cluster.Nodes[0].Sending).ShouldBeLessThan(2.1);
+        });
 
     [Fact]
     public Task All_end_soon_if_the_only_holder_is_gone() => new VirtualCluster { NodeCount = 5 }.RunAsync(async cluster =>
@@ -95,7 +109,7 @@ public sealed class BackgroundRelayTests
     });
 
     [Fact]
-    public Task All_continue_after_a_restart_of_the_only_holder() => new VirtualCluster { NodeCount = 5 }.RunAsync(async cluster =>
+    public Task All_continue_after_a_restart_of_the_only_holder() => new VirtualCluster { NodeCount = 9 }.RunAsync(async cluster =>
     {
         await PrepareAsync(cluster);
         var holder = cluster.Nodes[0];
@@ -105,10 +119,13 @@ public sealed class BackgroundRelayTests
 
         holder.KillAgent();
         await cluster.WaitAsync(seconds: 30);
+        var before = CopiesOn(holder.Sending);
+        holder.Sending.Rate = LinkRate;
         holder.StartAgent();
 
         await MeasureAsync(cluster, stagings);
-        CopiesOn(holder.Sending).ShouldBeLessThan(2.5);
+        cluster.Nodes.ShouldAllBe(node => CopiesOn(node.Receiving) < 1.1);
+        (CopiesOn(holder.Sending) - before).ShouldBeLessThan(2);
     });
 
     [Fact]

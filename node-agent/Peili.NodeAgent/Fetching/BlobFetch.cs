@@ -156,6 +156,7 @@ internal sealed class BlobFetch : IDisposable
         }
 
         Offset += read;
+        _context.Session?.Fetched = Offset;
         Peer = body.Peer.Name;
         Source = body.IsGrowing ? TransferSource.Relay : TransferSource.Peer;
         _context.Pull.AddBytes(Source, read);

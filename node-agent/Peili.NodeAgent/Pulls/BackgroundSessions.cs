@@ -51,7 +51,8 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
         session.Writeback.Advance(session.Ingest);
         if (session is { Role.State: BlobState.Gateway, IsLive: true })
         {
-            overlay.Node?.ReportLease(session.Key, LeasePhase.Fetching, session.Received);
+            // A tracker compares the progress of gateways before it allows one more.
+            overlay.Node?.ReportLease(session.Key, LeasePhase.Fetching, session.Fetched);
         }
     }
 }

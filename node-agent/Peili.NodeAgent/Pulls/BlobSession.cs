@@ -35,6 +35,9 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The bytes that containerd has written.</summary>
     public long Received => ingest.State == GrowingBlobState.Committed ? ingest.Total : ingest.Length;
 
+    /// <summary>The offset that the agent has fetched up to. Unlike <see cref="Received"/>, it grows steadily on a thin link.</summary>
+    public long Fetched { get; set; }
+
     /// <summary>True if containerd writes it in one step. A tracker names its sources only when a node has all of it.</summary>
     public bool IsSmall => ingest.Total <= GrantRequest.SmallBlob;
 

@@ -145,6 +145,12 @@ internal sealed class VirtualAgent : IDisposable
 
     private async Task VerifyAsync(HttpResponse response, Digest digest)
     {
+        if (!_node.Store.Digests.Contains(digest))
+        {
+            response.ContentLength = 0;
+            return;
+        }
+
         await _cluster.Clock.DelayAsync(TimeSpan.FromSeconds(_node.Store.LengthOf(digest) / HashRate));
         var verdict = _node.Store.Verify(digest) ? OwnCopies.Intact.ToArray() : OwnCopies.Damaged.ToArray();
         response.ContentLength = verdict.Length;
