@@ -19,7 +19,7 @@ public sealed class ContentStore(string root)
     public string Root { get; } = root;
 
     /// <summary>The directory of the committed blobs; containerd makes it with the first.</summary>
-    public string BlobDirectory { get; } = Path.Combine(root, "blobs", "sha256");
+    public string BlobDirectory { get; } = Path.Combine(root, StoreLayout.BlobFolder, "sha256");
 
     /// <summary>The directory of what is being received; containerd makes it when it starts.</summary>
     public string IngestDirectory { get; } = Path.Combine(root, PullBehavior.IngestFolder);
@@ -117,12 +117,13 @@ public sealed class ContentStore(string root)
     /// <summary>Reads the length an ingest is to reach; null when that is not known.</summary>
     /// <exception cref="IOException">It is there but cannot be read.</exception>
     internal static long? ReadTotal(string directory) =>
-        long.TryParse(ReadNote(directory, "total"), NumberStyles.None, CultureInfo.InvariantCulture, out var value) && value > 0 ? value : null;
+        long.TryParse(ReadNote(directory, StoreLayout.TotalFile), NumberStyles.None, CultureInfo.InvariantCulture, out var value)
+        && value > 0 ? value : null;
 
     private static Ingest? ReadIngest(string directory)
     {
-        var data = new FileInfo(Path.Combine(directory, "data"));
-        return ReadNote(directory, "ref") is { } note && IngestReference.TryParse(note, out var reference) && data.Exists
+        var data = new FileInfo(Path.Combine(directory, StoreLayout.DataFile));
+        return ReadNote(directory, StoreLayout.RefFile) is { } note && IngestReference.TryParse(note, out var reference) && data.Exists
             ? new Ingest(reference.Namespace, reference.Name, data.FullName, data.Length, ReadTotal(directory), new DateTimeOffset(data.LastWriteTimeUtc))
             : null;
     }

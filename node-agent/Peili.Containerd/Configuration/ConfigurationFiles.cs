@@ -10,9 +10,6 @@ internal static class ConfigurationFiles
     private const int UsualVersion = 3;
     private const long MaxLength = TomlDocument.MaxLength;
 
-    private static readonly ReleaseNumber s_firstWithRelativePatterns = new(1, 7, 16);
-    private static readonly ReleaseNumber s_firstOf16WithRelativePatterns = new(1, 6, 29);
-
     /// <summary>Reads them, in the order in which containerd does.</summary>
     /// <returns>Nothing when the root file is not there: containerd then goes by its defaults.</returns>
     /// <exception cref="ConfigurationException">A file is not there or is not TOML, for which containerd would not start.</exception>
@@ -64,7 +61,9 @@ internal static class ConfigurationFiles
             var document = new FileInfo(real).Length > MaxLength
                 ? throw new ConfigurationException($"{path} is longer than {MaxLength} bytes")
                 : Parse(File.ReadAllBytes(real), path, release);
-            return release.Major < 2 && document.NewerSyntax is { } newer ? throw newer : new ConfigurationFile(path, document) { Keys = new KeyComparer(release) };
+            return release.RejectsNewerTomlSyntax && document.NewerSyntax is { } newer
+                ? throw newer
+                : new ConfigurationFile(path, document) { Keys = new KeyComparer(release) };
         }
         catch (TomlException exception)
         {
@@ -77,10 +76,18 @@ internal static class ConfigurationFiles
     }
 
     /// <summary>containerd 1 reads whatever is not UTF-8 as replacement characters, and skips a byte order mark. containerd 2 refuses both.</summary>
-    private static TomlDocument Parse(byte[] toml, string path, ReleaseNumber release) =>
-        release.Major < 2 ? TomlDocument.Parse(Encoding.UTF8.GetString(toml), path)
-        : toml.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? throw new ConfigurationException($"{path}:1:1: begins with a byte order mark, which containerd 2 refuses; save it as UTF-8 without one")
-        : TomlDocument.Parse(toml, path);
+    private static TomlDocument Parse(byte[] toml, string path, ReleaseNumber release)
+    {
+        if (release.ToleratesConfigEncoding)
+        {
+            return TomlDocument.Parse(Encoding.UTF8.GetString(toml), path);
+        }
+
+        return toml.AsSpan().StartsWith(Encoding.UTF8.Preamble)
+            ? throw new ConfigurationException(
+                $"{path}:1:1: begins with a byte order mark, which containerd 2 refuses; save it as UTF-8 without one")
+            : TomlDocument.Parse(toml, path);
+    }
 
     /// <summary>
     /// The files that one imports. A relative path is relative to the importing file; one with a star, up to containerd 1.6.28 and 1.7.15, to
@@ -89,7 +96,7 @@ internal static class ConfigurationFiles
     private static IEnumerable<string> Imports(HostRoot host, ConfigurationFile file, ReleaseNumber release)
     {
         var folder = Path.GetDirectoryName(file.Path)!;
-        var patternFolder = release >= s_firstWithRelativePatterns || (release.Minor == s_firstOf16WithRelativePatterns.Minor && release >= s_firstOf16WithRelativePatterns) ? folder : "/";
+        var patternFolder = release.ResolvesImportPatternsFromFile ? folder : "/";
         foreach (var import in file.Strings("imports").Select(import => import.Value).Where(import => import.Length > 0))
         {
             var isPattern = import.Contains('*');

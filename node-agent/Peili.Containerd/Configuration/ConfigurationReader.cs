@@ -6,12 +6,6 @@ namespace Peili.Containerd.Configuration;
 /// <summary>Reads containerd's configuration as a release of it would, without running anything.</summary>
 public static class ConfigurationReader
 {
-    /// <summary>What containerd 2.2 and newer take for an unset <c>config_path</c>.</summary>
-    public const string DefaultConfigPath = "/etc/containerd/certs.d:/etc/docker/certs.d";
-
-    private static readonly ReleaseNumber s_firstWithDefault = new(2, 2, 0);
-    private static readonly ReleaseNumber s_firstWithLateDefault = new(2, 2, 2);
-
     /// <summary>Reads the root file and what it imports.</summary>
     /// <param name="host">The host.</param>
     /// <param name="path">The root file; it may be absent.</param>
@@ -23,7 +17,7 @@ public static class ConfigurationReader
         var isPlatforms = platformDropIns is not null && K0sDropIn.IsManaged(host.At(path));
         var files = isPlatforms ? ConfigurationFiles.LoadDropIns(host, path, platformDropIns!, release) : ConfigurationFiles.Load(host, path, release);
         var plugins = MergedPlugins.Merge(files, release, isPlatforms);
-        var isOld = release.Major < 2;
+        var isOld = !release.HasCriImagesPlugin;
         var isVersion1 = isOld && plugins.Version == 1;
         var images = isOld
             ? ImageSettings.FromCri(plugins[isVersion1 ? PluginNames.CriVersion1 : PluginNames.Cri])
@@ -41,7 +35,9 @@ public static class ConfigurationReader
             SharingPolicy = metadata?.Text("content_sharing_policy") is { Value: { Length: > 0 } policy, Source: var source } ? new(policy, source) : new("shared", null),
             ConcurrentUnpacks = plugins[PluginNames.Transfer]?.Number(ParallelUnpacking.Key, 1) ?? new(1, null),
             Refusal = Refusals.OfDaemon(files, plugins.Version, release) ?? images.WrongType
-                ?? (release >= ParallelUnpacking.First ? plugins[PluginNames.Transfer]?.Wrong<long>(ParallelUnpacking.Key, "a number, without quotes") : null),
+                ?? (release.HasParallelUnpack
+                    ? plugins[PluginNames.Transfer]?.Wrong<long>(ParallelUnpacking.Key, "a number, without quotes")
+                    : null),
             CriRefusal = Refusals.OfCri(images, release),
         };
     }
@@ -49,10 +45,10 @@ public static class ConfigurationReader
     /// <summary>Up to 2.2.1 the default stands even beside deprecated tables, with which it does not go together.</summary>
     private static ImageSettings WithDefaultConfigPath(ImageSettings images, ReleaseNumber release)
     {
-        var isUnset = release >= s_firstWithLateDefault
+        var isUnset = release.DefaultsConfigPathAfterLoading
             ? images.ConfigPath.Value.Length == 0 && images.Mirrors.Count == 0
-            : release >= s_firstWithDefault && images.ConfigPath.Source is null;
-        return isUnset ? images with { ConfigPath = new(DefaultConfigPath, null) } : images;
+            : release.HasDefaultConfigPath && images.ConfigPath.Source is null;
+        return isUnset ? images with { ConfigPath = new(ConfigurationBehavior.DefaultConfigPath, null) } : images;
     }
 
     private static IEnumerable<Setting<string>> ConfigPathsIn(ConfigurationFile file) =>

@@ -37,19 +37,11 @@ public sealed record EffectiveConfiguration
     public required Setting<string>? CriRefusal { get; init; }
 
     /// <summary>The image of every pod's sandbox container. A distribution may have built containerd with another default.</summary>
-    public string SandboxImage => Images.SandboxImage is { Length: > 0 } named ? named : Release switch
-    {
-        { Major: 1, Minor: < 6 } => "k8s.gcr.io/pause:3.5",
-        { Major: 1, Minor: 6, Patch: < 9 } => "k8s.gcr.io/pause:3.6",
-        { Major: 1, Minor: 6 } => "registry.k8s.io/pause:3.6",
-        { Major: 1 } => "registry.k8s.io/pause:3.8",
-        { Major: 2, Minor: < 2 } => "registry.k8s.io/pause:3.10",
-        { Major: 2, Minor: 2 } => "registry.k8s.io/pause:3.10.1",
-        _ => "registry.k8s.io/pause:3.10.2",
-    };
+    public string SandboxImage => Images.SandboxImage is { Length: > 0 } named ? named : Release.DefaultSandboxImage;
 
     /// <summary>Where the CRI plugin is switched off; null when it is not.</summary>
     public Setting<string>? CriDisabled => DisabledPlugins
-        .Where(plugin => plugin.Value is PluginNames.CriVersion1 or PluginNames.Cri || (Release.Major >= 2 && plugin.Value is PluginNames.CriImages or PluginNames.CriRuntime))
+        .Where(plugin => plugin.Value is PluginNames.CriVersion1 or PluginNames.Cri
+            || (Release.HasCriImagesPlugin && plugin.Value is PluginNames.CriImages or PluginNames.CriRuntime))
         .Select(plugin => (Setting<string>?)plugin).FirstOrDefault();
 }

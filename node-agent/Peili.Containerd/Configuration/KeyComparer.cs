@@ -10,5 +10,6 @@ internal sealed class KeyComparer(ReleaseNumber release) : IEqualityComparer<str
     /// <inheritdoc/>
     public int GetHashCode(string obj) => NameOf(obj).GetHashCode(StringComparison.Ordinal);
 
-    private string NameOf(string key) => release.Major >= 2 || key.AsSpan().IndexOfAnyInRange('a', 'z') < 0 ? key.ToLowerInvariant() : key;
+    private string NameOf(string key) =>
+        release.IgnoresKeyCase || key.AsSpan().IndexOfAnyInRange('a', 'z') < 0 ? key.ToLowerInvariant() : key;
 }

@@ -22,10 +22,12 @@ internal sealed class MergedPlugins
     /// <param name="isPatched">Whether a platform puts them together, so that containerd 1.x does not take a plugin's table from one file alone.</param>
     public static MergedPlugins Merge(IEnumerable<ConfigurationFile> files, ReleaseNumber release, bool isPatched)
     {
-        var merged = release.Major < 2 && !isPatched ? Replace(files)
-            : release.Major < 2 ? Patch(files)
-            : release < new ReleaseNumber(2, 3, 0) ? MergeThenMigrate(files, release)
-            : MigrateThenMerge(files, release);
+        var merged = release switch
+        {
+            { ReplacesPluginTables: true } => isPatched ? Patch(files) : Replace(files),
+            { MigratesEachFile: true } => MigrateThenMerge(files, release),
+            _ => MergeThenMigrate(files, release),
+        };
 
         // Merging and migrating go by the exact keys, each plugin's own reading does not.
         var keys = new KeyComparer(release);

@@ -11,22 +11,24 @@ public static class ParallelUnpacking
 
     private const string Overlay = "overlayfs";
 
-    /// <summary>The first release that has the setting.</summary>
-    public static ReleaseNumber First { get; } = new(2, 2, 0);
-
     /// <summary>Why the setting has no effect on kubelet's pulls, even once layers are kept, as a mirror needs; null where it has.</summary>
-    public static string? WhyIgnored(ReleaseNumber release, ImageSettings images) =>
-        release < First ? $"containerd {release} has no {Key}, which requires 2.2 or later"
-        : images.Snapshotter.Value is not (Overlay or "erofs") ? $"{Key} has no effect with the snapshotter {images.Snapshotter.Value}"
-        : (images with { DiscardUnpackedLayers = new(false, null) }).LocalPullCause is { } cause ? $"{Key} has no effect, because {cause} disables the transfer service for pulls"
-        : null;
+    public static string? WhyIgnored(ReleaseNumber release, ImageSettings images) => images switch
+    {
+        _ when !release.HasParallelUnpack => $"containerd {release} has no {Key}, which requires 2.2 or later",
+        { Snapshotter.Value: not (Overlay or "erofs") } => $"{Key} has no effect with the snapshotter {images.Snapshotter.Value}",
+        _ when (images with { DiscardUnpackedLayers = new(false, null) }).LocalPullCause is { } cause =>
+            $"{Key} has no effect, because {cause} disables the transfer service for pulls",
+        _ => null,
+    };
 
     /// <summary>What goes wrong in this release with more than one layer at once; null where nothing is known to.</summary>
     public static string? Defect(ReleaseNumber release, ImageSettings images) => images.Snapshotter.Value != Overlay || WhyIgnored(release, images) is not null ? null : release switch
     {
-        // containerd's issues 13030 and 13388.
-        (2, 2, <= 2) => $"with {Key} above 1, containerd {release} shows files in containers that the image has deleted (2.2.4 and later do not)",
-        (2, 2, 3) or (2, 3, 0) => $"with {Key} above 1, containerd {release} fails pulls if it runs in a user namespace ({release with { Patch = release.Patch + 1 }} and later do not)",
+        { ParallelUnpackKeepsDeletedFiles: true } =>
+            $"with {Key} above 1, containerd {release} shows files in containers that the image has deleted (2.2.4 and later do not)",
+        { ParallelUnpackFailsInUserNamespace: true } =>
+            $"with {Key} above 1, containerd {release} fails pulls if it runs in a user namespace "
+            + $"({release with { Patch = release.Patch + 1 }} and later do not)",
         _ => null,
     };
 }

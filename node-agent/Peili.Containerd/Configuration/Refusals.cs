@@ -5,9 +5,6 @@ namespace Peili.Containerd.Configuration;
 /// <summary>What a release refuses.</summary>
 internal static class Refusals
 {
-    private static readonly ReleaseNumber s_firstToRefuse = new(1, 7, 0);
-    private static readonly ReleaseNumber s_firstToCompareVersions = new(2, 3, 0);
-
     /// <summary>Why the daemon would not start; null when it would.</summary>
     /// <param name="files">Its configuration, in the order in which it is read.</param>
     /// <param name="version">What the whole is taken for.</param>
@@ -15,13 +12,13 @@ internal static class Refusals
     public static Setting<string>? OfDaemon(IReadOnlyList<ConfigurationFile> files, int version, ReleaseNumber release)
     {
         var unknown = version > release.MaxConfigVersion ? files.Last(file => file.Version == version) : FindCrash(files, release);
-        if (release >= s_firstToRefuse && unknown is not null)
+        if (release.RejectsUnknownConfigVersion && unknown is not null)
         {
             return Refuse(unknown, $"containerd {release} does not support configuration version {unknown.Version}; the latest that it supports is {release.MaxConfigVersion}");
         }
 
         var root = files.Select(file => file.Version).FirstOrDefault(found => found > 0);
-        if (release >= s_firstToCompareVersions && files.FirstOrDefault(file => file.Version > root) is { } higher)
+        if (release.RejectsImportOfHigherVersion && files.FirstOrDefault(file => file.Version > root) is { } higher)
         {
             return Refuse(higher, $"containerd {release} does not start if an imported file has a higher version ({higher.Version}) than the root file ({root})");
         }
@@ -30,18 +27,21 @@ internal static class Refusals
     }
 
     /// <summary>Why the CRI plugin would not load; null when it would.</summary>
-    public static Setting<string>? OfCri(ImageSettings images, ReleaseNumber release) =>
-        images.ConfigPath.Value.Length == 0 ? null
-        : images.Mirrors is [var mirror, ..] ? new("the CRI plugin does not load if both config_path and registry.mirrors are set", mirror.Source)
-        : release.Major < 2 && images.ConfigsWithTls is [var config, ..] ? new(
-            $"the CRI plugin does not load if both config_path and registry.configs.\"{config.Value}\".tls are set", config.Source)
-        : null;
+    public static Setting<string>? OfCri(ImageSettings images, ReleaseNumber release) => images switch
+    {
+        { ConfigPath.Value.Length: 0 } => null,
+        { Mirrors: [var mirror, ..] } => new(
+            "the CRI plugin does not load if both config_path and registry.mirrors are set", mirror.Source),
+        { ConfigsWithTls: [var config, ..] } when release.RejectsTlsWithConfigPath => new(
+            $"the CRI plugin does not load if both config_path and registry.configs.\"{config.Value}\".tls are set", config.Source),
+        _ => null,
+    };
 
     /// <summary>containerd 2.0 to 2.2 bring files without a version to that of the files before them, and crash if they do not know that one, whatever a later file says.</summary>
     private static ConfigurationFile? FindCrash(IReadOnlyList<ConfigurationFile> files, ReleaseNumber release)
     {
         ConfigurationFile? unknown = null;
-        foreach (var file in release.Major == 2 && release < s_firstToCompareVersions ? files : [])
+        foreach (var file in release.CrashesMigratingToUnknownVersion ? files : [])
         {
             if (file.Version <= 1 && unknown is not null)
             {
@@ -57,7 +57,7 @@ internal static class Refusals
     /// <summary>From version 2 on plugins have long names; containerd 1.x insists on it for every table, 2.x for its lists.</summary>
     private static Setting<string>? ShortName(ConfigurationFile file, ReleaseNumber release)
     {
-        var isOld = release.Major < 2;
+        var isOld = release.RequiresFullPluginNames;
         foreach (var name in file.Strings("disabled_plugins").Concat(file.Strings("required_plugins")))
         {
             if (isOld ? name.Value.Count('.') < 3 : !name.Value.Contains('.') && file.Version > 1)

@@ -8,19 +8,10 @@ namespace Peili.Containerd.Configuration;
 /// <param name="Patch">The third.</param>
 public readonly record struct ReleaseNumber(int Major, int Minor, int Patch) : IComparable<ReleaseNumber>
 {
-    /// <summary>The first release with hosts.toml.</summary>
-    public static ReleaseNumber First { get; } = new(1, 5, 0);
-
     /// <summary>
     /// True for the containerd of k3s and RKE2, a fork that asks the registry only if hosts.toml has <c>server</c> or no hosts.
     /// </summary>
     public bool IsK3s { get; init; }
-
-    /// <summary>The highest configuration version that this release reads.</summary>
-    public int MaxConfigVersion => this < new ReleaseNumber(2, 0, 0) ? 2 : this < new ReleaseNumber(2, 3, 0) ? 3 : 4;
-
-    /// <summary>Whether images are pulled through the transfer service unless a setting says otherwise.</summary>
-    public bool PullsByTransfer => this >= new ReleaseNumber(2, 1, 0);
 
     /// <summary>Reads the number at the start of what containerd calls its version, such as <c>1.6.20~ds1</c> or <c>v2.1.4-k3s1</c>.</summary>
     /// <returns>False when there is none.</returns>

@@ -14,7 +14,7 @@ public sealed record GzipProgram(string Name, string Switch)
     public static GzipProgram Unpigz { get; } = new("unpigz", "CONTAINERD_DISABLE_PIGZ");
 
     /// <summary>Those that a release looks for, in its order.</summary>
-    public static IReadOnlyList<GzipProgram> Of(ReleaseNumber release) => release.Major < 2 ? [Unpigz] : [Igzip, Unpigz];
+    public static IReadOnlyList<GzipProgram> Of(ReleaseNumber release) => release.UsesIgzip ? [Igzip, Unpigz] : [Unpigz];
 
     /// <summary>Whether an environment disables it, by one of the words that Go takes for true.</summary>
     public bool IsDisabledBy(IReadOnlyDictionary<string, string> environment) => environment.GetValueOrDefault(Switch) is "1" or "t" or "T" or "true" or "True" or "TRUE";

@@ -12,12 +12,6 @@ namespace Peili.Containerd.Hosts;
 /// <param name="Fault">Why every pull of the registry fails; null if none of what is configured prevents it.</param>
 public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHost> Hosts, string? Ignored, string? Fault)
 {
-    /// <summary>The first release that knows the capability <c>referrers</c>. Older ones ignore a file with it.</summary>
-    public static ReleaseNumber FirstWithReferrers { get; } = new(2, 2, 0);
-
-    /// <summary>The first release that is published with a parser of TOML 1.1. Those before it since 2.0 have one only where a distribution built them so, as Debian did.</summary>
-    private static readonly ReleaseNumber s_firstWithNewerToml = new(2, 4, 0);
-
     /// <summary>
     /// The hosts that the file declares. Unlike <see cref="Hosts"/>, they end with the server even if the release skips it.
     /// </summary>
@@ -32,12 +26,12 @@ public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHos
     /// <param name="release">The containerd release.</param>
     public static string? FindDoubt(string file, ReadOnlySpan<byte> toml, ReleaseNumber release)
     {
-        if (release.Major != 2 || release >= s_firstWithNewerToml || !TomlDocument.TryParse(toml, out var document, out _))
+        if (!release.TomlSyntaxDependsOnBuild || !TomlDocument.TryParse(toml, out var document, out _))
         {
             return null;
         }
 
-        var builds = $"most builds of containerd before {s_firstWithNewerToml.Major}.{s_firstWithNewerToml.Minor}";
+        var builds = $"most builds of containerd before {HostsBehavior.FirstWithNewerToml.Major}.{HostsBehavior.FirstWithNewerToml.Minor}";
         return (document.NewerSyntax ?? document.BrokenTable) is { } newer ? $"{TomlFault.In(file, newer).Message}: {builds} ignore the whole file for it"
             : HostsDocument.Parse(file, document.ToString()).LateSkipVerify is { } place ? $"{place}: skip_verify is not the first dotted key of its host: {builds} crash on it, at every pull"
             : null;

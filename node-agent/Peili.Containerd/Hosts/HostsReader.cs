@@ -19,7 +19,7 @@ internal sealed partial class HostsReader
         _document = document;
     }
 
-    private bool IsOld => _release.Major < 2;
+    private bool IsOld => _release.HasLegacyHostsParser;
 
     /// <summary>The hosts in the order in which containerd tries them; the last is the one that <c>server</c> names.</summary>
     /// <param name="toml">The file's content.</param>
@@ -29,7 +29,7 @@ internal sealed partial class HostsReader
     public static IReadOnlyList<RegistryHost> Read(byte[] toml, string folder, ReleaseNumber release)
     {
         var file = $"{folder}/{HostsFolder.FileName}";
-        var isOld = release.Major < 2;
+        var isOld = release.HasLegacyHostsParser;
         try
         {
             return new HostsReader(folder, release, HostsDocument.Parse(file, Decode(toml, file, isOld), isOld)).Read();
@@ -80,7 +80,7 @@ internal sealed partial class HostsReader
         var hosts = _document.Root.GetValueOrDefault("host") switch
         {
             TomlTable table => table,
-            null when !IsOld => null,
+            null when !_release.RequiresHostTable => null,
             null => throw new HostsRefusedException($"{_document.File}: has no [host], without which containerd 1 ignores the file"),
             var other => throw Wrong(other, "host", "tables"),
         };
@@ -143,7 +143,7 @@ internal sealed partial class HostsReader
         {
             Place = _document.Place(table),
             Capabilities = [.. Capabilities(table)],
-            DialTimeout = IsOld || Find(table, "dial_timeout") is not { } timeout ? null : Duration(timeout),
+            DialTimeout = !_release.HasDialTimeout || Find(table, "dial_timeout") is not { } timeout ? null : Duration(timeout),
             OverridePath = Find(table, "override_path") is { } path && Boolean(path, "override_path"),
             SkipVerify = Find(table, "skip_verify") is { } skip ? Boolean(skip, "skip_verify") : null,
             Authorities = Find(table, "ca") switch
@@ -181,7 +181,7 @@ internal sealed partial class HostsReader
         foreach (var item in value as TomlArray ?? throw Wrong(value, "capabilities", "a list of strings"))
         {
             var capability = Text(item, "capabilities").ToLowerInvariant();
-            yield return capability is "pull" or "resolve" or "push" || (capability == "referrers" && _release >= HostsInForce.FirstWithReferrers)
+            yield return capability is "pull" or "resolve" or "push" || (capability == "referrers" && _release.HasReferrersCapability)
                 ? capability
                 : throw new HostsRefusedException($"{_document.Place(item)}: containerd {_release.Major}.{_release.Minor} does not know the capability \"{capability}\" and ignores the whole file for it");
         }

@@ -6,7 +6,7 @@ namespace Peili.Containerd.Hosts;
 public sealed record HostsSettings
 {
     /// <summary>Releases that between them read everything that any release reads.</summary>
-    public static IReadOnlyList<ReleaseNumber> AllReleases { get; } = [new(1, 7, 0), new(2, 1, 0), HostsInForce.FirstWithReferrers];
+    public static IReadOnlyList<ReleaseNumber> AllReleases => HostsBehavior.RepresentativeReleases;
 
     /// <summary>The registries to write for; with <see cref="HostsDirectory.Default"/> among them, every folder that exists too, for it would hide the default.</summary>
     public required IReadOnlyCollection<string> Registries { get; init; }

@@ -37,7 +37,7 @@ internal sealed record HostsUnion(IReadOnlyList<RegistryHost> Hosts, RegistryHos
         hosts = [.. hosts.Select(host => wanted.All(list => list.Tables.Any(other => other.Url == host.Url)) ? host : WithoutMissing(host, host.Files, isUsable, missing))];
         var server = wanted.Select(list => list.Server).Aggregate((one, other) => one.Endpoint(registry) == other.Endpoint(registry) && one.HasHeadersOf(other) ? Unite(one, other, isUsable, missing) : WithoutMissing(one, one.Files, isUsable, missing));
         server = server with { IsImplied = wanted.All(list => list.Server.IsImplied) };
-        var knowsReferrers = wanted.All(list => list.Release >= HostsInForce.FirstWithReferrers);
+        var knowsReferrers = wanted.All(list => list.Release.HasReferrersCapability);
         return new HostsUnion([.. hosts.Select(host => knowsReferrers ? host : WithoutReferrers(host))], server, wanted[^1], [.. missing.Distinct(StringComparer.Ordinal)]);
     }
 

@@ -86,9 +86,12 @@ internal sealed class HostsWriter(
     /// <summary>The text for releases that are to ask different hosts, or that cannot read the same headers.</summary>
     private string Divided(string disabled, string mark = "")
     {
-        var older = wanted.Where(list => list.Release.Major < 2).SelectMany(list => list.Tables).Select(host => host.Url).ToHashSet(StringComparer.Ordinal);
+        var older = wanted.Where(list => list.Release.HasLegacyHostsParser)
+            .SelectMany(list => list.Tables).Select(host => host.Url).ToHashSet(StringComparer.Ordinal);
         bool IsOld(RegistryHost host) => older.Count == 0 || older.Contains(host.Url);
-        var newer = wanted.Any(list => list.Release.Major >= 2) ? _union.Newer.Tables.Select(host => host.Url).ToHashSet(StringComparer.Ordinal) : [];
+        var newer = wanted.Any(list => !list.Release.HasLegacyHostsParser)
+            ? _union.Newer.Tables.Select(host => host.Url).ToHashSet(StringComparer.Ordinal)
+            : [];
         var isOneServer = _union.Server.Endpoint(registry) == _union.Newer.Server.Endpoint(registry) && _union.Server.HasHeadersOf(_union.Newer.Server);
         var server = isOneServer ? (Keys: string.Empty, Headers: string.Empty) : HostsText.ServerOfContainerd2(_union.Newer.Server, folder);
         var text = disabled + (disabled.Length > 0 && !disabled.EndsWith('\n') ? "\n" : string.Empty) + HostsText.Section(

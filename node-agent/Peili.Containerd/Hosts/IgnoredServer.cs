@@ -18,7 +18,8 @@ internal static class IgnoredServer
     public static IReadOnlyList<RegistryHost> Include(HostsInForce found, ReleaseNumber release, string registry, Func<string, string, bool> isUsable, List<string> missing)
     {
         // The server of the default is a mirror of all registries. No cluster depends on it: the agent's own image was pulled without it.
-        if (registry == HostsDirectory.Default || found.Ignored is null || release.Major > 1 || Find(found.Folder!, release) is not { } named)
+        if (registry == HostsDirectory.Default || found.Ignored is null || !release.RequiresHostTable
+            || Find(found.Folder!, release) is not { } named)
         {
             return found.Declared;
         }

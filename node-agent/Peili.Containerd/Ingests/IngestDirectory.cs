@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Peili.Containerd.Files;
 
@@ -141,7 +142,7 @@ internal sealed partial class IngestDirectory
     private void HandleIn(IngestFolder folder, InotifyEvent happened)
     {
         var isClose = happened.Is(InotifyMask.CloseWrite | InotifyMask.CloseNoWrite);
-        if (isClose && happened.Name.SequenceEqual("data"u8))
+        if (isClose && Ascii.Equals(happened.Name, StoreLayout.DataFile))
         {
             // First whatever led to this.
             LookAt(folder);
@@ -154,7 +155,7 @@ internal sealed partial class IngestDirectory
                 folder.OnHashed();
             }
         }
-        else if (happened.Is(InotifyMask.MovedTo) && happened.Name.SequenceEqual("updatedat"u8))
+        else if (happened.Is(InotifyMask.MovedTo) && Ascii.Equals(happened.Name, StoreLayout.UpdatedFile))
         {
             LookAt(folder);
             folder.OnUpdated();

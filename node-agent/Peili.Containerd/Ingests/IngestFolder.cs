@@ -25,8 +25,8 @@ internal sealed class IngestFolder(
     // With a busy disk the rename waits for its journal. All bytes are there meanwhile.
     private static readonly TimeSpan s_longestCommitOfAll = TimeSpan.FromSeconds(15);
 
-    private readonly string _dataPath = System.IO.Path.Combine(store.IngestDirectory, name.Hex, "data");
-    private readonly string _updatedPath = System.IO.Path.Combine(store.IngestDirectory, name.Hex, "updatedat");
+    private readonly string _dataPath = System.IO.Path.Combine(store.IngestDirectory, name.Hex, StoreLayout.DataFile);
+    private readonly string _updatedPath = System.IO.Path.Combine(store.IngestDirectory, name.Hex, StoreLayout.UpdatedFile);
     private bool _isOld = isOld;
     private Digest? _expected;
     private FileStatus? _updated;

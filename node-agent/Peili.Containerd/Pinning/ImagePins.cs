@@ -19,8 +19,7 @@ public sealed class ImagePins(ContainerdClient client)
     private readonly Images.ImagesClient _images = new(client.Calls);
 
     /// <summary>Returns true if a release reports the label to kubelet.</summary>
-    public static bool IsSupported(ReleaseNumber release) =>
-        release >= new ReleaseNumber(1, 7, 3) || release is { Major: 1, Minor: 6, Patch: >= 22 };
+    public static bool IsSupported(ReleaseNumber release) => release.ReportsPinnedImages;
 
     /// <summary>Returns the name of the pin of a manifest or index.</summary>
     public static string NameOf(Digest target) => Prefix + target.Hex;

@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
@@ -111,7 +112,7 @@ internal static class ConfigurationChecks
 
     private static string? Root(EffectiveConfiguration configuration) => configuration.Files is [var root, ..] ? root.Path : null;
 
-    private static string WhyIgnored(EffectiveConfiguration configuration) => configuration.Release.Major < 2
+    private static string WhyIgnored(EffectiveConfiguration configuration) => configuration.Release.ReplacesPluginTables
         ? $"containerd {configuration.Release} uses a plugin's whole table from the last file that has one, and the plugin names of version {configuration.Version}"
         : $"containerd {configuration.Release} reads all files as version {configuration.Version}, in which this plugin has another name";
 
@@ -130,7 +131,8 @@ internal static class ConfigurationChecks
         {
             yield return Error(Finding.LegacyTls, refusal.Value, refusal.Source);
         }
-        else if (images.HostsDirectories.Count == 0 && configuration.Release.Major < 2 && images.ConfigsWithTls is [var config, ..])
+        else if (images.HostsDirectories.Count == 0 && configuration.Release.RejectsTlsWithConfigPath
+            && images.ConfigsWithTls is [var config, ..])
         {
             yield return Error(
                 Finding.LegacyTls, $"registry.configs.\"{config.Value}\".tls is set. With config_path too, the CRI plugin would not load: move that setting first", config.Source);

@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
@@ -69,10 +70,12 @@ internal static class HostsChecks
     {
         if (registry.InForce.Ignored is { } reason)
         {
-            var isCapability = release < HostsInForce.FirstWithReferrers && reason.Contains("\"referrers\"", StringComparison.Ordinal);
+            var isCapability = !release.HasReferrersCapability && reason.Contains("\"referrers\"", StringComparison.Ordinal);
 
             // Seen with Debian's 1.6.20: a key without a value ends the daemon at the next pull of this registry.
-            var effect = release.Major < 2 && !isCapability ? "containerd ignores this file, or crashes at the next pull" : "containerd ignores this file";
+            var effect = release.HasLegacyHostsParser && !isCapability
+                ? "containerd ignores this file, or crashes at the next pull"
+                : "containerd ignores this file";
             yield return new NodeFinding(isCapability ? Finding.ReferrersRefused : Finding.HostsFileInvalid, FindingSeverity.Warning, $"{effect}: {reason}", registry.File);
         }
 

@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
 
@@ -45,9 +46,11 @@ internal static class NodeCheck
             return (null, findings);
         }
 
-        if (release < ReleaseNumber.First)
+        if (!release.HasConfigPath)
         {
-            findings.Add(new NodeFinding(Finding.ContainerdTooOld, FindingSeverity.Error, $"containerd {release} does not support config_path, which requires {ReleaseNumber.First} or later", node.SocketPath));
+            var message =
+                $"containerd {release} does not support config_path, which requires {ConfigurationBehavior.FirstWithConfigPath} or later";
+            findings.Add(new NodeFinding(Finding.ContainerdTooOld, FindingSeverity.Error, message, node.SocketPath));
             return (null, findings);
         }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Peili.Containerd;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
@@ -73,7 +74,10 @@ internal static class Probe
     /// <summary>A registry whose pulls should come by: any, where the agent stands in the default.</summary>
     private static string? Registry(NodeUnderCheck node, CheckReport report)
     {
-        var found = RegistryHosts.ReadAll(node.Host, [.. report.ConfigPath.Split(':', StringSplitOptions.RemoveEmptyEntries), node.HostsDirectory], node.Release ?? HostsInForce.FirstWithReferrers)
+        var found = RegistryHosts.ReadAll(
+            node.Host,
+            [.. report.ConfigPath.Split(':', StringSplitOptions.RemoveEmptyEntries), node.HostsDirectory],
+            node.Release ?? HostsBehavior.RepresentativeReleases[^1])
             .Where(registry => registry.Names(node.Agent)).OrderBy(registry => registry.Registry != HostsDirectory.Default).FirstOrDefault()?.Registry;
         return found == HostsDirectory.Default ? MadeUpRegistry : found;
     }

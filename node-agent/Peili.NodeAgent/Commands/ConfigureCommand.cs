@@ -150,14 +150,23 @@ internal static class ConfigureCommand
         }
     }
 
-    private static int ConfigurationVersion(ParseResult parsed, HostRoot root) =>
-        parsed.GetValue(NodeOptions.ContainerdVersion) is { } release
-            ? (release.Major < 2 ? 2 : 3) is var wanted && K0sVersion.FindRunningVersion(root) is { } running && running != wanted
-                ? throw new InvalidDataException(
-                    $"k0s is running and would restart its containerd with a drop-in for containerd {release}, which its containerd cannot read: stop k0s first, or omit {NodeOptions.ContainerdVersion.Name}")
-                : wanted
-        : K0sVersion.FindConfigurationVersion(root)
-            ?? throw new UsageException($"{NodeOptions.ContainerdVersion.Name} is required, because there is no k0s on this host to detect it from: 1.7 for k0s up to 1.35, 2.3 for k0s 1.36 and later");
+    private static int ConfigurationVersion(ParseResult parsed, HostRoot root)
+    {
+        var option = NodeOptions.ContainerdVersion;
+        if (parsed.GetValue(option) is not { } release)
+        {
+            return K0sVersion.FindConfigurationVersion(root) ?? throw new UsageException(
+                $"{option.Name} is required, because there is no k0s on this host to detect it from: "
+                + "1.7 for k0s up to 1.35, 2.3 for k0s 1.36 and later");
+        }
+
+        var wanted = release.HasCriImagesPlugin ? 3 : 2;
+        return K0sVersion.FindRunningVersion(root) is { } running && running != wanted
+            ? throw new InvalidDataException(
+                $"k0s is running and would restart its containerd with a drop-in for containerd {release}, "
+                + $"which its containerd cannot read: stop k0s first, or omit {option.Name}")
+            : wanted;
+    }
 
     private static string Word(HostsAction action) => action switch
     {

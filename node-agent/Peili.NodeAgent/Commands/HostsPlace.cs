@@ -18,7 +18,9 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
 
     /// <summary>Where k0s' containerd is told of this folder in a way that it ignores; null when it is not.</summary>
     public string? FindIgnoredList(ParseResult parsed, HostRoot root) =>
-        (parsed.GetValue(NodeOptions.ContainerdVersion)?.Major ?? K0sVersion.FindConfigurationVersion(root) - 1) >= 2 ? Named?.FindIgnoredList() : null;
+        (parsed.GetValue(NodeOptions.ContainerdVersion)?.MaxConfigVersion ?? K0sVersion.FindConfigurationVersion(root)) >= 3
+            ? Named?.FindIgnoredList()
+            : null;
 
     /// <summary>That of <c>--hosts-dir</c>, or of the flavor that was given or that the host's files show.</summary>
     /// <exception cref="UsageException">There is none; the message says what to give.</exception>

@@ -34,7 +34,7 @@ internal sealed record HostsReading(IReadOnlyList<ReleaseNumber> Releases, IRead
             .Select(candidate => (Release: candidate, Configuration: Read(host, configFile, candidate, platformDropIns))).ToArray();
         if (release is null && read.Any(one => one.Configuration?.Files is [{ Version: >= FirstOfContainerd2 }, ..]))
         {
-            read = [.. read.Where(one => one.Release.Major >= 2)];
+            read = [.. read.Where(one => one.Release.MaxConfigVersion >= FirstOfContainerd2)];
         }
 
         string[][] folders = [.. read.Select(one => one.Configuration?.Images is { } images && images.ReadsHosts(one.Release) ? images.HostsDirectories.ToArray() : [])];

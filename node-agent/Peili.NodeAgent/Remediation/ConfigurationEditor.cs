@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Toml;
 
@@ -101,7 +102,7 @@ internal sealed class ConfigurationEditor : IDisposable
     private IEnumerable<string> FilesFor(SettingSource? source)
     {
         List<string> files = [.. _now.Files.Select(file => file.Path).Reverse()];
-        return _now.Release.Major < 2
+        return _now.Release.ReplacesPluginTables
             ? [files.Find(path => Placement.IsIn(_documents[path])) ?? _root]
             : files.DefaultIfEmpty(_root).OrderBy(path => path != (source?.File ?? _root));
     }

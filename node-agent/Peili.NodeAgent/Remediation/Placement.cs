@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Toml;
 
@@ -31,9 +32,11 @@ internal sealed record Placement(string Plugin, string? Storage)
     /// <summary>The places in a file, the likeliest first: where the setting is, where its plugin is, where its version has it.</summary>
     public static IEnumerable<Placement> In(TomlDocument document, int version, ReleaseNumber release, Func<Placement, TomlStep[]> setting)
     {
-        Placement[] usual = release.Major < 2
-            ? version <= 1 ? [Version1, Version2] : [Version2]
-            : version >= ImagesVersion ? [Version3] : [Version2, Version3];
+        Placement[] usual = release.HasCriImagesPlugin switch
+        {
+            false => version <= 1 ? [Version1, Version2] : [Version2],
+            true => version >= ImagesVersion ? [Version3] : [Version2, Version3],
+        };
         return usual
             .OrderBy(placement => document.Find(setting(placement)) is null)
             .ThenBy(placement => document.Find("plugins", placement.Plugin) is null);

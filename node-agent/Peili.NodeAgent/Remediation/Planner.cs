@@ -35,7 +35,8 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
         }
 
         // A number that somebody wrote into the configuration by hand is gone after the next boot.
-        if (release >= ParallelUnpacking.First && UnpackingBootFile(ConcurrentUnpacks, configuration.RootVersion) is { } boot && !boot.After.AsSpan().SequenceEqual(boot.Before))
+        if (release.HasParallelUnpack && UnpackingBootFile(ConcurrentUnpacks, configuration.RootVersion) is { } boot
+            && !boot.After.AsSpan().SequenceEqual(boot.Before))
         {
             wish = wish with { ConcurrentUnpacks = ConcurrentUnpacks };
         }

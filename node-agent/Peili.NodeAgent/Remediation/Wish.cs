@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 
 namespace Peili.NodeAgent.Remediation;
@@ -32,7 +33,8 @@ internal sealed record Wish(string? ConfigPath, bool KeepsLayers, bool EnablesCr
     {
         { Refusal: { } refusal } => $"{refusal.Source}: {refusal.Value}",
         { Images.Mirrors: [var mirror, ..] } => $"{mirror.Source}: registry.mirrors is set for {mirror.Value}",
-        { Images.ConfigsWithTls: [var config, ..], Release.Major: < 2 } => $"{config.Source}: registry.configs.\"{config.Value}\".tls is set",
+        { Images.ConfigsWithTls: [var config, ..], Release.RejectsTlsWithConfigPath: true } =>
+            $"{config.Source}: registry.configs.\"{config.Value}\".tls is set",
         _ => null,
     };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Peili.Containerd;
 
 namespace Peili.NodeAgent.Upstream;
 
@@ -11,24 +12,24 @@ internal static partial class PullErrors
     private const int MaxMessageLength = 400;
 
     /// <summary>Phrases of a 401, whose status containerd does not report.</summary>
-    private static readonly string[] s_denials = ["pull access denied", "no token", "did not include a token"];
+    private static readonly string[] s_denials = [ErrorTexts.AccessDenied, "no token", ErrorTexts.TokenMissing];
 
-    /// <summary>Phrases of errors without an HTTP status. The first match counts.</summary>
+    /// <summary>Phrases of errors without an HTTP status; the literals come from Go's standard library. The first match counts.</summary>
     private static readonly (string Phrase, HostOutcome Outcome)[] s_phrases =
     [
         ("tls: certificate required", HostOutcome.Refused),
         ("tls: bad certificate", HostOutcome.Refused),
         ("tls: unknown certificate authority", HostOutcome.Refused),
-        ("unable to decode token response", HostOutcome.NotARegistry),
-        ("stopped after 10 redirects", HostOutcome.NotARegistry),
+        (ErrorTexts.TokenUndecodable, HostOutcome.NotARegistry),
+        (ErrorTexts.TooManyRedirects, HostOutcome.NotARegistry),
         ("malformed HTTP", HostOutcome.NotARegistry),
         ("x509: ", HostOutcome.TlsFailure),
         ("tls: ", HostOutcome.TlsFailure),
         ("HTTP response to HTTPS client", HostOutcome.TlsFailure),
         ("timeout", HostOutcome.Timeout),
-        ("failed to do request", HostOutcome.Unreachable),
-        ("failed to fetch anonymous token: Get ", HostOutcome.Unreachable),
-        ("failed to fetch oauth token: Post ", HostOutcome.Unreachable),
+        (ErrorTexts.RequestFailed, HostOutcome.Unreachable),
+        (ErrorTexts.AnonymousTokenRequestFailed, HostOutcome.Unreachable),
+        (ErrorTexts.OAuthTokenRequestFailed, HostOutcome.Unreachable),
     ];
 
     /// <summary>Returns what an error shows about the host; null if the error is containerd's own, such as a full disk.</summary>
@@ -60,18 +61,19 @@ internal static partial class PullErrors
         }
 
         // The host has a layer that the probe asked for, and containerd finds it too large for a manifest.
-        if (words.Contains(" byte manifest for ", StringComparison.Ordinal))
+        if (words.Contains(ErrorTexts.ManifestTooLarge, StringComparison.Ordinal))
         {
             return new HostAnswer(HostOutcome.Found, url);
         }
 
         // containerd 1 does not report a 404 if a later request fails: the one among the blobs, which the agent aborts.
-        if (words.EndsWith(": not found", StringComparison.Ordinal) || error.Contains($"/blobs/{marker}", StringComparison.Ordinal))
+        if (words.EndsWith(ErrorTexts.NotFoundSuffix, StringComparison.Ordinal)
+            || error.Contains($"/blobs/{marker}", StringComparison.Ordinal))
         {
             return HostAnswer.OfStatus(404, $"{url}: 404 Not Found") with { MayBePage = true };
         }
 
-        if (words.Contains("reports content size of zero", StringComparison.Ordinal))
+        if (words.Contains(ErrorTexts.EmptyContent, StringComparison.Ordinal))
         {
             return new HostAnswer(HostOutcome.Found, $"{url}: an empty response") { MayBePage = true };
         }
@@ -98,24 +100,15 @@ internal static partial class PullErrors
     [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex QuotedOrUrl();
 
-    [GeneratedRegex(@"image verifier \S+ (blocked pull|returned error)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.VerifierPattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Verifier();
 
     [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Query();
 
-    /// <summary>
-    /// Matches "unexpected status from HEAD request to URL: 429", "unexpected status: 503" and "with status code [...]: 429".
-    /// </summary>
-    [GeneratedRegex(
-        @"(unexpected status( from \w+ request to \S+)?|status code \[[^\]]*\]): (?<status>[1-5][0-9][0-9])\b",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.StatusPattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Status();
 
-    [GeneratedRegex(
-        """(rpc error: code = \w+ desc = |failed to (pull and unpack image|resolve reference|resolve image|do request)( "[^"]*")?: )""",
-        RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.PreamblePattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Preamble();
 }

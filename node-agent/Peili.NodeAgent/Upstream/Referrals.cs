@@ -19,16 +19,14 @@ internal sealed class Referrals(AgentOptions options, RegistryAccess access, Ima
     /// <summary>What the path begins with.</summary>
     public const string Path = HostsTarget.ReferralPath;
 
-    private static readonly ReleaseNumber s_first = new(1, 7, 0);
-
     /// <summary>Whether hosts.toml is to have that host.</summary>
     public bool IsOn =>
         options is { HostsDirectory: not null, ResolveTags: not TagResolution.Always, Hosts: { Agent: true, Upstream: true } }
         && access.Secret is not null
-        && Release >= s_first;
+        && Release is { ReportsRedirectTarget: true };
 
     /// <summary>True if containerd reports any host's 404 in place of another host's connection, TLS or token error.</summary>
-    public bool NotFoundHidesErrors => Release?.Major >= 2;
+    public bool NotFoundHidesErrors => Release is { NotFoundHidesErrors: true };
 
     private ReleaseNumber? Release => ReleaseNumber.TryParse(containerd.State.Version?.Version, out var release) ? release : null;
 

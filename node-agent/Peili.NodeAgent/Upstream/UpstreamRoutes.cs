@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Upstream;
 /// <param name="containerd">Says which release reads them; null for one that reads everything.</param>
 internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? containerd = null)
 {
-    private static readonly ReleaseNumber s_newest = HostsInForce.FirstWithReferrers;
+    private static readonly ReleaseNumber s_newest = HostsBehavior.RepresentativeReleases[^1];
 
     private readonly string _agent = HostsTarget.AgentUrl(options.RegistryAddress).Authority;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Peili.Bench.Results;
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.LocalCluster;
@@ -23,7 +24,7 @@ internal static class UnpackMeasurement
         var number = ReleaseNumber.TryParse(version, out var parsed) ? parsed : throw new InvalidOperationException($"containerd {version} has no release number");
         var programs = GzipProgram.Of(number);
         List<(GzipProgram? Program, int Unpacks)> kinds = [(null, 1), .. programs.Select(program => (program, 1))];
-        if (number >= ParallelUnpacking.First)
+        if (number.HasParallelUnpack)
         {
             kinds.AddRange([(null, AtOnce), (programs[0], AtOnce)]);
         }

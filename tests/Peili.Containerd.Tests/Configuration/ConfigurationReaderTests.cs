@@ -32,8 +32,8 @@ public sealed class ConfigurationReaderTests : IDisposable
 
     [Theory]
     [InlineData("2.1.9", "", false)]
-    [InlineData("2.2.0", ConfigurationReader.DefaultConfigPath, false)]
-    [InlineData("2.3.4", ConfigurationReader.DefaultConfigPath, false)]
+    [InlineData("2.2.0", ConfigurationBehavior.DefaultConfigPath, false)]
+    [InlineData("2.3.4", ConfigurationBehavior.DefaultConfigPath, false)]
     [InlineData("1.7.24", "", false)]
     public void Without_a_file_containerd_goes_by_its_defaults(string release, string configPath, bool readsHosts)
     {

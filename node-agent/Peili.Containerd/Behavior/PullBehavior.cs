@@ -26,6 +26,7 @@ public static class PullBehavior
     public static TimeSpan HeaderTimeout { get; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The default of <c>image_pull_progress_timeout</c>: it cancels a pull that gets no byte for this long.</summary>
+    /// <remarks>1.7.0 to 1.7.9 default to one minute.</remarks>
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/internal/cri/config/config.go#L63"/>
     public static TimeSpan ProgressTimeout { get; } = TimeSpan.FromMinutes(5);
 
