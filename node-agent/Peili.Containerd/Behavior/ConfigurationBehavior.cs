@@ -48,7 +48,7 @@ public static class ConfigurationBehavior
         /// <summary>The daemon does not start with a configuration version above its highest.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.6.32/services/server/config/config.go#L106"/>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.17/services/server/config/config.go#L106"/>
-        public bool RejectsUnknownConfigVersion => release >= new ReleaseNumber(1, 7, 0);
+        public bool RejectsUnknownConfigVersion => release >= new ReleaseNumber(1, 7, 17) || release is (1, 6, >= 32);
 
         /// <summary>The daemon does not start if an import's version exceeds the root file's.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/cmd/containerd/server/config/config.go#L479"/>

@@ -28,11 +28,12 @@ public static class HostsBehavior
 
         /// <summary>A file without a <c>host</c> table is ignored.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.31/remotes/docker/config/hosts.go#L534"/>
-        public bool RequiresHostTable => release.Major < 2;
+        /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.32/remotes/docker/config/hosts.go#L533"/>
+        public bool RequiresHostTable => release < new ReleaseNumber(1, 7, 32);
 
         /// <summary>A host has the setting <c>dial_timeout</c>.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.0.7/core/remotes/docker/config/hosts.go#L367"/>
-        public bool HasDialTimeout => release.Major >= 2;
+        public bool HasDialTimeout => release >= new ReleaseNumber(2, 0, 7);
 
         /// <summary>The capability <c>referrers</c> is valid; other releases ignore a file that has it.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.2.0/core/remotes/docker/config/hosts.go#L461"/>

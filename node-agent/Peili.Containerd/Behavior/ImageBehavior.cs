@@ -42,6 +42,7 @@ public static class ImageBehavior
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/internal/cri/config/config.go#L76"/>
         public string DefaultSandboxImage => release switch
         {
+            { Major: 1, Minor: 5, Patch: >= 14 } => "registry.k8s.io/pause:3.5",
             { Major: 1, Minor: < 6 } => "k8s.gcr.io/pause:3.5",
             { Major: 1, Minor: 6, Patch: < 9 } => "k8s.gcr.io/pause:3.6",
             { Major: 1, Minor: 6 } => "registry.k8s.io/pause:3.6",

@@ -4,7 +4,8 @@ using Peili.Containerd.Configuration;
 namespace Peili.Containerd.Hosts;
 
 /// <summary>
-/// The <c>server</c> of a hosts.toml without a host table. containerd 1 ignores the whole file, containerd 2 does not. Our host table brings the file into force.
+/// The <c>server</c> of a hosts.toml without a host table. containerd before 1.7.32 ignores the whole file.
+/// Our host table brings the file into force.
 /// Since agents of 0.1.0 did that, registries without TLS depend on it. The server becomes the last host, after those that containerd 1 asked before.
 /// </summary>
 internal static class IgnoredServer
