@@ -4,7 +4,8 @@ using Peili.Containerd.Configuration;
 namespace Peili.Containerd.Hosts;
 
 /// <summary>
-/// The <c>server</c> of a hosts.toml without a host table. containerd 1 ignores the whole file, containerd 2 does not. Our host table brings the file into force.
+/// The <c>server</c> of a hosts.toml without a host table. containerd before 1.7.32 ignores the whole file.
+/// Our host table brings the file into force.
 /// Since agents of 0.1.0 did that, registries without TLS depend on it. The server becomes the last host, after those that containerd 1 asked before.
 /// </summary>
 internal static class IgnoredServer
@@ -18,7 +19,8 @@ internal static class IgnoredServer
     public static IReadOnlyList<RegistryHost> Include(HostsInForce found, ReleaseNumber release, string registry, Func<string, string, bool> isUsable, List<string> missing)
     {
         // The server of the default is a mirror of all registries. No cluster depends on it: the agent's own image was pulled without it.
-        if (registry == HostsDirectory.Default || found.Ignored is null || release.Major > 1 || Find(found.Folder!, release) is not { } named)
+        if (registry == HostsDirectory.Default || found.Ignored is null || !release.RequiresHostTable
+            || Find(found.Folder!, release) is not { } named)
         {
             return found.Declared;
         }
