@@ -15,8 +15,6 @@ spec:
   - docker.io
   - registry.k8s.io
   - quay.io
-  # Resolve tags only by the upstream registry, for tags that move, such as :latest.
-  resolveTags: Never
   agent:
     resources:
       limits:

@@ -158,7 +158,7 @@ public sealed class AgentClient : IDisposable
     {
         if (answer.Content.Headers.ContentLength is not (>= 0 and <= AgentMethods.MaxReply and var length))
         {
-            throw new AgentUnreachableException($"{what}: the answer's length is not told, or over {AgentMethods.MaxReply} bytes");
+            throw new AgentUnreachableException($"{what}: the response has no length, or exceeds {AgentMethods.MaxReply} bytes");
         }
 
         var body = new byte[length];

@@ -39,7 +39,7 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
     private Credential? _current;
     private DateTimeOffset? _expires;
 
-    private string InstallHint => exec.InstallHint?.ReplaceLineEndings(" ").Trim() ?? "Install it as its makers say";
+    private string InstallHint => exec.InstallHint?.ReplaceLineEndings(" ").Trim() ?? "See its installation instructions";
 
     public async ValueTask<Credential> GetAsync(Credential? rejected, CancellationToken cancellationToken)
     {

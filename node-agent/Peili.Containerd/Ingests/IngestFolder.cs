@@ -120,7 +120,7 @@ internal sealed class IngestFolder(
     {
         // What is half written does not have the hash.
         if (_expected is null
-            && ContentStore.ReadNote(Path, "ref") is { } note
+            && ContentStore.ReadNote(Path, StoreLayout.RefFile) is { } note
             && Digest.Of(SHA256.HashData(Encoding.UTF8.GetBytes(note))) == Name)
         {
             IsForeign = !IngestReference.TryParse(note, out var reference) || reference.Namespace != containerdNamespace || reference.Expected is null;

@@ -17,7 +17,8 @@ internal static class LayerArguments
 
     private static readonly Option<int> s_releasePercent = Percent(
         "--keep-layers-release-percent",
-        "Usage of containerd's file system in percent above which kept layers are released, the least recently served first.",
+        "Usage of containerd's file system in percent above which kept layers are released, the least recently served first. "
+        + "At the default, the layers of running pods and of ImageSets stay up to a higher limit.",
         s_defaults.ReleasePercent);
 
     public static Option<Word<bool>> Mode { get; } = WordOption.Create(
