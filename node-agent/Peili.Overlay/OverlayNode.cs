@@ -140,10 +140,12 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
     /// <param name="key">A digest or a name's hash.</param>
     /// <param name="known">Names of holders to leave out. Only the first eight count.</param>
     /// <param name="cancellation">Ends the wait, not the lookup.</param>
-    public ValueTask<LookupResult> LookupMoreAsync(DirectoryKey key, IEnumerable<string> known, CancellationToken cancellation)
+    /// <param name="isThorough">Also returns avoided members, and asks members directly before it reports a miss.</param>
+    public ValueTask<LookupResult> LookupMoreAsync(
+        DirectoryKey key, IEnumerable<string> known, CancellationToken cancellation, bool isThorough = false)
     {
         var ended = new TaskCompletionSource<LookupResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Lookup(key, ended.SetResult, isThorough: false, known);
+        Lookup(key, ended.SetResult, isThorough, known);
         return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
     }
 

@@ -156,6 +156,21 @@ public sealed class BackgroundRelayTests
         pull.Seconds.ShouldBeLessThan((1.2 * s_image.Size / cluster.Registry.Uplink.Rate) + 2);
     });
 
+    [Fact]
+    public Task Staging_takes_no_upload_from_a_pull() => new VirtualCluster { Relay = new() { Uploads = 1 } }.RunAsync(async cluster =>
+    {
+        await PrepareAsync(cluster);
+        cluster.Nodes[0].Sending.Rate = 9e6;
+        await BeginInOrderAsync(cluster);
+        var cold = TestImage.Of(1, 20_000_000);
+        var origin = cluster.Nodes[1].PullAsync(cold);
+        await cluster.Nodes[1].WaitForHalfAsync(cold.Layers[0]);
+
+        await Task.WhenAll(origin, cluster.Nodes[0].PullAsync(cold));
+
+        cluster.Nodes[0].Agent!.Get<PullTable>().List().Single().RelayBytes.ShouldBe(cold.Layers[0].Length);
+    });
+
     private static double CopiesOn(Link link) => (double)link.Bytes / s_image.Size;
 
     private static Task PrepareAsync(VirtualCluster cluster)

@@ -20,7 +20,7 @@ internal sealed class AllHolders(PeerOpener peers, IOverlayHost overlay, OtherMe
         }
 
         // A pull waits for this. Asking every member takes one round trip, and listing the holders takes several.
-        var search = HolderSearch.Create(node, members());
+        var search = HolderSearch.Create(node, members(), isThorough: true);
         var others = search.IsSmallCluster
             ? search.Members
             : (await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken)).Announced;

@@ -193,7 +193,7 @@ internal sealed class BlobFetch : IDisposable
     {
         if (_context.Pull.IsBackground)
         {
-            if (await _finder.FindFasterAsync(body, Offset, End) is { } holder)
+            if (await _finder.FindHolderAsync(body, Offset, End) is { } holder)
             {
                 body.Dispose();
                 Take(holder, body.Peer);

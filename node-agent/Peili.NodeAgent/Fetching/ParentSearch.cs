@@ -105,9 +105,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
-
-            // The trackers of a background fetch know no holders. So each zone gets a gateway, which finds the nearest ones.
-            InZoneOnly = context.State.StaysInZone || context.Pull.IsBackground,
+            InZoneOnly = context.State.StaysInZone,
             IsPatient = context.State.Upstream == UpstreamCondition.Down,
         };
         var grant = await overlay.AskRoleAsync(request, s_trackerTimeout, CancellationToken.None);

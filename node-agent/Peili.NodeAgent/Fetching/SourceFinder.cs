@@ -65,12 +65,18 @@ internal sealed class SourceFinder(FetchContext context)
     }
 
     /// <summary>Returns a holder in place of a slow source; null if all others have been slow too.</summary>
-    public async ValueTask<BodyStream?> FindFasterAsync(BodyStream slow, long offset, long end)
+    public ValueTask<BodyStream?> FindFasterAsync(BodyStream slow, long offset, long end)
+    {
+        _services.Health.ReportSlow(slow.Peer);
+        return FindHolderAsync(slow, offset, end);
+    }
+
+    /// <summary>Returns a holder that is not slow in place of a source; null if there is none.</summary>
+    public async ValueTask<BodyStream?> FindHolderAsync(BodyStream source, long offset, long end)
     {
         var start = context.Now;
-        _services.Health.ReportSlow(slow.Peer);
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
-        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && context.MayReplace(slow.Peer, peer))];
+        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && context.MayReplace(source.Peer, peer))];
         var opening = await OpenAsync(others, new ByteRange(offset, end - 1));
         context.Account.AddHolderRequest(start);
         return Accept(opening).Body;

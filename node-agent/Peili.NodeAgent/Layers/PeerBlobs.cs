@@ -81,7 +81,9 @@ internal sealed partial class PeerBlobs(
         {
             if (body.Length > Manifest.MaxLength)
             {
-                throw new IOException($"it has over {Manifest.MaxLength} bytes");
+                // No agent serves a manifest of this length, so its sender is at fault. A config can be that long.
+                var reason = $"it has over {Manifest.MaxLength} bytes";
+                throw kind == ContentKind.Manifest ? new InvalidDataException(reason) : new IOException(reason);
             }
 
             bytes = new byte[body.Length];

@@ -27,11 +27,11 @@ internal sealed class HolderSearch(
     /// <summary>True if every member can be asked.</summary>
     public bool IsSmallCluster => members.Count <= MaxMembersAsked;
 
-    /// <summary>Creates a search among the live members.</summary>
-    public static HolderSearch Create(OverlayNode node, IEnumerable<OverlayMember> others)
+    /// <summary>Creates a search among the live members. A thorough one is for a pull that fails without a holder.</summary>
+    public static HolderSearch Create(OverlayNode node, IEnumerable<OverlayMember> others, bool isThorough = false)
     {
         var live = others.Where(member => member.IsLive).Select(member => new LookupCandidate(member.Name, member.Address, member.Zone));
-        return new HolderSearch(node.LookupMoreAsync, [.. live]);
+        return new HolderSearch((key, known, cancellation) => node.LookupMoreAsync(key, known, cancellation, isThorough), [.. live]);
     }
 
     /// <param name="key">The tag or blob.</param>

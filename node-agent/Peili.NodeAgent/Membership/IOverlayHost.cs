@@ -12,5 +12,8 @@ internal interface IOverlayHost
     /// <summary>Where other agents reach this one; null until the node has started.</summary>
     IPEndPoint? AdvertisedAddress { get; }
 
+    /// <summary>This node's zone; empty if it has none.</summary>
+    string Zone { get; }
+
     Task<OverlayNode> WaitForStartAsync(CancellationToken cancellationToken);
 }

@@ -4,6 +4,7 @@ using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
+using Peili.Overlay;
 using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Pulls;
@@ -20,6 +21,9 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
 {
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
 
+    /// <summary>The places of this node's children. They are kept for hours, so they are not those of pulls.</summary>
+    public Admission Admission { get; } = new(options.Relay.Uploads);
+
     public BlobSession? Find(Digest digest) => _active.GetValueOrDefault(digest);
 
     /// <summary>Runs a fetch, and offers its bytes to other nodes meanwhile.</summary>
@@ -28,7 +32,7 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
     /// <param name="fetch">The fetch. It gets no session if the blob is not relayed.</param>
     public async Task<T> RunAsync<T>(GrowingBlob? ingest, Pull pull, Func<BlobSession?, Task<T>> fetch)
     {
-        var session = ingest is null ? null : new BlobSession(ingest, time) { Pull = pull };
+        var session = ingest is null ? null : new BlobSession(ingest, time) { Pull = pull, Key = KeyOf(ingest.Digest) };
         if (session is null || session.IsSmall || !options.Relay.IsOn || !_active.TryAdd(session.Digest, session))
         {
             return await fetch(null);
@@ -45,6 +49,9 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
             _active.TryRemove(session.Digest, out _);
         }
     }
+
+    /// <summary>Trackers know no holders under this key. So each zone has a tree, whose gateway finds the nearest ones.</summary>
+    private DirectoryKey KeyOf(Digest digest) => DirectoryKey.OfName($"background {digest} {overlay.Zone}");
 
     private void Heartbeat(BlobSession session)
     {

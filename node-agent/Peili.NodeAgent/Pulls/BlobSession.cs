@@ -45,7 +45,7 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public Pull? Pull { get; set; }
 
     /// <summary>The key under which trackers assign its roles. Background fetches have a tree of their own.</summary>
-    public DirectoryKey Key => Pull is { IsBackground: true } ? DirectoryKey.OfName($"background {Digest}") : AnnouncedKeys.Of(Digest);
+    public DirectoryKey Key { get; init; } = AnnouncedKeys.Of(ingest.Digest);
 
     /// <summary>The name under which the blob was requested, if it is known.</summary>
     public IReadOnlyCollection<string> Names => Pull is { Registry: { } registry } pull ? [$"{registry}/{pull.Repository}@{Digest}"] : [];

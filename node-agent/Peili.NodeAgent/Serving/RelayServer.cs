@@ -31,7 +31,7 @@ internal sealed class RelayServer(
         {
             var length = found.File.Length;
             var admitted = request.IsHead ? default
-                : admission.TryAdmit(question.Child, AnnouncedKeys.Of(digest), offset, () => length, []);
+                : AdmissionOf(question).TryAdmit(question.Child, AnnouncedKeys.Of(digest), offset, () => length, []);
             using var place = admitted.Upload;
             return place is null ? Refuse(request, length, admitted.Instead ?? [])
                 : Answer.Of(await sender.SendAsync(request, found, place));
@@ -57,6 +57,8 @@ internal sealed class RelayServer(
         RelayHeaders.WriteReceived(request.Response, received);
         return new Answer(RequestOutcome.Redirected);
     }
+
+    private Admission AdmissionOf(RelayQuestion question) => question.IsBackground ? background.Admission : admission;
 
     private BlobSession? FindSession(Digest digest, RelayQuestion question) =>
         question.IsBackground ? background.Find(digest) : sessions.Find(digest);
@@ -96,7 +98,7 @@ internal sealed class RelayServer(
         var session = FindSession(blob.Digest, question);
         var path = session?.Role.Path ?? [];
         var key = session?.Key ?? AnnouncedKeys.Of(blob.Digest);
-        var admitted = admission.TryAdmit(question.Child, key, request.Range?.First ?? 0, () => blob.Length, path);
+        var admitted = AdmissionOf(question).TryAdmit(question.Child, key, request.Range?.First ?? 0, () => blob.Length, path);
         using var upload = admitted.Upload;
         using var reader = upload is null ? null : blob.TryOpenReader();
         if (reader is not null)

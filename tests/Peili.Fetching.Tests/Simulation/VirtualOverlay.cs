@@ -29,6 +29,8 @@ internal sealed class VirtualOverlay : IOverlayHost, IOverlayTransport, IRandomS
 
     public IPEndPoint AdvertisedAddress => _owner.Address;
 
+    public string Zone => _owner.Zone;
+
     /// <summary>False after its agent was killed. The node's timers continue, but nobody hears it.</summary>
     private bool IsRunning => _owner.Agent?.Overlay == this;
 
