@@ -58,7 +58,7 @@ internal static class OverviewTable
         }
 
         report.Line();
-        WriteProblems(report, overview.Problems);
+        WriteProblems(report, overview.Problems, isPartial: overview.Unread.Count > 0);
         foreach (var unread in overview.Unread)
         {
             report.Paragraph(new Cell($"could not be read: {unread}", Tint.Yellow));
@@ -76,11 +76,13 @@ internal static class OverviewTable
         ];
     }
 
-    public static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems)
+    public static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems, bool isPartial = false)
     {
         if (!problems.Any(problem => problem.IsWrong))
         {
-            report.Line(new Cell("Nothing is wrong.", Tint.Green));
+            report.Line(isPartial
+                ? new Cell("No problem was found, but the status is incomplete and may be outdated.", Tint.Yellow)
+                : new Cell("Nothing is wrong.", Tint.Green));
         }
 
         // Problems with the same remedy, such as the outages of several registries, share one.

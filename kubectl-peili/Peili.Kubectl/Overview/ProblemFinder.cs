@@ -8,27 +8,25 @@ namespace Peili.Kubectl.Overview;
 /// <summary>Finds what is wrong with an installation, and what to do next.</summary>
 internal static class ProblemFinder
 {
+    public const string PausedAnnotation = "peili.dev/paused";
+
     private const int MostNames = 5;
-    private const string PausedAnnotation = "peili.dev/paused";
 
     /// <summary>The problems: the operator's first, for without it nothing that the others say is of today; then RegistryMirrors, ImageSets and nodes.</summary>
     public static IReadOnlyList<Problem> Find(
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
     {
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now),
-            .. OfImageSets(sets), .. OfNodes(nodes), .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
+            .. OfImageSets(sets), .. sets.SelectMany(ImageSetGaps.Find),
+            .. OfNodes(nodes), .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
     private static IEnumerable<Problem> OfOperator(string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, DateTimeOffset now)
     {
-        if (unread.Any(what => what.StartsWith("the operator's Deployment", StringComparison.Ordinal)))
-        {
-            yield break;
-        }
-
+        var isDeploymentUnread = unread.Any(what => what.StartsWith("the operator's Deployment", StringComparison.Ordinal));
         var logs = $"kubectl -n {inNamespace} logs deployment/peili-operator";
-        if (@operator.Replicas is not { } wanted)
+        if (@operator.Replicas is null && !isDeploymentUnread)
         {
             yield return new(
                 true,
@@ -37,7 +35,7 @@ internal static class ProblemFinder
             yield break;
         }
 
-        if (@operator.Ready < wanted)
+        if (@operator.Replicas is { } wanted && @operator.Ready < wanted)
         {
             yield return new(
                 true,

@@ -6,6 +6,16 @@ namespace Peili.Kubectl.Tests.Overview;
 public sealed class OverviewTableTests
 {
     [Fact]
+    public void A_partial_status_does_not_claim_that_nothing_is_wrong()
+    {
+        var report = new TextReport(color: false, width: null);
+
+        OverviewTable.WriteProblems(report, [], isPartial: true);
+
+        report.ToString().ShouldContain("incomplete");
+    }
+
+    [Fact]
     public void Problems_with_the_same_remedy_print_it_once()
     {
         var report = new TextReport(color: false, width: null);

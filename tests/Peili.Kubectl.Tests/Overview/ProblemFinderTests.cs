@@ -105,6 +105,41 @@ public sealed class ProblemFinderTests
     }
 
     [Fact]
+    public void An_expired_Lease_is_reported_without_the_right_to_read_the_Deployment()
+    {
+        var stopped = s_operator with { Replicas = null, Renewed = s_now.AddMinutes(-5) };
+
+        var problems = ProblemFinder.Find("peili-system", stopped, ["the operator's Deployment: forbidden"], [s_mirror], [], [], s_now);
+
+        problems.ShouldHaveSingleItem().What.ShouldContain("no leader");
+    }
+
+    [Theory]
+    [InlineData(2, 2, "", "is not applied yet")]
+    [InlineData(1, 1, "", "1 of 2 nodes")]
+    [InlineData(1, 2, "AwaitingPod", "night:1")]
+    public void The_gaps_of_a_ready_ImageSet_are_noted(long generation, int readyNodes, string imageReason, string text)
+    {
+        var ready = new Condition
+        {
+            Type = "Ready",
+            Status = "True",
+            Reason = readyNodes == 2 ? "Complete" : "RolledOut",
+            Message = $"{readyNodes} of 2 nodes",
+        };
+        var set = new ImageSet
+        {
+            Metadata = new ObjectMeta { Name = "base", Generation = generation },
+            Status = new() { ObservedGeneration = 1, Conditions = [ready], Images = [new() { Name = "night:1", Reason = imageReason }] },
+        };
+
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [set], [], s_now).ShouldHaveSingleItem();
+
+        problem.What.ShouldContain(text);
+        problem.IsWrong.ShouldBeFalse();
+    }
+
+    [Fact]
     public void Outage_is_reported_with_its_nodes_age_and_cause()
     {
         var outage = new RegistryOutage
