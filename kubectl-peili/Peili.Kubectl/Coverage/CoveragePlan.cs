@@ -22,7 +22,7 @@ internal sealed class CoveragePlan
         foreach (var workload in workloads.Where(workload => workload.Images.Count > 0))
         {
             // Managed clusters have many DaemonSets for kinds of nodes that they lack.
-            var groups = nodes.FindFitting(workload.Placement);
+            var groups = nodes.FindFitting(workload.Kind == "DaemonSet" ? workload.Placement.ForDaemonSet() : workload.Placement);
             if (groups.Count == 0)
             {
                 groups = workload.Kind == "DaemonSet" ? [] : nodes.Assume(workload.Placement);

@@ -1,5 +1,6 @@
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
+using Peili.Kubectl.Overview;
 using Peili.Kubectl.Workloads;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Resources;
@@ -12,6 +13,12 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
 {
     /// <summary>Each pool needs a kubectl process of its own.</summary>
     private const int ConcurrentPools = 4;
+
+    private const string OperatorDown =
+        "The operator has no leader. The nodes' states may be outdated, and lost copies are not replaced. See kubectl peili status.";
+
+    private const string LeavingNodes =
+        "Copies count although their nodes are cordoned or being removed. To leave them out, use --without-node";
 
     public IReadOnlyList<string> WithoutNodes { get; init; } = [];
 
@@ -36,12 +43,25 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         var agentImages = await agentPods.AdmitAsync(admission, cancellationToken);
         var workloads = await admission.AdmitAsync([.. listing.Sources.Where(source => !agentPods.Contains(source))], cancellationToken);
 
-        var groups = new NodeGroups(nodes.Where(node => !exclusions.Contains(node)), mirrors, statuses, agents.Select(agent => agent.Pod));
+        var skipped = new List<string>();
+        if (workloads.Any(workload => workload.PulledBy is not null))
+        {
+            var checking = MissingSecrets.ApplyAsync(installation.Client, scope.Namespace, workloads, cancellationToken);
+            workloads = await Allowed.OrNullAsync(checking, "Pull secrets are assumed to exist", skipped) ?? workloads;
+        }
+
+        var isOperatorDown = await IsOperatorDownAsync(skipped, cancellationToken);
+        var remaining = nodes.Where(node => !exclusions.Contains(node)).ToList();
+        var groups = new NodeGroups(remaining, mirrors, statuses, agents.Select(agent => agent.Pod));
         var plan = new CoveragePlan(workloads, groups, ChecksSandbox);
         var newNodes = groups.All.Where(group => group.Pool is not null).DistinctBy(group => (group.Pool, group.Architecture))
             .Select(group => new NewNodePlan(
                 group, mirrors.First(mirror => mirror.Metadata.Name == group.Pool!.Mirror),
-                agentImages.GetValueOrDefault(group.Pool!, []), ChecksSandbox))
+                agentImages.GetValueOrDefault(group.Pool!, []), ChecksSandbox)
+            {
+                Nodes = remaining,
+                IsOperatorDown = isOperatorDown,
+            })
             .ToList();
         var questions = plan.ListQuestions().Concat(newNodes.SelectMany(node => node.ListQuestions(), (node, one) => (node.Pool, one)));
         var client = new CopiesClient(installation, agents, nodes, statuses, exclusions, progress);
@@ -56,10 +76,12 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
             Warnings =
             [
                 .. report.Warnings,
+                .. isOperatorDown ? [OperatorDown] : Array.Empty<string>(),
+                .. NameList.Note(LeavingNodes, remaining.Where(node => node.IsLeaving).Select(node => node.Name)),
                 .. pullsAlways ? [$"{AgentPullPolicy.Warning} {AgentPullPolicy.Remedy}"] : Array.Empty<string>(),
                 .. webhooks.Warnings,
             ],
-            Notes = [.. report.Notes, .. NotesOf(listing, statuses.Count(CopiesClient.IsOlder)), .. webhooks.Notes],
+            Notes = [.. report.Notes, .. NotesOf(listing, statuses.Count(CopiesClient.IsOlder)), .. webhooks.Notes, .. skipped],
         };
     }
 
@@ -94,6 +116,12 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         }
 
         return answers;
+    }
+
+    private async Task<bool> IsOperatorDownAsync(List<string> notes, CancellationToken cancellationToken)
+    {
+        var lease = await Allowed.OrNullAsync(installation.ReadLeaseAsync(cancellationToken), "The operator is assumed to run", notes);
+        return lease is not null && !new OperatorOverview(deployment: null, lease, pods: null).Leads(DateTimeOffset.UtcNow);
     }
 
     private async Task<IReadOnlyList<Node>> ReadNodesAsync(CancellationToken cancellationToken) =>

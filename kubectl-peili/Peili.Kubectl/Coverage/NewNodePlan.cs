@@ -1,7 +1,10 @@
 using Peili.Crds;
 using Peili.Delivery;
+using Peili.Kubectl.Agents;
+using Peili.Kubectl.Overview;
 using Peili.Kubectl.Workloads;
 using Peili.NodeAgent.Operations.Copies;
+using Peili.Operator.Resources;
 
 namespace Peili.Kubectl.Coverage;
 
@@ -19,17 +22,33 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     public AgentPool Pool => group.Pool!;
 
+    /// <summary>All nodes that remain.</summary>
+    public IReadOnlyList<Node> Nodes { get; init; } = [];
+
+    public bool IsOperatorDown { get; init; }
+
+    private string AgentImage => mirror.Status?.AgentImage ?? "";
+
+    /// <summary>True if the operator copies the agent's image to new nodes.</summary>
+    private bool IsDelivered => !HasBootstrap && OwnImages.IsOwn(AgentImage);
+
     private bool HasBootstrap => mirror.Spec.Bootstrap.Address.Length > 0;
 
     private IReadOnlyList<PinnedImage> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
 
-    public IEnumerable<ImageQuestion> ListQuestions() => Served.Where((_, index) => index == 0 || needsSandbox)
-        .Select(image => new ImageQuestion(group.Architecture, image.ToString()));
+    public IEnumerable<ImageQuestion> ListQuestions() => IsDelivered
+        ? [new ImageQuestion(group.Architecture, AgentImage)]
+        : Served.Where((_, index) => index == 0 || needsSandbox).Select(image => new ImageQuestion(group.Architecture, image.ToString()));
 
     /// <param name="answer">The pool's answer; null if it was not asked.</param>
     public NewNodeCoverage Evaluate(PoolAnswer? answer)
     {
         var finding = FindObstacle(answer) ?? ListQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
+        if (finding.Verdict <= CoverageVerdict.Unknown)
+        {
+            finding = FindIdleOperator() ?? finding;
+        }
+
         return new NewNodeCoverage(Pool.Mirror, Pool.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
     }
 
@@ -45,11 +64,11 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     private CoverageFinding? FindObstacle(PoolAnswer? answer)
     {
-        if (!HasBootstrap && OwnImages.IsOwn(mirror.Status?.AgentImage ?? ""))
+        if (IsDelivered)
         {
             return needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
                 ? NotServed("the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.")
-                : new CoverageFinding(CoverageVerdict.Safe, "the operator copies the agent's image to it", "");
+                : JudgeDelivery(answer);
         }
 
         if (!HasBootstrap)
@@ -76,6 +95,45 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             : null;
 
         static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);
+    }
+
+    /// <summary>A node gets an agent only after the operator has labelled it.</summary>
+    private CoverageFinding? FindIdleOperator()
+    {
+        var isPaused = mirror.Metadata.Annotations?.GetValueOrDefault(ProblemFinder.PausedAnnotation) is not (null or "false");
+        var cause = isPaused ? "the RegistryMirror is paused" : "the operator has no leader";
+        return isPaused || IsOperatorDown
+            ? new CoverageFinding(CoverageVerdict.NotMirrored, $"{cause}, so it gets no agent", "See kubectl peili status.")
+            : null;
+    }
+
+    /// <summary>The operator copies from labelled nodes. A label can outlast its image, so the agents' answer counts too.</summary>
+    private CoverageFinding JudgeDelivery(PoolAnswer? answer)
+    {
+        if (agentImages.FirstOrDefault(use => !OwnImages.IsOwn(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)
+        {
+            return new(
+                CoverageVerdict.NotMirrored, $"admission makes the agent's pod pull {pulled.Image}", "Exempt the agents from that policy.");
+        }
+
+        if (answer?.Images.GetValueOrDefault(ListQuestions().Single()) is not { } copies)
+        {
+            return CoverageFinding.OfSilentPool(Pool);
+        }
+
+        // Agents do not search for an image that the RegistryMirror excludes.
+        var isCounted = copies is { Digest: not null, IsSample: false } || WithoutPolicies(copies) == PullObstacle.NoHolder;
+        var tag = AgentImage.Split(':')[^1];
+        var sources = Nodes.Where(node => node.Architecture == group.Architecture && !node.IsUnreachable && OwnImages.TagOn(node) == tag)
+            .Where(node => !isCounted || copies.Copies.Any(copy => copy.Node == node.Name)).ToList();
+        return sources switch
+        {
+            [] => new(
+                CoverageVerdict.Incomplete, $"no reachable {group.Architecture} node has {AgentImage}", "Run kubectl peili install again."),
+            [var only] => new(
+                CoverageVerdict.OneCopy, $"only {only.Name} has the agent's image", "If it is lost, run kubectl peili install again."),
+            _ => new(CoverageVerdict.Safe),
+        };
     }
 
     private bool IsServed(string image) => (PinnedImage.Parse(image) ?? PinnedImage.Parse($"docker.io/{image}")) is { } pinned

@@ -54,7 +54,7 @@ internal static class PullJudge
         return OfGrant(workload, copies.Grant, pool) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
     }
 
-    /// <summary>The plugin reads no Secrets. A pod that exists is the evidence that the registry accepted the pull secret.</summary>
+    /// <summary>The plugin reads no Secrets. A pod that has started is the evidence that the registry accepted the pull secret.</summary>
     private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentPool pool) => grant switch
     {
         ImageGrant.None => new(
@@ -64,9 +64,9 @@ internal static class PullJudge
         ImageGrant.Credentials when !workload.HasPullSecrets => new(
             CoverageVerdict.RefusedByPolicy, "its grant is for certain credentials, and the pod has no pull secret",
             "Give the pod or its service account the pull secret."),
-        ImageGrant.Credentials when !workload.HasPod => new(
+        ImageGrant.Credentials when workload.PulledBy is null => new(
             CoverageVerdict.Unknown, "its grant is for certain credentials, and no pod shows that the workload has these",
-            "Start one pod of the workload while the registry is up."),
+            "Check that its pull secrets exist and are valid. Then start a new pod of the workload while the registry is up."),
         _ => null,
     };
 }

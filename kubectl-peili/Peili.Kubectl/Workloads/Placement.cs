@@ -17,6 +17,14 @@ internal sealed record Placement(
     /// <summary>A real pod's node name is the scheduler's choice, not a rule.</summary>
     public static Placement OfPod(WorkloadSpec spec) => Of(spec) with { NodeName = null };
 
+    /// <summary>Adds the tolerations with which the pods of a DaemonSet are scheduled on cordoned nodes, and under pressure.</summary>
+    public Placement ForDaemonSet()
+    {
+        string[] states = ["unschedulable", "disk-pressure", "memory-pressure", "pid-pressure"];
+        var added = states.Select(state => new Toleration { Key = $"node.kubernetes.io/{state}", Operator = "Exists" });
+        return this with { Tolerations = [.. Tolerations ?? [], .. added] };
+    }
+
     /// <summary>Returns a text that equal placements share.</summary>
     public string ToKey() => JsonSerializer.Serialize(this, WorkloadJson.Default.Placement);
 

@@ -43,8 +43,15 @@ internal sealed class PodAdmission(ApiClient client, Progress progress)
         {
             Evidence = evidence,
             HasPullSecrets = pod.ImagePullSecrets is [_, ..],
-            HasPod = source.Origin.IsPod || source.NewestPod is not null,
+            PulledBy = FindPullingPod(source, pod),
         };
+
+    private static string? FindPullingPod(PodSource source, WorkloadSpec admitted)
+    {
+        var real = source.Origin.IsPod ? source.Origin : source.NewestPod;
+        var hasLostSecret = (real?.PodSpec?.ImagePullSecrets ?? []).Except(admitted.ImagePullSecrets ?? []).Any();
+        return real is { HasPulled: true, PodSpec.ImagePullSecrets: [_, ..] } && !hasLostSecret ? real.Metadata.Uid : null;
+    }
 
     private static Workload WithoutDryRun(PodSource source, ApiException refusal)
     {

@@ -16,6 +16,6 @@ internal sealed record Workload(string Namespace, string Kind, string Name, Plac
 
     public bool HasPullSecrets { get; init; }
 
-    /// <summary>True if a real pod was made of the template.</summary>
-    public bool HasPod { get; init; }
+    /// <summary>The UID of its newest pod, if that got its images with the same pull secrets; otherwise null.</summary>
+    public string? PulledBy { get; init; }
 }

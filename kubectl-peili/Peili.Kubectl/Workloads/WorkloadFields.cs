@@ -32,7 +32,7 @@ internal static class WorkloadFields
         };
         if (read.IsPod)
         {
-            return read with { PodSpec = ReadPodSpec(spec) };
+            return read with { PodSpec = ReadPodSpec(spec), HasPulled = HasPulled(status) };
         }
 
         var variants = FindTemplates(spec, MaxTemplateDepth)
@@ -44,6 +44,13 @@ internal static class WorkloadFields
             })
             .Where(variant => variant.PodSpec is not null).ToArray();
         return variants is [var first, .. var others] ? first with { OtherTemplates = others } : read;
+    }
+
+    private static bool HasPulled(JsonElement status)
+    {
+        var containers = status.Items("initContainerStatuses").Concat(status.Items("containerStatuses")).ToList();
+        return containers.Count > 0 && containers.TrueForAll(container => container.Text("imageID") is not null
+            && container.Field("state").Field("waiting").Text("reason") is not ("ErrImagePull" or "ImagePullBackOff"));
     }
 
     private static long? NumberOf(JsonElement element, string name) =>

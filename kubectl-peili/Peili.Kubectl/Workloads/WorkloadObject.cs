@@ -38,6 +38,10 @@ internal sealed record WorkloadObject : ApiObject
     [JsonIgnore]
     public bool IsFinished { get; init; }
 
+    /// <summary>True for a pod that got the images of all its containers, and fails no pull now.</summary>
+    [JsonIgnore]
+    public bool HasPulled { get; init; }
+
     /// <summary>True if its status counts pods of an earlier template.</summary>
     [JsonIgnore]
     public bool HasOldPods { get; init; }

@@ -62,7 +62,13 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
         }
 
         // During a rollout, pods of the earlier template are replaced too. Those of a DaemonSet are not.
-        var earlier = item is { HasOldPods: true, Kind: not "DaemonSet" } ? LivePodsOf(item) : [];
+        var earlier = item switch
+        {
+            { HasOldPods: true, Kind: not "DaemonSet" } => LivePodsOf(item),
+            { Kind: "CronJob" } => _children[item.Metadata.Uid ?? ""]
+                .Where(job => job.PodSpec?.ToImagesKey() != item.PodSpec!.ToImagesKey()).SelectMany(LivePodsOf),
+            _ => [],
+        };
         return earlier.Select(pod => source with { Origin = pod }).Prepend(WithTemplate(source));
     }
 

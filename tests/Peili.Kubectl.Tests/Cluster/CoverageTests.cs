@@ -245,6 +245,55 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_pull_secret_counts_only_after_its_pod_has_started_and_while_kubelet_finds_it()
+    {
+        var granted = s_report with { Images = [.. s_report.Images.Select(image => image with { Grant = ImageGrant.Credentials })] };
+        using var agent = new AgentStandIn(copies: granted).Forwarding();
+        await KubectlAsync(
+            """
+            apiVersion: v1
+            kind: List
+            items:
+            - {apiVersion: v1, kind: Namespace, metadata: {name: private}}
+            - {apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: private}}
+            - apiVersion: v1
+              kind: Pod
+              metadata: {name: pay, namespace: private}
+              spec: {imagePullSecrets: [{name: login}], containers: [{name: pay, image: "web:1"}]}
+            """,
+            "apply", "--validate=false", "-f", "-");
+        (await ReadAsync()).ShouldMatch("pod/pay .* Unknown");
+
+        var pod = JsonNode.Parse(await KubectlAsync("", "get", "pod", "pay", "-n", "private", "-o", "json"))!;
+        pod["status"]!["containerStatuses"] = JsonNode.Parse("""[{"name": "pay", "imageID": "sha256:1", "state": {"running": {}}}]""");
+        await KubectlAsync(pod.ToJsonString(), "replace", "--raw", "/api/v1/namespaces/private/pods/pay/status", "-f", "-");
+        (await ReadAsync()).ShouldMatch("pod/pay .* Safe");
+
+        await KubectlAsync(
+            $$"""
+            apiVersion: v1
+            kind: Event
+            metadata: {name: pay, namespace: private}
+            involvedObject: {kind: Pod, name: pay, namespace: private, uid: {{pod["metadata"]!["uid"]}} }
+            reason: FailedToRetrieveImagePullSecret
+            """,
+            "apply", "--validate=false", "-f", "-");
+        (await ReadAsync()).ShouldMatch("pod/pay .* Unknown");
+
+        async Task<string> ReadAsync() => (await RunAsync(agent, "-n", "private", "--skip-sandbox")).Output;
+    }
+
+    [Fact]
+    public async Task Copies_on_a_cordoned_node_are_warned_of()
+    {
+        using var agent = new AgentStandIn(copies: s_report).Forwarding();
+        await KubectlAsync("", "cordon", "node-c");
+
+        (await RunAsync(agent, "-n", "shop", "-o", "json")).Output.ShouldContain("--without-node: node-c");
+        (await RunAsync(agent, "-n", "shop", "-o", "json", "--without-node", "node-c")).Output.ShouldNotContain("cordoned");
+    }
+
+    [Fact]
     public async Task Status_warns_of_agents_that_always_pull_their_image()
     {
         // That is the default for the scene's image, which has no tag.

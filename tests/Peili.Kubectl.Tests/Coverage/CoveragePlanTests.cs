@@ -82,6 +82,16 @@ public sealed class CoveragePlanTests
     }
 
     [Fact]
+    public void A_cordoned_node_without_a_working_agent_counts_for_a_DaemonSet()
+    {
+        var node = NodeOf("crashing", "amd64", "default", new Taint { Key = "node.kubernetes.io/unschedulable", Effect = "NoSchedule" });
+
+        var report = Evaluate(s_web with { Kind = "DaemonSet" }, [s_nodes[0], node]);
+
+        report.Workloads.ShouldHaveSingleItem().Verdict.ShouldBe(CoverageVerdict.NotMirrored);
+    }
+
+    [Fact]
     public void In_the_mode_Inspect_the_verdicts_are_those_of_mirroring_and_the_exit_status_is_not()
     {
         var report = Evaluate(s_web with { Placement = Placement.Anywhere }, [s_nodes[3]]);
@@ -99,7 +109,9 @@ public sealed class CoveragePlanTests
     [InlineData("Credentials", true, true, "Safe")]
     public void The_grant_is_shown_and_counts(string grant, bool hasPullSecrets, bool hasPod, string expected)
     {
-        var report = Evaluate(s_web with { HasPullSecrets = hasPullSecrets, HasPod = hasPod }, s_nodes, Enum.Parse<ImageGrant>(grant));
+        var workload = s_web with { HasPullSecrets = hasPullSecrets, PulledBy = hasPod ? "uid" : null };
+
+        var report = Evaluate(workload, s_nodes, Enum.Parse<ImageGrant>(grant));
 
         var image = report.Workloads.ShouldHaveSingleItem().Images.ShouldHaveSingleItem();
         $"{image.Grant} {image.Verdict}".ShouldBe($"{grant} {expected}");

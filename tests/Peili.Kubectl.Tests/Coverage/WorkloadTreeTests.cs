@@ -27,6 +27,13 @@ public sealed class WorkloadTreeTests
         .ShouldBe("StatefulSet db: db:2; StatefulSet db: db:1");
 
     [Fact]
+    public void A_running_Job_keeps_its_image_when_its_CronJob_changes() => Describe(
+        Create("batch/v1 CronJob night", null, "night:2"),
+        Create("batch/v1 Job night-1", "batch/v1 CronJob night", "night:1"),
+        Create("v1 Pod night-1-a", "batch/v1 Job night-1", "night:1"))
+        .ShouldBe("CronJob night: night:2; CronJob night: night:1");
+
+    [Fact]
     public void Custom_controllers_are_workloads_without_their_old_revisions() => Describe(
         Create("v1 Pod pg-1", "postgresql.cnpg.io/v1 Cluster pg", "pg:1"),
         Create("v1 Pod pg-2", "postgresql.cnpg.io/v1 Cluster pg", "pg:1"),
