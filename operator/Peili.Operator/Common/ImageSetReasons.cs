@@ -68,6 +68,18 @@ internal static class ImageSetReasons
     /// <remarks>Check these nodes and their agents.</remarks>
     public const string CopiesUnreachable = nameof(CopiesUnreachable);
 
+    /// <summary>No node has the image any more, and a pull of the set has been running for over 30 s.</summary>
+    /// <remarks>Check the events of the pod that the message names.</remarks>
+    public const string NoCopyLeft = nameof(NoCopyLeft);
+
+    /// <summary>The set has <c>spec.copies</c>, but a RegistryMirror of its nodes excludes an image. No node can pull the copies.</summary>
+    /// <remarks>Change <c>spec.registries</c> or <c>spec.filters</c> of the RegistryMirror, or take the image out of the set.</remarks>
+    public const string CopiesNotMirrored = nameof(CopiesNotMirrored);
+
+    /// <summary>Admission renames an image in the set's pods, but not in the workload's. The copies have the wrong name.</summary>
+    /// <remarks>Restart a workload that is older than the policy. Or exempt the operator's namespace, and create the set again.</remarks>
+    public const string CopiesRenamed = nameof(CopiesRenamed);
+
     /// <summary>No pod of a selected workload has run this image yet, so the set does not pull it.</summary>
     public const string AwaitingPod = nameof(AwaitingPod);
 

@@ -141,6 +141,7 @@ internal sealed class ImageSetController(
         {
             Now = time.GetUtcNow(),
             Staging = staging,
+            Mirrors = [.. cache.Mirrors.Items.Values],
             StartupTaint = options.StartupTaint,
             WorkloadProblem = problem,
             WorkloadWarning = selectedWorkloads.Warning,
@@ -149,7 +150,7 @@ internal sealed class ImageSetController(
             Pods = [.. cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) == set.Key.Name)],
             Unavailable = [.. selected[false].Select(node => (node.Node.Name, node.WhyNot!))],
             Secrets = new SetSecrets(
-                set, name => cache.Secrets.Items.GetValueOrDefault(new NamespacedName(options.Namespace, name))?.Metadata.ResourceVersion),
+                set, name => cache.Secrets.Items.GetValueOrDefault(new NamespacedName(options.Namespace, name))?.HashContent()),
         };
     }
 

@@ -6,6 +6,9 @@ namespace Peili.Operator.Images;
 /// <summary>Explains why an image has too few copies although no pull fails.</summary>
 internal sealed class LostCopies(SetObservation seen, PullHistory history)
 {
+    /// <summary>A repair that ends within this time is not reported.</summary>
+    private static readonly TimeSpan s_repairTime = TimeSpan.FromSeconds(30);
+
     private readonly ILookup<string, (string Node, string Image, DateTimeOffset Until)> _delayed =
         history.ListDelayedRepairs(seen.Now).ToLookup(repair => repair.Image, StringComparer.Ordinal);
 
@@ -13,10 +16,27 @@ internal sealed class LostCopies(SetObservation seen, PullHistory history)
         seen.Nodes.Select(node => node.Name).Where(seen.Watched.IsSilent).ToHashSet(StringComparer.Ordinal);
 
     /// <summary>Returns true for a reason that <see cref="Find"/> returns.</summary>
-    public static bool IsReason(string reason) => reason is ImageSetReasons.ImageRemoved or ImageSetReasons.CopiesUnreachable;
+    public static bool IsReason(string reason) =>
+        reason is ImageSetReasons.ImageRemoved or ImageSetReasons.CopiesUnreachable or ImageSetReasons.NoCopyLeft;
 
     /// <summary>Returns the reason and a message with the remedy; null if the copies are there, or on their way.</summary>
-    public (string Reason, string Message)? Find(int image) => FindRemoved(image) ?? FindUnreachable(image);
+    public (string Reason, string Message)? Find(int image) => FindRemoved(image) ?? FindUnreachable(image) ?? FindSlowRepair(image);
+
+    /// <summary>A pull can hang for hours without an error. An image with a digest has been on a node before.</summary>
+    private (string, string)? FindSlowRepair(int image)
+    {
+        var status = seen.Images[image];
+        if (status.Digest.Length == 0 || seen.Watched.HoldersOf(seen.ReferenceOf(image)).Count > 0)
+        {
+            return null;
+        }
+
+        var slow = seen.Pods.FirstOrDefault(pod => seen.Now - pod.Metadata.CreationTimestamp > s_repairTime);
+        return slow is null
+            ? null
+            : (ImageSetReasons.NoCopyLeft, "No node has the image any more, and the set's pulls have not ended. "
+                + $"kubectl -n {slow.Metadata.Namespace} describe pod {slow.Metadata.Name} shows their progress.");
+    }
 
     private (string, string)? FindRemoved(int image)
     {

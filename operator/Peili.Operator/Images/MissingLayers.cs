@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.Operator.Common;
+using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Images;
 
@@ -32,17 +33,6 @@ internal static class MissingLayers
     }
 
     /// <summary>ctr needs the registry in the name. The digest is the node's, because the tag may have moved.</summary>
-    private static string FullName(SetObservation seen, int image, string node)
-    {
-        var reference = ImageReferences.Of(seen.Images[image]);
-        var name = reference.Split('@')[0];
-        var repository = name.LastIndexOf(':') is var colon && colon > name.LastIndexOf('/') ? name[..colon] : name;
-        var prefix = repository.Split('/') switch
-        {
-            [_] => "docker.io/library/",
-            [var first, ..] when first.AsSpan().ContainsAny('.', ':') || first == "localhost" => "",
-            _ => "docker.io/",
-        };
-        return $"{prefix}{repository}@{seen.DigestOn(node, image)}";
-    }
+    private static string FullName(SetObservation seen, int image, string node) =>
+        $"{ImageNames.FullRepositoryOf(seen.ReferenceOf(image))}@{seen.DigestOn(node, image)}";
 }

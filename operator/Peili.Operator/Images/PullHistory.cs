@@ -31,6 +31,9 @@ internal sealed class PullHistory
     private readonly Dictionary<(string Node, string Image), Delivery> _deliveries = [];
     private readonly (string? Uid, long? Generation, string Secrets) _spec;
 
+    /// <summary>The last content hash of each Secret. A deleted Secret may return with other content.</summary>
+    private readonly Dictionary<string, string?> _secretVersions = new(StringComparer.Ordinal);
+
     public PullHistory()
     {
     }
@@ -46,7 +49,15 @@ internal sealed class PullHistory
             Pods[PullPod.NodeOf(pod)] = (before.ProgressOf(pod) ?? new PodProgress(seen.Now, [], [])) with { Uid = pod.Metadata.Uid };
         }
 
-        foreach (var node in seen.Secrets.WasAnyRemoved ? Pods.Keys.ToArray() : [])
+        HasOtherCredentials = seen.Secrets.WasAnyRemoved;
+        foreach (var (name, version) in seen.Secrets.Versions)
+        {
+            var last = before._secretVersions.GetValueOrDefault(name);
+            HasOtherCredentials |= last is not null && version is not null && version != last;
+            _secretVersions[name] = version ?? last;
+        }
+
+        foreach (var node in HasOtherCredentials ? Pods.Keys.ToArray() : [])
         {
             Pods[node] = Pods[node] with { Verifies = [] };
         }
@@ -80,6 +91,9 @@ internal sealed class PullHistory
 
     /// <summary>When this operator first saw the spec.</summary>
     public DateTimeOffset Since { get; }
+
+    /// <summary>True if a Secret has just left the spec or changed its content. That ends all permissions.</summary>
+    public bool HasOtherCredentials { get; }
 
     /// <summary>The pod on each node that has one.</summary>
     public Dictionary<string, PodProgress> Pods { get; } = new(StringComparer.Ordinal);

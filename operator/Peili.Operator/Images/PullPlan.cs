@@ -19,6 +19,9 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
 
     private readonly List<IGrouping<string, Node>> _platforms = [.. seen.Nodes.GroupBy(node => node.Platform, StringComparer.Ordinal)];
 
+    private readonly HashSet<string> _platformsWithNewAgent =
+        [.. seen.Nodes.Where(node => seen.Staging?.SupportsRegistryOnly(node.Name) == true).Select(node => node.Platform)];
+
     private readonly ILookup<string, Node> _pulling = seen.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null)
         .SelectMany(pod => seen.ResultsOf(pod).Select(result => (Node: PullPod.NodeOf(pod), result.Image)))
         .Concat(history.Pods.Where(pod => pod.Value.Uid is null)
@@ -33,7 +36,7 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
     public IReadOnlyList<(Node Node, IReadOnlyList<int> Images, bool IsStaging)> Make(int room)
     {
         // Choosing reads every node. So it ends when there is enough to do, and the remaining images wait for a later plan.
-        var work = Enumerable.Range(0, seen.Images.Count).Where(image => !seen.AwaitsPod(image))
+        var work = Enumerable.Range(0, seen.Images.Count).Where(image => !seen.AwaitsPod(image)).OrderBy(CanWait)
             .Select(image => Choose(image, room).Select(choice => (choice.Node.Name, Image: image, choice.IsStaging)).ToList())
             .Where(choices => choices.Count > 0).Take(Math.Max(room, MaxImagesAtOnce))
             .SelectMany(choices => choices).ToLookup(choice => choice.Name, StringComparer.Ordinal);
@@ -44,10 +47,13 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
             where isStaging || !seen.PacedNodes.Contains(node.Name)
             let wanted = work[node.Name].Where(choice => choice.IsStaging == isStaging).Select(choice => choice.Image).ToArray()
             let images = wanted.Take(isStaging ? MaxImagesAtOnce : PodSizeOf(node, wanted)).ToArray()
-            orderby images.Any(image => seen.Has(node, image)) descending, isStaging
+            orderby images.All(CanWait), images.Any(image => seen.Has(node, image)) descending, isStaging
             select (node, (IReadOnlyList<int>)images, isStaging);
         return [.. nodes.Take(room)];
     }
+
+    /// <summary>An image with all its copies needs at most a permission. A new set has hundreds of these, so they go last.</summary>
+    private bool CanWait(int image) => seen.ShortageOf(image) == 0 && !seen.IsCheckDue(image);
 
     /// <summary>Where a LimitRange gives each container a large request, a pod with one container may still fit.</summary>
     private int PodSizeOf(Node node, int[] images) =>
@@ -105,16 +111,16 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
     private bool IsFree(Node node, int image) =>
         !history.Pods.ContainsKey(node.Name) && !stages.IsBusy(node.Name) && seen.Watched.IsKnown(node.Name, seen.ReferenceOf(image));
 
-    /// <summary>The nodes of a platform that may pull now.</summary>
-    private IEnumerable<Node> Candidates(int image, IGrouping<string, Node> platform)
+    /// <summary>The nodes of a platform that may pull now, out of all its nodes or the given ones.</summary>
+    private IEnumerable<Node> Candidates(int image, IGrouping<string, Node> platform, IEnumerable<Node>? among = null)
     {
         var name = seen.Images[image].Name;
         var hasFailedCanary = _failed[name].Concat(seen.NodesWithName(image))
             .Any(node => node.Platform == platform.Key && IsFailedCanary(node, image));
 
         // During an upgrade, nodes with an older agent wait until another node has the registry's permission.
-        var needsNewAgent = !seen.IsPermitted(image) && platform.Any(SupportsRegistryOnly);
-        return platform.Where(node => IsFree(node, image) && history.IsDue(node, name, seen.Now))
+        var needsNewAgent = !seen.IsPermitted(image) && _platformsWithNewAgent.Contains(platform.Key);
+        return (among ?? platform).Where(node => IsFree(node, image) && history.IsDue(node, name, seen.Now))
             .Where(node => !needsNewAgent || SupportsRegistryOnly(node))
             .Where(node => !hasFailedCanary || IsFailedCanary(node, image) || !seen.HasUsable(node, image));
     }
@@ -173,10 +179,14 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
             return null;
         }
 
+        // Usually only these nodes qualify, which spares a walk over all nodes for each image.
+        var involved = seen.NodesWithName(image).Concat(_failed[name]).OrderBy(node => node.Name, StringComparer.Ordinal)
+            .ToLookup(node => node.Platform, StringComparer.Ordinal);
+
         // A pull that may succeed tells first whether another node of its platform can risk its image.
         return platforms
             .Where(nodes => !PullingOn(image, nodes.Key).Any(node => history.IsThrottled(nodes.Key, name) || !history.IsBroken(node, name)))
-            .SelectMany(nodes => Candidates(image, nodes))
+            .SelectMany(nodes => Candidates(image, nodes, canHolderCheck ? involved[nodes.Key] : nodes))
             .Where(node => seen.Has(node, image) || IsFailedCanary(node, image) || !canHolderCheck)
             .MinBy(node => (Attempts(node, image), !seen.Has(node, image)));
     }

@@ -53,6 +53,9 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
     /// <summary>The images that pods of the selected workloads have run, and since when that is known.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> RunSince { get; init; } = ReadOnlyDictionary<string, DateTimeOffset>.Empty;
 
+    /// <summary>All RegistryMirrors.</summary>
+    public IReadOnlyList<RegistryMirror> Mirrors { get; init; } = [];
+
     /// <summary>The set's pull secrets.</summary>
     public SetSecrets Secrets { get; init; } = new(Set, _ => "");
 

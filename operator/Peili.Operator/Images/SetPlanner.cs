@@ -13,7 +13,7 @@ internal static class SetPlanner
     {
         var history = new PullHistory(before, seen);
         seen = PullAdmission.Apply(seen, history) with { Doubted = history.Doubts.Open };
-        if (seen.Secrets.WasAnyRemoved)
+        if (history.HasOtherCredentials)
         {
             seen = seen with { Images = [.. seen.Images.Select(image => image with { PulledAt = null })] };
         }

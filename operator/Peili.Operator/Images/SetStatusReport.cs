@@ -103,7 +103,7 @@ internal static class SetStatusReport
 
     /// <summary>What does not keep the set from being ready, but would fail it later; null if nothing would.</summary>
     private static (string Reason, string Message)? WarningOf(SetObservation seen) => seen.Secrets.Lost.Count == 0
-        ? seen.WorkloadWarning
+        ? seen.WorkloadWarning ?? UnusableCopies.Find(seen)
         : (ImageSetReasons.SecretMissing, $"There is no Secret {Names.Of([.. seen.Secrets.Lost])} any more, so the set makes no copies "
             + "during an outage. Create it again, or remove it from spec.imagePullSecrets.");
 

@@ -15,6 +15,25 @@ internal static class ImageNames
         return repository;
     }
 
+    /// <summary>Returns the repository of a reference with its registry, as containerd names it.</summary>
+    public static string FullRepositoryOf(string reference)
+    {
+        var repository = RepositoryOf(reference);
+        return repository.Split('/') switch
+        {
+            [_] => $"docker.io/library/{repository}",
+            [var first, ..] when first.AsSpan().ContainsAny('.', ':') || first == "localhost" => repository,
+            _ => $"docker.io/{repository}",
+        };
+    }
+
+    /// <summary>Returns a reference as containerd requests it. A digest replaces the tag.</summary>
+    public static string FullNameOf(string reference)
+    {
+        var parts = Split(reference);
+        return FullRepositoryOf(reference) + (parts.Digest is null ? $":{parts.Tag}" : $"@{parts.Digest}");
+    }
+
     /// <summary>Whether admission has probably made a reference of a template's: by another registry or path, or by a digest.</summary>
     public static bool IsRewritten(string template, string admitted)
     {

@@ -23,6 +23,9 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     /// <summary>It answers 404 to the set for these.</summary>
     public const string Hidden = "registry.test/hidden/";
 
+    /// <summary>With this <see cref="SecretContent"/> the registry treats the set as anonymous.</summary>
+    public const string WrongPassword = "wrong";
+
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
 
     private readonly Random _random;
@@ -63,6 +66,13 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     /// <summary>The Secrets that exist. With any of them in its spec, the set may pull every image.</summary>
     public HashSet<string> Secrets { get; } = [];
 
+    public RegistryMirrorSpec Mirror { get; set; } = new();
+
+    public string SecretContent { get; set; } = "first";
+
+    /// <summary>If true, the set's pulls neither end nor fail.</summary>
+    public bool PullsHang { get; set; }
+
     /// <summary>The nodes whose agent does not respond.</summary>
     public HashSet<string> Silent { get; } = [];
 
@@ -79,6 +89,10 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     public Condition Condition(string type) => Status.Conditions.Single(condition => condition.Type == type);
 
     public void MoveTag(params string[] architectures) => Published = new ModelImage(Published.Version + 1, architectures);
+
+    /// <summary>Records that admission has renamed the set's only image in the set's pods.</summary>
+    public void AdmitAs(string reference) =>
+        _set = _set with { Status = Status with { Images = [Status.Images.Single() with { AdmittedAs = reference }] } };
 
     public void RestartOperator() => _history = new PullHistory();
 
@@ -123,7 +137,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         {
             for (var index = 0; index < _pods.Count; index++)
             {
-                if (_pods[index].Status is null && _random.Next(2) == 0)
+                if (!PullsHang && _pods[index].Status is null && _random.Next(2) == 0)
                 {
                     _pods[index] = _pods[index] with { Status = Pull(_pods[index]) };
                 }
@@ -187,9 +201,10 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
             Now = _now,
             Pods = [.. _pods],
             Staging = this,
+            Mirrors = [new RegistryMirror { Metadata = new ObjectMeta { Name = "default" }, Spec = Mirror }],
             WorkloadProblem = problem,
             RunSince = selected.FindRunImages(),
-            Secrets = new SetSecrets(_set, name => Secrets.Contains(name) ? "1" : null),
+            Secrets = new SetSecrets(_set, name => Secrets.Contains(name) ? SecretContent : null),
         };
         var actions = SetPlanner.Plan(seen, _history);
         (_set, _history) = (_set with { Status = actions.Status }, actions.History);
@@ -253,7 +268,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
         var before = node.Images.GetValueOrDefault(image);
         var mayUseNodes = !_registryOnly[node.Node.Name].Contains(image);
         var isKept = mayUseNodes && Status.Images.Any(each => each.Name == image && each.DeletedAt is not null);
-        var isAnonymous = !_set.Spec.ImagePullSecrets.Any(secret => Secrets.Contains(secret.Name));
+        var isAnonymous = SecretContent == WrongPassword || !_set.Spec.ImagePullSecrets.Any(secret => Secrets.Contains(secret.Name));
         var resolved = !IsRegistryDown ? _started.GetValueOrDefault(image) ?? Published
             : before ?? Nodes.Where(peer => peer.Runs(image)).OrderBy(_ => _random.Next()).FirstOrDefault()?.Images[image];
         if (node.Fault == NodeFault.NoNetwork || resolved is null || (IsRegistryDown && !mayUseNodes))

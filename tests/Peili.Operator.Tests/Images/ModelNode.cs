@@ -9,7 +9,7 @@ internal sealed class ModelNode(string name, string architecture = "amd64")
 {
     public Node Node { get; init; } = new()
     {
-        Metadata = new ObjectMeta { Name = name },
+        Metadata = new ObjectMeta { Name = name, Labels = new Dictionary<string, string> { [Node.MirrorLabel] = "default" } },
         Status = new NodeStatus { NodeInfo = new NodeSystemInfo { Architecture = architecture } },
     };
 

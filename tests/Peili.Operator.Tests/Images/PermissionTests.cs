@@ -142,6 +142,44 @@ public sealed class PermissionTests
         cluster.Status.Images[0].DeletedAt.ShouldBeNull();
     }
 
+    [Fact]
+    public void A_secret_with_new_content_needs_a_new_permission()
+    {
+        var cluster = WithSecret(Private);
+
+        cluster.IsRegistryDown = true;
+        cluster.SecretContent = ModelCluster.WrongPassword;
+        cluster.Edit(spec => spec with { Copies = 2 });
+        cluster.Run(s_settle);
+        cluster.Status.Images[0].Nodes.ShouldBe(1);
+
+        cluster.IsRegistryDown = false;
+        cluster.SecretContent = "rotated";
+        cluster.Run(TimeSpan.FromMinutes(2));
+        cluster.Status.Images[0].Nodes.ShouldBe(2);
+        cluster.Condition("Degraded").Status.ShouldBe("False");
+    }
+
+    [Theory]
+    [InlineData(Private)]
+    [InlineData(Hidden)]
+    public void A_wrong_password_is_reported_within_a_minute_and_makes_no_deletion(string image)
+    {
+        var cluster = WithSecret(image);
+        cluster.Edit(spec => spec with { CheckInterval = "1h" });
+        cluster.Secrets.Clear();
+        cluster.Run(TimeSpan.FromSeconds(10));
+
+        cluster.Secrets.Add("login");
+        cluster.SecretContent = ModelCluster.WrongPassword;
+        cluster.Run(TimeSpan.FromMinutes(1));
+        var degraded = cluster.Condition("Degraded");
+        cluster.Run(TimeSpan.FromHours(2));
+
+        cluster.Status.Images[0].DeletedAt.ShouldBeNull();
+        degraded.Status.ShouldBe("True");
+    }
+
     private static ModelCluster WithSecret(string image)
     {
         var cluster = Holding(image, copies: 1);

@@ -174,6 +174,74 @@ public sealed class WorkloadPlanTests
         cluster.Status.Images[0].Nodes.ShouldBe(2);
     }
 
+    [Fact]
+    public void The_loss_of_the_last_copy_is_reported_while_its_repair_hangs()
+    {
+        var cluster = Running(First, copies: 2);
+
+        cluster.PullsHang = true;
+        cluster.Nodes.ForEach(node => node.Images.Clear());
+        cluster.Run(TimeSpan.FromMinutes(1));
+        cluster.Condition("Degraded").Reason.ShouldBe("NoCopyLeft");
+
+        cluster.PullsHang = false;
+        cluster.Run(s_settle);
+        cluster.Condition("Degraded").Status.ShouldBe("False");
+    }
+
+    [Fact]
+    public void A_missing_copy_does_not_wait_for_the_checks_of_complete_images()
+    {
+        var cluster = new ModelCluster(SetPlannerTests.Nodes(101), copies: 2, images: []);
+        for (var number = 0; number < 100; number++)
+        {
+            cluster.Deploy($"a{number}", $"a{number}:1");
+            cluster.StartPod(cluster.Nodes[number], $"a{number}:1");
+            cluster.Bring(cluster.Nodes[number + 1], $"a{number}:1");
+        }
+
+        cluster.Deploy("cart", First);
+        cluster.StartPod(cluster.Nodes[0], First);
+        cluster.Run(TimeSpan.FromSeconds(90));
+
+        cluster.Nodes.Count(node => node.Runs(First)).ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(First, 2, "docker.io", "unshared", "CopiesNotMirrored")]
+    [InlineData("redis", 2, "docker.io", "library/redis:latest$", "CopiesNotMirrored")]
+    [InlineData("redis", 2, "docker.io", "unshared", "AsExpected")]
+    [InlineData(First, 0, "docker.io", "shop", "AsExpected")]
+    public void Copies_that_the_mirror_excludes_are_reported(string image, int copies, string registry, string filter, string reason)
+    {
+        var cluster = Running(image, copies);
+
+        cluster.Mirror = new RegistryMirrorSpec { Registries = [registry], Filters = [filter] };
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Condition("Degraded").Reason.ShouldBe(reason);
+        cluster.Condition("Ready").Status.ShouldBe("True");
+
+        cluster.Mirror = new RegistryMirrorSpec();
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Condition("Degraded").Status.ShouldBe("False");
+    }
+
+    [Theory]
+    [InlineData("cache.test/library/redis:7", "CopiesRenamed")]
+    [InlineData("docker.io/library/redis:7", "AsExpected")]
+    public void Copies_under_another_name_are_reported_until_the_workload_has_that_name_too(string admitted, string reason)
+    {
+        var cluster = Running("redis:7", copies: 2);
+
+        cluster.AdmitAs(admitted);
+        cluster.Run(TimeSpan.FromSeconds(5));
+        cluster.Condition("Degraded").Reason.ShouldBe(reason);
+
+        cluster.StartPod(cluster.Nodes[0], "cart", admitted);
+        cluster.Run(s_settle);
+        cluster.Condition("Degraded").Status.ShouldBe("False");
+    }
+
     private static ModelCluster Running(string image, int copies)
     {
         var cluster = new ModelCluster(SetPlannerTests.Nodes(6), copies, images: []);
