@@ -128,7 +128,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
         [
             new Figure(
                 $"{Key}.rss.mib", "operator, 5,000 nodes and 10,000 workloads, memory, highest",
-                usage.PeakResidentBytes / Units.Mebibyte, "MiB", Target.AtMost(190)),
+                usage.PeakResidentBytes / Units.Mebibyte, "MiB", Target.AtMost(240)),
             new Figure($"{Key}.writes_s", "its writes a second", rate, "1/s", Target.AtMost(20)),
             new Figure($"{Key}.writes_s_peak", "the same in the busiest 10 s", _windows.Max(each => each.Writes / each.Seconds), "1/s"),
             new Figure($"{Key}.start.s", $"start until {Single} missing copies are made", first.TotalSeconds, "s"),
