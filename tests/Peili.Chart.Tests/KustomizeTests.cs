@@ -81,7 +81,9 @@ public sealed class KustomizeTests
         var expected = (await Rendered.KustomizationAsync(folder)).ToDictionary();
 
         // The base leaves the pull policy to overlays, which rename the image.
-        expected["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!["imagePullPolicy"] = "Never";
+        var container = expected["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        container["imagePullPolicy"] = "Never";
+        container["env"]!.AsArray().Single(variable => (string?)variable!["name"] == "PEILI_AGENT_PULL_POLICY")!["value"] = "Never";
 
         // Helm makes the namespace itself, and the definitions outlive the chart.
         expected.Remove(Namespace).ShouldBeTrue();

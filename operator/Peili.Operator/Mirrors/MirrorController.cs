@@ -8,6 +8,7 @@ using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Manifests;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 
@@ -203,6 +204,7 @@ internal sealed partial class MirrorController(
             refused = await TryAsync(name, async () =>
             {
                 var rendered = AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash, bootstrap);
+                AgentPod.ApplyPullPolicy(rendered["spec"]!["template"]!, options);
                 if (keepsStateInPods)
                 {
                     AgentDaemonSet.KeepStateInPod(rendered);
