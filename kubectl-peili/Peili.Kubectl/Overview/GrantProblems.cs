@@ -25,7 +25,10 @@ internal static class GrantProblems
         }
 
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
-        var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal).ToList();
+
+        // The remedy is a pull, and the project runs no registry at peili.dev.
+        var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
+            .Where(repository => !repository.StartsWith("peili.dev/", StringComparison.Ordinal)).ToList();
         if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
         {
             var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";
