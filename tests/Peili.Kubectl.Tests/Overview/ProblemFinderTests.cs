@@ -23,7 +23,7 @@ public sealed class ProblemFinderTests
     public void What_Verified_refuses_is_named_and_an_old_agent_is_wrong(PrivateImages value, string version, string text, bool isWrong)
     {
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
-        var grants = new GrantsStatus { None = 1, WithoutGrant = ["reg.test/app"], UnverifiedPulls = 3 };
+        var grants = new GrantsStatus { None = 2, WithoutGrant = ["peili.dev/peili-agent", "reg.test/app"], UnverifiedPulls = 3 };
         var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants, Agent = new AgentStatus { Version = version } };
         var mirror = s_mirror with { Spec = new RegistryMirrorSpec { PrivateImages = value } };
 
@@ -102,6 +102,41 @@ public sealed class ProblemFinderTests
         var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [set], [], s_now).ShouldHaveSingleItem();
 
         (problem.IsWrong, problem.What).ShouldBe((isWrong, $"ImageSet base, {reason}: 1 of 2 nodes"));
+    }
+
+    [Fact]
+    public void An_expired_Lease_is_reported_without_the_right_to_read_the_Deployment()
+    {
+        var stopped = s_operator with { Replicas = null, Renewed = s_now.AddMinutes(-5) };
+
+        var problems = ProblemFinder.Find("peili-system", stopped, ["the operator's Deployment: forbidden"], [s_mirror], [], [], s_now);
+
+        problems.ShouldHaveSingleItem().What.ShouldContain("no leader");
+    }
+
+    [Theory]
+    [InlineData(2, 2, "", "is not applied yet")]
+    [InlineData(1, 1, "", "1 of 2 nodes")]
+    [InlineData(1, 2, "AwaitingPod", "night:1")]
+    public void The_gaps_of_a_ready_ImageSet_are_noted(long generation, int readyNodes, string imageReason, string text)
+    {
+        var ready = new Condition
+        {
+            Type = "Ready",
+            Status = "True",
+            Reason = readyNodes == 2 ? "Complete" : "RolledOut",
+            Message = $"{readyNodes} of 2 nodes",
+        };
+        var set = new ImageSet
+        {
+            Metadata = new ObjectMeta { Name = "base", Generation = generation },
+            Status = new() { ObservedGeneration = 1, Conditions = [ready], Images = [new() { Name = "night:1", Reason = imageReason }] },
+        };
+
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [set], [], s_now).ShouldHaveSingleItem();
+
+        problem.What.ShouldContain(text);
+        problem.IsWrong.ShouldBeFalse();
     }
 
     [Fact]
