@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Delivery.Images;
 
 namespace Peili.Kubectl.Archives;
 
@@ -17,10 +18,10 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
     private long _jsonTotal;
 
     /// <summary>Adds a blob that is not at its place in an OCI layout.</summary>
-    public void Add(Blob blob, string path) => _paths[blob.Digest] = path;
+    public void Add(Descriptor blob, string path) => _paths[blob.Digest] = path;
 
     /// <summary>Adds a blob that the archive does not contain.</summary>
-    public void Add(Blob blob, byte[] content) => _generated[blob.Digest] = content;
+    public void Add(Descriptor blob, byte[] content) => _generated[blob.Digest] = content;
 
     public Stream? TryOpenFile(string path) => files.TryOpen(ArchivePath.Resolve(folder, path));
 
@@ -28,7 +29,7 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
         TryOpenFile(path) ?? throw new InvalidDataException($"it lacks the file {ArchivePath.Printable(path)}");
 
     /// <exception cref="InvalidDataException">The file has another size than the descriptor.</exception>
-    public bool Contains(Blob blob)
+    public bool Contains(Descriptor blob)
     {
         using var stream = TryOpen(blob);
         return stream is null || stream.Length == blob.Size
@@ -36,14 +37,14 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
             : throw new InvalidDataException($"{blob.Digest} has {stream.Length} bytes instead of {blob.Size}");
     }
 
-    public Stream Open(Blob blob) => TryOpen(blob) ?? throw new InvalidDataException($"it lacks {blob.Digest}");
+    public Stream Open(Descriptor blob) => TryOpen(blob) ?? throw new InvalidDataException($"it lacks {blob.Digest}");
 
     /// <summary>Reads a manifest, an index or a config, and verifies its digest.</summary>
-    public JsonElement ReadJson(Blob blob)
+    public JsonElement ReadJson(Descriptor blob)
     {
         using var stream = Open(blob);
         var bytes = ReadSmall(stream, blob.Digest);
-        return Blob.Of(blob.MediaType, bytes) == blob
+        return Descriptor.Of(blob.MediaType, bytes) == blob
             ? JsonElement.Parse(bytes)
             : throw new InvalidDataException($"the content of {blob.Digest} does not match its digest");
     }
@@ -55,7 +56,7 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
         return ReadSmall(stream, ArchivePath.Printable(path));
     }
 
-    private Stream? TryOpen(Blob blob) => _generated.TryGetValue(blob.Digest, out var content)
+    private Stream? TryOpen(Descriptor blob) => _generated.TryGetValue(blob.Digest, out var content)
         ? new MemoryStream(content, writable: false)
         : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.Path));
 

@@ -1,3 +1,5 @@
+using Peili.Delivery.Images;
+
 namespace Peili.Kubectl.Archives;
 
 /// <summary>An image for one platform. The archive has all its blobs.</summary>
@@ -8,7 +10,12 @@ namespace Peili.Kubectl.Archives;
 /// <param name="Config">Its config.</param>
 /// <param name="Layers">Its layers, the lowest first. One may occur twice.</param>
 internal sealed record ArchivePlatform(
-    string Os, string Architecture, IReadOnlyList<Blob> Indexes, Blob Manifest, Blob Config, IReadOnlyList<Blob> Layers)
+    string Os,
+    string Architecture,
+    IReadOnlyList<Descriptor> Indexes,
+    Descriptor Manifest,
+    Descriptor Config,
+    IReadOnlyList<Descriptor> Layers)
 {
-    public IEnumerable<Blob> Blobs => [.. Indexes, Manifest, Config, .. Layers];
+    public IEnumerable<Descriptor> Blobs => [.. Indexes, Manifest, Config, .. Layers];
 }

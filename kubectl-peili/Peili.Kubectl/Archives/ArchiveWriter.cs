@@ -3,6 +3,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.Delivery.Images;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Kubectl.Archives;
 
@@ -25,15 +27,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _tar = new TarWriter(_file, TarEntryFormat.Gnu, leaveOpen: true);
     }
 
-    public bool Contains(Blob blob) => _written.Contains(blob.Digest);
+    public bool Contains(Descriptor blob) => _written.Contains(blob.Digest);
 
     /// <exception cref="InvalidDataException">The content has another digest.</exception>
-    public async Task AddBlobAsync(Blob blob, Stream content, CancellationToken cancellationToken)
+    public async Task AddBlobAsync(Descriptor blob, Stream content, CancellationToken cancellationToken)
     {
         using var sha256 = SHA256.Create();
         await using var hashed = new CryptoStream(content, sha256, CryptoStreamMode.Read, leaveOpen: true);
         await AddFileAsync(blob.Path, hashed, cancellationToken);
-        if (Blob.FormatDigest(sha256.Hash!) != blob.Digest)
+        if (Descriptor.FormatDigest(sha256.Hash!) != blob.Digest)
         {
             throw new InvalidDataException($"the content of {blob.Digest} does not match its digest");
         }
@@ -42,23 +44,23 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>Names an image. Docker's classic store knows no index, and loads only <paramref name="manifest"/>.</summary>
-    public void AddImage(string name, Blob target, JsonElement manifest)
+    public void AddImage(string name, Descriptor target, JsonElement manifest)
     {
         var entry = target.ToJson();
         entry["annotations"] = new JsonObject { [OciLayout.ContainerdName] = name, [OciLayout.ReferenceName] = name };
         _index.Add((JsonNode)entry);
         _dockerImages.Add((JsonNode)new JsonObject
         {
-            ["Config"] = manifest.Field("config").ToBlob().Path,
+            ["Config"] = manifest.Field("config").ToDescriptor().Path,
             ["RepoTags"] = new JsonArray(JsonValue.Create(name)),
-            ["Layers"] = new JsonArray([.. manifest.Field("layers").Items().Select(layer => JsonValue.Create(layer.ToBlob().Path))]),
+            ["Layers"] = new JsonArray([.. manifest.Items("layers").Select(layer => JsonValue.Create(layer.ToDescriptor().Path))]),
         });
     }
 
     /// <summary>Writes the indexes, and gives the file its name. Returns its size.</summary>
     public async Task<long> CompleteAsync(CancellationToken cancellationToken)
     {
-        var index = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = Blob.OciIndex, ["manifests"] = _index };
+        var index = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = Descriptor.OciIndex, ["manifests"] = _index };
         await AddJsonAsync("oci-layout", new JsonObject { ["imageLayoutVersion"] = "1.0.0" }, cancellationToken);
         await AddJsonAsync(OciLayout.IndexFile, index, cancellationToken);
         await AddJsonAsync(DockerLayout.ManifestFile, _dockerImages, cancellationToken);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Delivery.Images;
 
 namespace Peili.Kubectl.Archives;
 
@@ -64,7 +65,7 @@ internal sealed class ImageArchive : IDisposable
         ExplainAsync(source, async () => await OpenFileAsync(await Spool.CopyAsync(pipe, cancellationToken), cancellationToken));
 
     /// <summary>Opens a blob of one of the images. Several may be read at once.</summary>
-    public Stream Open(Blob blob) => _blobs.Open(blob);
+    public Stream Open(Descriptor blob) => _blobs.Open(blob);
 
     public void Dispose() => _files.Dispose();
 

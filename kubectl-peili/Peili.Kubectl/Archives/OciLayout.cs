@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Peili.Delivery.Images;
+using Peili.Kubernetes.Serialization;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.Kubectl.Archives;
@@ -11,20 +13,20 @@ internal static class OciLayout
     public const string ReferenceName = "org.opencontainers.image.ref.name";
 
     public static IEnumerable<ArchiveImage> Read(ArchiveBlobs blobs) => JsonElement.Parse(blobs.ReadFile(IndexFile))
-        .Field("manifests").Items()
-        .Where(entry => entry.Field("annotations").Field("io.containerd.manifest.subject").Text() == "")
-        .Select(entry => new PlatformReader(blobs).Read(NameOf(entry.Field("annotations")), entry.ToBlob()))
+        .Items("manifests")
+        .Where(entry => entry.Field("annotations").Text("io.containerd.manifest.subject") is null)
+        .Select(entry => new PlatformReader(blobs).Read(NameOf(entry.Field("annotations")), entry.ToDescriptor()))
         .OfType<ArchiveImage>();
 
     /// <summary>The standard's annotation is a whole name for some tools, and only a tag for others.</summary>
     private static string? NameOf(JsonElement annotations)
     {
-        var name = annotations.Field(ContainerdName).Text();
-        if (name == "" && annotations.Field(ReferenceName).Text() is var reference && reference.AsSpan().ContainsAny('/', ':'))
+        var name = annotations.Text(ContainerdName);
+        if (name is null && annotations.Text(ReferenceName) is { } reference && reference.AsSpan().ContainsAny('/', ':'))
         {
             name = reference;
         }
 
-        return name == "" || Blob.IsDigest(name) ? null : ImageName.SpellOut(ArchivePath.Printable(name));
+        return name is null || Descriptor.IsDigest(name) ? null : ImageName.SpellOut(ArchivePath.Printable(name));
     }
 }

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Peili.Delivery.Images;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Kubectl.Archives;
 
@@ -9,12 +11,12 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
 
     private readonly List<ArchivePlatform> _platforms = [];
     private readonly HashSet<string> _visited = new(StringComparer.Ordinal);
-    private Blob? _missingPart;
-    private Blob? _missingManifest;
+    private Descriptor? _missingPart;
+    private Descriptor? _missingManifest;
 
     /// <summary>Returns null for an artifact, such as an attestation or a signature.</summary>
     /// <exception cref="InvalidDataException">No platform is complete.</exception>
-    public ArchiveImage? Read(string? name, Blob target)
+    public ArchiveImage? Read(string? name, Descriptor target)
     {
         Visit(target, []);
         if (_platforms.Count > 0)
@@ -27,7 +29,7 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
             : null;
     }
 
-    private void Visit(Blob blob, Blob[] indexes)
+    private void Visit(Descriptor blob, Descriptor[] indexes)
     {
         if (!_visited.Add(blob.Digest))
         {
@@ -52,16 +54,16 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
             throw new InvalidDataException($"its indexes are nested more than {MaxIndexDepth} deep");
         }
 
-        foreach (var child in json.Field("manifests").Items())
+        foreach (var child in json.Items("manifests"))
         {
-            Visit(child.ToBlob(), [.. indexes, blob]);
+            Visit(child.ToDescriptor(), [.. indexes, blob]);
         }
     }
 
-    private void VisitManifest(Blob manifest, JsonElement json, Blob[] indexes)
+    private void VisitManifest(Descriptor manifest, JsonElement json, Descriptor[] indexes)
     {
-        var config = json.Field("config").ToBlob();
-        Blob[] layers = [.. json.Field("layers").Items().Select(layer => layer.ToBlob())];
+        var config = json.Field("config").ToDescriptor();
+        Descriptor[] layers = [.. json.Items("layers").Select(layer => layer.ToDescriptor())];
         var isImage = config.MediaType is "application/vnd.oci.image.config.v1+json" or "application/vnd.docker.container.image.v1+json";
         if (!isImage || !layers.All(layer => layer.MediaType.Contains(".tar", StringComparison.Ordinal)))
         {
@@ -75,15 +77,15 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
         }
 
         var settings = blobs.ReadJson(config);
-        var os = ArchivePath.Printable(settings.Field("os").Text());
-        var architecture = ArchivePath.Printable(settings.Field("architecture").Text());
+        var os = ArchivePath.Printable(settings.Text("os") ?? "");
+        var architecture = ArchivePath.Printable(settings.Text("architecture") ?? "");
         if (os == "unknown")
         {
             return;
         }
 
-        var diffIds = settings.Field("rootfs").Field("diff_ids").Items();
-        if (diffIds.Length != layers.Length || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second.Text())))
+        var diffIds = settings.Field("rootfs").Texts("diff_ids");
+        if (diffIds.Length != layers.Length || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second)))
         {
             throw new InvalidDataException($"the manifest {manifest.Digest} and its config list different layers");
         }
@@ -92,7 +94,7 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
     }
 
     /// <summary>The diffID of a compressed layer is known only when containerd unpacks it.</summary>
-    private bool MayHave(Blob layer, string diffId)
+    private bool MayHave(Descriptor layer, string diffId)
     {
         using var content = blobs.Open(layer);
         return layer.Digest == diffId || Spool.Detect(content) != Compression.None;

@@ -19,9 +19,9 @@ internal sealed class ReleaseImage
         _archive = archive;
         var config = AddChanged(platform.Config, [.. ReadAll(platform.Config), (byte)'\n']);
         var manifest = JsonNode.Parse(ReadAll(platform.Manifest))!;
-        manifest["config"] = new Blob(config.MediaType, config.Digest, config.Size).ToJson();
+        manifest["config"] = config.ToJson();
         var target = AddChanged(platform.Manifest, Encoding.UTF8.GetBytes(manifest.ToJsonString()));
-        Content = new ImageContent(Index: null, target, config, [.. platform.Layers.Select(ToDescriptor)]);
+        Content = new ImageContent(Index: null, target, config, platform.Layers);
     }
 
     public ImageContent Content { get; }
@@ -31,22 +31,20 @@ internal sealed class ReleaseImage
     {
         await using var stream = _changed.TryGetValue(blob, out var bytes)
             ? new MemoryStream(bytes)
-            : _archive.Open(new Blob(blob.MediaType, blob.Digest, blob.Size));
+            : _archive.Open(blob);
         stream.Position = offset;
         await stream.ReadExactlyAsync(buffer, cancellationToken);
     }
 
-    private static Descriptor ToDescriptor(Blob blob) => new(blob.MediaType, blob.Digest, blob.Size);
-
-    private Descriptor AddChanged(Blob original, byte[] content)
+    private Descriptor AddChanged(Descriptor original, byte[] content)
     {
-        var changed = ToDescriptor(Blob.Of(original.MediaType, content));
+        var changed = Descriptor.Of(original.MediaType, content);
         _changed[changed] = content;
         return changed;
     }
 
     /// <summary>The archive has verified these blobs, and limited their size.</summary>
-    private byte[] ReadAll(Blob blob)
+    private byte[] ReadAll(Descriptor blob)
     {
         using var stream = _archive.Open(blob);
         var bytes = new byte[blob.Size];

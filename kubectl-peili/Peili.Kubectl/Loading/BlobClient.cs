@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
-using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Loading;
 
 namespace Peili.Kubectl.Loading;
@@ -58,7 +58,7 @@ internal sealed class BlobClient : IAsyncDisposable
         return text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    public async Task PutAsync(Blob blob, Stream content, Action<int> onSent, CancellationToken cancellationToken)
+    public async Task PutAsync(Descriptor blob, Stream content, Action<int> onSent, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(s_stall);
         using var request = new HttpRequestMessage(HttpMethod.Put, LoadRoutes.Blobs + blob.Digest);
@@ -70,7 +70,7 @@ internal sealed class BlobClient : IAsyncDisposable
         await CallAsync(request, ReadTextAsync, deadline, cancellationToken);
     }
 
-    public async Task GetAsync(Blob blob, Func<HttpContent, CancellationToken, Task> consume, CancellationToken cancellationToken)
+    public async Task GetAsync(Descriptor blob, Func<HttpContent, CancellationToken, Task> consume, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(s_stall + TimeSpan.FromSeconds(Math.Min(blob.Size / MinRate, 86_400)));
         using var request = new HttpRequestMessage(HttpMethod.Get, LoadRoutes.Blobs + blob.Digest);

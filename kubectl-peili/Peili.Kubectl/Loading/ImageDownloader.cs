@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Peili.Crds;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Archives;
+using Peili.Kubernetes.Serialization;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Loading;
@@ -15,18 +17,18 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
     public async Task DownloadAsync(LoadedImage image, CancellationToken cancellationToken)
     {
         var content = image.Spec.Content ?? throw new LoadException($"the first upload of {image.Spec.Image} is not complete");
-        var target = new Blob(content.MediaType, content.Digest, content.TargetSize);
+        var target = new Descriptor(content.MediaType, content.Digest, content.TargetSize);
         progress.Say($"saving {image.Spec.Image}");
         await using var agent = await ConnectAsync(image, target, cancellationToken);
         var manifests = new List<JsonElement>();
-        var pending = new Queue<Blob>([target]);
+        var pending = new Queue<Descriptor>([target]);
         var listed = content.Manifests.ToHashSet(StringComparer.Ordinal);
         while (pending.TryDequeue(out var blob))
         {
             var json = await AddManifestAsync(agent, blob, cancellationToken);
-            foreach (var child in json.Field("manifests").Items().Where(child => listed.Remove(child.Field("digest").Text())))
+            foreach (var child in json.Items("manifests").Where(child => listed.Remove(child.Text("digest") ?? "")))
             {
-                pending.Enqueue(child.ToBlob());
+                pending.Enqueue(child.ToDescriptor());
             }
 
             if (json.Field("config").ValueKind == JsonValueKind.Object)
@@ -35,8 +37,8 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
             }
         }
 
-        var parts = manifests.SelectMany(manifest => manifest.Field("layers").Items().Prepend(manifest.Field("config"))).ToList();
-        foreach (var (position, part) in parts.Select(part => part.ToBlob()).Index().Where(part => !archive.Contains(part.Item)))
+        var parts = manifests.SelectMany(manifest => manifest.Items("layers").Prepend(manifest.Field("config"))).ToList();
+        foreach (var (position, part) in parts.Select(part => part.ToDescriptor()).Index().Where(part => !archive.Contains(part.Item)))
         {
             progress.Count(position, parts.Count);
             await agent.GetAsync(
@@ -49,7 +51,7 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
         archive.AddImage(image.Spec.Image, target, first);
     }
 
-    private static async Task<byte[]> ReadManifestAsync(BlobClient agent, Blob manifest, CancellationToken cancellationToken)
+    private static async Task<byte[]> ReadManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
     {
         byte[] bytes = [];
         await agent.GetAsync(manifest, ReadAsync, cancellationToken);
@@ -62,7 +64,7 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
         }
     }
 
-    private async Task<JsonElement> AddManifestAsync(BlobClient agent, Blob manifest, CancellationToken cancellationToken)
+    private async Task<JsonElement> AddManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
     {
         var bytes = await ReadManifestAsync(agent, manifest, cancellationToken);
         if (!archive.Contains(manifest))
@@ -74,7 +76,7 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
     }
 
     /// <summary>Connects to the first node that delivers the manifest. The status may still list a node that has just gone.</summary>
-    private async Task<BlobClient> ConnectAsync(LoadedImage image, Blob target, CancellationToken cancellationToken)
+    private async Task<BlobClient> ConnectAsync(LoadedImage image, Descriptor target, CancellationToken cancellationToken)
     {
         var failures = new List<string>();
         foreach (var node in image.Status?.Nodes ?? [])

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
@@ -60,8 +61,8 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
 
     private static string MediaTypeOf(ArchiveImage image) => image.Target.MediaType switch
     {
-        "" when image.Platforms[0].Indexes.Count > 0 => Blob.OciIndex,
-        "" => Blob.OciManifest,
+        "" when image.Platforms[0].Indexes.Count > 0 => Descriptor.OciIndex,
+        "" => Descriptor.OciManifest,
         var stated => stated,
     };
 

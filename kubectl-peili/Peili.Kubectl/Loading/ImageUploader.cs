@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Archives;
@@ -68,14 +69,14 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
     }
 
     /// <summary>Takes one round for each level: index, manifests, and then configs and layers.</summary>
-    private async Task<HashSet<Blob>> SendMissingAsync(BlobClient agent, ArchiveImage image, CancellationToken cancellationToken)
+    private async Task<HashSet<Descriptor>> SendMissingAsync(BlobClient agent, ArchiveImage image, CancellationToken cancellationToken)
     {
         var blobs = image.Blobs.ToDictionary(blob => blob.Digest, StringComparer.Ordinal);
-        var sent = new HashSet<Blob>();
+        var sent = new HashSet<Descriptor>();
         while (true)
         {
             progress.Say($"finding the layers of {image.Name} that the nodes have");
-            var missing = new List<Blob>();
+            var missing = new List<Descriptor>();
             foreach (var digest in await agent.ListMissingAsync(cancellationToken))
             {
                 missing.Add(blobs.TryGetValue(digest, out var blob) && sent.Add(blob)

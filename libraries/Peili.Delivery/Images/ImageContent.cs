@@ -49,7 +49,7 @@ internal sealed record ImageContent(Descriptor? Index, Descriptor Manifest, Desc
 
         var bytes = new byte[blob.Size];
         await read(blob, 0, bytes, cancellationToken);
-        if (blob.Digest != $"sha256:{Convert.ToHexStringLower(SHA256.HashData(bytes))}")
+        if (blob.Digest != Descriptor.FormatDigest(SHA256.HashData(bytes)))
         {
             throw new DeliveryException($"the content of {blob.Digest} does not match its digest");
         }
@@ -65,8 +65,5 @@ internal sealed record ImageContent(Descriptor? Index, Descriptor Manifest, Desc
     }
 
     private static Descriptor ToDescriptor(JsonElement json) =>
-        json.Text("digest") is { } digest && json.Field("size") is { ValueKind: JsonValueKind.Number } size
-            && size.TryGetInt64(out var bytes)
-            ? new Descriptor(json.Text("mediaType") ?? "", digest, bytes)
-            : throw new DeliveryException("a manifest has a descriptor without digest or size");
+        Descriptor.Read(json) ?? throw new DeliveryException("a manifest has a descriptor without a size or a SHA-256 digest");
 }

@@ -18,8 +18,15 @@ public static class JsonFields
         item?.Unknown is { } fields && fields.TryGetValue(name, out var field) ? field : default;
 
     /// <summary>The items of an array field; none if it is missing or no array.</summary>
-    public static IEnumerable<JsonElement> Items(this JsonElement element, string name) =>
-        element.Field(name) is { ValueKind: JsonValueKind.Array } field ? field.EnumerateArray() : Enumerable.Empty<JsonElement>();
+    public static IEnumerable<JsonElement> Items(this JsonElement element, string name) => element.Field(name).Items();
+
+    /// <summary>The items of an array; none if the element is no array.</summary>
+    public static IEnumerable<JsonElement> Items(this JsonElement element) =>
+        element.ValueKind == JsonValueKind.Array ? element.EnumerateArray() : Enumerable.Empty<JsonElement>();
+
+    /// <summary>The items of an array field as strings. An item of another type is empty.</summary>
+    public static string[] Texts(this JsonElement element, string name) =>
+        [.. element.Items(name).Select(item => item.ValueKind == JsonValueKind.String ? item.GetString()! : "")];
 
     /// <summary>A string field; null if it is missing, empty or no string.</summary>
     public static string? Text(this JsonElement element, string name) =>

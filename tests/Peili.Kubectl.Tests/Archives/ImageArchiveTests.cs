@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Tests.Support;
 
@@ -174,7 +175,7 @@ public sealed class ImageArchiveTests
         foreach (var blob in archive.Images.SelectMany(image => image.Blobs))
         {
             using var content = archive.Open(blob);
-            Blob.FormatDigest(SHA256.HashData(content)).ShouldBe(blob.Digest);
+            Descriptor.FormatDigest(SHA256.HashData(content)).ShouldBe(blob.Digest);
         }
 
         return string.Join(

@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.Text;
 using System.Text.Json.Nodes;
-using Peili.Kubectl.Archives;
+using Peili.Delivery.Images;
 using Peili.LocalCluster;
 
 namespace Peili.Kubectl.Tests.Archives;
@@ -46,11 +46,11 @@ internal static class TestArchive
     /// <summary>As Docker 20.10 to 24 write it: a folder for each layer, and a link for a layer that occurs again.</summary>
     public static byte[] OldDocker(byte[] layer, string linkTarget = "../one/layer.tar")
     {
-        var diffId = Blob.Of("", layer).Digest;
+        var diffId = Descriptor.Of("", layer).Digest;
         var rootfs = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray(diffId, diffId) };
         var config = Encoding.UTF8.GetBytes(
             new JsonObject { ["os"] = "linux", ["architecture"] = "amd64", ["rootfs"] = rootfs }.ToJsonString());
-        var configName = $"{Blob.Of("", config).Digest[7..]}.json";
+        var configName = $"{Descriptor.Of("", config).Digest[7..]}.json";
         var manifest = $$"""[{"Config":"{{configName}}","RepoTags":["old:1"],"Layers":["one/layer.tar","two/layer.tar"]}]""";
         return Pack(
             [new(configName, config), new("one/layer.tar", layer), new("manifest.json", Encoding.UTF8.GetBytes(manifest))],

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
@@ -71,7 +72,7 @@ public sealed class ToolArchiveTests : IDisposable
     {
         await using (var writer = new ArchiveWriter(_directory.PathOf("saved.tar")))
         {
-            await Should.ThrowAsync<InvalidDataException>(() => writer.AddBlobAsync(Blob.Of("", [1]), new MemoryStream([2]), Token));
+            await Should.ThrowAsync<InvalidDataException>(() => writer.AddBlobAsync(Descriptor.Of("", [1]), new MemoryStream([2]), Token));
         }
 
         Directory.GetFileSystemEntries(_directory.Path).ShouldBeEmpty();
