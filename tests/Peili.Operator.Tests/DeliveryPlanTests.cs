@@ -61,11 +61,16 @@ public sealed class DeliveryPlanTests
     [InlineData("agent", "docker.io/library/agent:latest")]
     [InlineData("agent:1", "docker.io/library/agent:1")]
     [InlineData("team/agent:1", "docker.io/team/agent:1")]
+    [InlineData("index.docker.io/team/agent:1", "docker.io/team/agent:1")]
     [InlineData("localhost/agent", "localhost/agent:latest")]
     [InlineData("host:5000/agent:1@sha256:a", "host:5000/agent@sha256:a")]
     [InlineData("host:5000/agent@sha256:a", "host:5000/agent@sha256:a")]
-    public void References_are_spelled_as_containerd_stores_them(string reference, string name) =>
-        DeliveryPlan.SpellOut(reference).ShouldBe(name);
+    public void References_are_spelled_as_containerd_stores_them(string reference, string name)
+    {
+        var plan = DeliveryPlan.For(NodeOf("target", tag: ""), s_onRequest, own: null, [], _ => PodOf(reference, id: null));
+
+        plan.ShouldNotBeNull().Images[0].Name.ShouldBe(name);
+    }
 
     private static Node NodeOf(string name, string tag, string architecture = "amd64") => new()
     {

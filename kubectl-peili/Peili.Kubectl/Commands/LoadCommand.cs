@@ -27,12 +27,10 @@ internal static class LoadCommand
         HelpName = "N",
     };
 
-    private static readonly Option<string> s_timeout = new("--timeout")
-    {
-        Description = "Maximum wait for the copies after the upload.",
-        HelpName = "DURATION",
-        DefaultValueFactory = _ => "15m",
-    };
+    private static readonly Option<TimeSpan?> s_timeout =
+        SetupOptions.CreateTimeout("Maximum wait for the copies after the upload (default: 15m).");
+
+    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromMinutes(15);
 
     public static Command Create()
     {
@@ -61,11 +59,7 @@ internal static class LoadCommand
             throw new UsageException($"--copies must be between 1 and {LoadedImageSpec.MaxCopies}, not {copies}");
         }
 
-        if (!GoDuration.TryParse(parsed.GetValue(s_timeout), out var timeout))
-        {
-            throw new UsageException($"--timeout must be a duration, such as 30s or 5m, not \"{parsed.GetValue(s_timeout)}\"");
-        }
-
+        var timeout = parsed.GetValue(s_timeout) ?? s_defaultTimeout;
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var mirrors = await installation.ReadMirrorsAsync(cancellationToken);

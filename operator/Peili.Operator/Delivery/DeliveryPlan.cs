@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Delivery;
+using Peili.NodeAgent.Protocol;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Delivery;
@@ -43,32 +44,7 @@ internal sealed record DeliveryPlan(IReadOnlyList<WantedImage> Images, IReadOnly
             where !string.IsNullOrEmpty(id)
             group other by id.Split('@')[^1]).MaxBy(same => same.Count());
         var digest = missing.Split('@').ElementAtOrDefault(1) ?? holders?.Key ?? "";
-        return new DeliveryPlan([new WantedImage(SpellOut(missing), digest)], holders?.ToArray() ?? [], Own: null);
-    }
-
-    /// <summary>Adds containerd's defaults to a reference, and drops a tag that stands before a digest.</summary>
-    public static string SpellOut(string reference)
-    {
-        var parts = reference.Split('@', 2);
-        var name = parts[0];
-        var host = name.Split('/')[0];
-        if (!name.Contains('/') || !(host.AsSpan().ContainsAny('.', ':') || host == "localhost"))
-        {
-            name = $"docker.io/{name}";
-        }
-
-        if (name.Split('/') is ["docker.io", var official])
-        {
-            name = $"docker.io/library/{official}";
-        }
-
-        var hasTag = name.LastIndexOf(':') > name.LastIndexOf('/');
-        if (parts is [_, var digest])
-        {
-            return $"{(hasTag ? name[..name.LastIndexOf(':')] : name)}@{digest}";
-        }
-
-        return hasTag ? name : $"{name}:latest";
+        return new DeliveryPlan([new WantedImage(ImageName.SpellOut(missing), digest)], holders?.ToArray() ?? [], Own: null);
     }
 
     private static string? ImageOf(Pod pod) => pod.Spec?.Containers is [var agent, ..] ? agent.Image : null;
