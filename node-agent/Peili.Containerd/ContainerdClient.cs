@@ -15,10 +15,6 @@ namespace Peili.Containerd;
 public sealed class ContainerdClient : IDisposable
 {
     private const string ContentPlugin = "io.containerd.content.v1";
-    private const int WriteBlock = 32 * 1024;
-
-    // Each block costs a round trip. With its header, this one still fits a pooled buffer of 512 KiB.
-    private const int LoadBlock = 496 * 1024;
 
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
@@ -189,8 +185,7 @@ public sealed class ContainerdClient : IDisposable
         try
         {
             using var call = _content.Write(new CallOptions(HeadersOf(owner?.Lease), cancellationToken: either.Token));
-            var isLoad = owner?.Lease.StartsWith(Lease.LoadingPrefix, StringComparison.Ordinal) == true;
-            var buffer = new byte[isLoad && blob.Size > LoadBlock ? LoadBlock : WriteBlock];
+            var buffer = new byte[Math.Clamp(blob.Size, 0, owner?.BlockSize ?? LeasedWrite.DefaultBlockSize)];
             await SendContentAsync(call, request, content, buffer, () => stall.CancelAfter(stallTimeout), either.Token);
         }
         catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)

@@ -18,6 +18,9 @@ internal sealed class ImageCollector(
 {
     private const int MaxBlobs = 4096;
 
+    /// <summary>A user waits for these writes. With its header, such a block still fits a pooled buffer of 512 KiB.</summary>
+    private const int BlockSize = 496 * 1024;
+
     /// <summary>The agent deletes its leases itself. This limit is for an agent that never returns.</summary>
     private static readonly TimeSpan s_leaseLife = TimeSpan.FromHours(12);
 
@@ -83,7 +86,7 @@ internal sealed class ImageCollector(
     public Task StoreAsync(LoadedImage image, Descriptor blob, Stream content, string lease, CancellationToken cancellationToken)
     {
         RequireRoom(blob.Size);
-        var owner = new LeasedWrite(lease, RegistryName.WithoutPort(image.Request.Registry!), image.Request.Path.Repository);
+        var owner = new LeasedWrite(lease, RegistryName.WithoutPort(image.Request.Registry!), image.Request.Path.Repository, BlockSize);
         return containerd.WriteContentAsync(blob, content, s_stall, cancellationToken, owner);
     }
 
