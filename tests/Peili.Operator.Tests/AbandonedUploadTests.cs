@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
 using Peili.Crds;
 using Peili.Kubernetes.Rest;
@@ -32,6 +33,35 @@ public sealed class AbandonedUploadTests(SharedControlPlane shared)
                     return images.Items is [{ Spec: { Upload: null, Content: not null } }];
                 },
                 "both uploads are withdrawn");
+        }
+        finally
+        {
+            await scene.KubectlAsync("delete", "loadedimages", "--all");
+        }
+    }
+
+    [Fact]
+    public async Task Upload_that_completes_just_before_its_deletion_stays()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var abandoned = ActivatorUtilities.CreateInstance<AbandonedUploads>(scene.Services);
+        var content = new LoadedContent { Digest = $"sha256:{1:x64}", MediaType = "manifest", TargetSize = 1, Size = 1 };
+        var blank = LoadedImage.Of("local.peili.invalid/late:1");
+        var spec = blank.Spec with { Upload = new LoadedUpload { Content = content, TokenDigest = content.Digest } };
+        var outdated = await scene.Client.CreateAsync(CrdKinds.LoadedImage, blank with { Spec = spec }, Cancellation);
+        try
+        {
+            const string Commit = """
+                [{"op": "copy", "from": "/spec/upload/content", "path": "/spec/content"}, {"op": "remove", "path": "/spec/upload"}]
+                """;
+            await scene.KubectlAsync("patch", "loadedimage", blank.Key.Name, "--type=json", "-p", Commit);
+            await abandoned.WithdrawAsync([outdated], Cancellation);
+            scene.Time.Leap(AbandonedUploads.Timeout);
+
+            var refusal = await Should.ThrowAsync<ApiException>(() => abandoned.WithdrawAsync([outdated], Cancellation));
+
+            refusal.IsConflict.ShouldBeTrue(refusal.Message);
+            (await scene.Client.GetAsync(CrdKinds.LoadedImage, blank.Key, Cancellation)).ShouldNotBeNull();
         }
         finally
         {

@@ -42,7 +42,7 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
                 + $"({ByteCount.Format(sent.Sum(blob => blob.Size))} of {ByteCount.Format(content.Size)}) to {node}");
             return committed;
         }
-        catch (Exception failure) when (failure is not ApiException { IsRefused: true })
+        catch
         {
             await WithdrawAsync(request);
             throw;

@@ -65,14 +65,38 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     /// <summary>Withdraws the upload, unless another one has replaced it. The name keeps its content, if it had one.</summary>
     public async Task WithdrawAsync(CancellationToken cancellationToken)
     {
-        if (await EndAsync([], cancellationToken) is { Spec.Content: null })
+        while (await client.GetAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken) is { } image
+            && image.Spec.Upload?.TokenDigest == TokenDigest)
         {
-            await client.DeleteAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken);
+            if (image.Spec.Content is not null)
+            {
+                await EndAsync([], cancellationToken);
+                return;
+            }
+
+            if (await TryDeleteAsync(image, cancellationToken))
+            {
+                return;
+            }
         }
     }
 
     private static JsonObject Operation(string op, string path, JsonNode? value) =>
         new() { ["op"] = op, ["path"] = path, ["value"] = value };
+
+    /// <summary>Returns false if the object has changed since it was read.</summary>
+    private async Task<bool> TryDeleteAsync(LoadedImage image, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.DeleteAsync(CrdKinds.LoadedImage, image.Key, cancellationToken, image.Metadata.ResourceVersion);
+            return true;
+        }
+        catch (ApiException changed) when (changed.IsConflict)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Returns null if the object has another upload or none, or is gone.</summary>
     private async Task<LoadedImage?> EndAsync(JsonNode[] changes, CancellationToken cancellationToken)

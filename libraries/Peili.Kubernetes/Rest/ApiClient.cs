@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using k8s.Exceptions;
 using k8s.Models;
@@ -96,11 +97,21 @@ public sealed partial class ApiClient : IDisposable
     }
 
     /// <summary>Deletes an object; false where there is none. One with finalizers is still there afterwards.</summary>
-    public async Task<bool> DeleteAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
+    /// <exception cref="ApiException">
+    /// It is no longer of <paramref name="resourceVersion"/> (<see cref="ApiException.IsConflict"/>), among other reasons.
+    /// </exception>
+    public async Task<bool> DeleteAsync<T>(
+        ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken, string? resourceVersion = null)
         where T : ApiObject
     {
-        // The answer is a Status or the object: nothing that the record has to fit.
         var request = new ApiRequest(HttpMethod.Delete, kind.PathOf(key));
+        if (resourceVersion is not null)
+        {
+            var deleteOptions = new JsonObject { ["preconditions"] = new JsonObject { ["resourceVersion"] = resourceVersion } };
+            request = request with { Body = JsonSerializer.SerializeToUtf8Bytes(deleteOptions, ModelJson.Default.JsonObject) };
+        }
+
+        // The answer is a Status or the object: nothing that the record has to fit.
         return await OrNullAsync(CallAsync(request, ModelJson.Default.JsonObject, cancellationToken)) is not null;
     }
 

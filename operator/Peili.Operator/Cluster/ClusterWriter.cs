@@ -95,11 +95,13 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
 
     /// <summary>Deletes an object; false where there is none.</summary>
     /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
-    public async Task<bool> DeleteAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
+    public async Task<bool> DeleteAsync<T>(
+        ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken, string? resourceVersion = null)
         where T : ApiObject
     {
         await WaitAsync(cancellationToken);
-        return await refusals.HeedAsync($"deletion of {kind.Kind} {key}", null, IsOfNodes(kind), client.DeleteAsync(kind, key, cancellationToken));
+        var deletion = client.DeleteAsync(kind, key, cancellationToken, resourceVersion);
+        return await refusals.HeedAsync($"deletion of {kind.Kind} {key}", null, IsOfNodes(kind), deletion);
     }
 
     /// <summary>Puts the finalizer on an object, or takes it off.</summary>

@@ -14,7 +14,7 @@ internal sealed partial class AbandonedUploads(ClusterWriter writer, TimeProvide
     private Dictionary<Heartbeat, DateTimeOffset> _seen = [];
 
     /// <summary>Withdraws the uploads without heartbeat, and deletes the objects that have no content.</summary>
-    /// <exception cref="ApiException">The server refused it, or did not answer.</exception>
+    /// <exception cref="ApiException">An object has changed meanwhile, or the call failed.</exception>
     public async Task WithdrawAsync(IEnumerable<LoadedImage> images, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
@@ -25,7 +25,7 @@ internal sealed partial class AbandonedUploads(ClusterWriter writer, TimeProvide
             LogAbandoned(image.Spec.Image);
             if (image.Spec.Content is null)
             {
-                await writer.DeleteAsync(CrdKinds.LoadedImage, image.Key, cancellationToken);
+                await writer.DeleteAsync(CrdKinds.LoadedImage, image.Key, cancellationToken, image.Metadata.ResourceVersion);
                 continue;
             }
 
