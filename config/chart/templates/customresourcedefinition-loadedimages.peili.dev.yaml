@@ -38,8 +38,12 @@ spec:
       jsonPath: ".spec.image"
     - name: Ready
       type: string
-      description: "Whether the image has its copies."
+      description: "Whether the image is stored."
       jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+    - name: Degraded
+      type: string
+      description: "Whether a part of the spec is not met."
+      jsonPath: ".status.conditions[?(@.type==\"Degraded\")].status"
     - name: Copies
       type: integer
       description: "Number of pinned copies."
@@ -215,8 +219,9 @@ spec:
                 maximum: 9007199254740991
               conditions:
                 description: >-
-                  Conditions of the LoadedImage. Ready: the content has its copies, and the agents resolve the name. Uploading, only with spec.upload:
-                  an agent accepts the blobs. False is a refusal or a failure, and Unknown is work in progress. At most 16.
+                  Conditions of the LoadedImage. Ready: the content has all copies that the nodes can keep. Degraded, only with spec.content:
+                  copies are missing or unpinned, or a node cannot pull the name; the message has the remedy. Uploading, only with spec.upload:
+                  an agent accepts the blobs. Unknown is work in progress. At most 16.
                 type: array
                 maxItems: 16
                 x-kubernetes-list-type: map

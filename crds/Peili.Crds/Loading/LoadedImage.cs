@@ -12,7 +12,8 @@ namespace Peili.Crds;
 [EntityScope(EntityScope.Cluster)]
 [ShortName("limg")]
 [PrinterColumn("Image", ".spec.image", Description = "Name that pods use.")]
-[PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the image has its copies.")]
+[PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the image is stored.")]
+[PrinterColumn("Degraded", """.status.conditions[?(@.type=="Degraded")].status""", Description = "Whether a part of the spec is not met.")]
 [PrinterColumn("Copies", ".status.copies", Type = "integer", Description = "Number of pinned copies.")]
 [PrinterColumn("Digest", ".spec.content.digest", Wide = true, Description = "Digest that the name resolves to.")]
 [PrinterColumn(

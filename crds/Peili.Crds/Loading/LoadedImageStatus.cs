@@ -9,6 +9,12 @@ public sealed record LoadedImageStatus
     /// <summary>The type of the condition about the content.</summary>
     public const string Ready = nameof(Ready);
 
+    /// <summary>The type of the condition about everything in the spec that is not met.</summary>
+    public const string Degraded = nameof(Degraded);
+
+    /// <summary>Separates the problem from its remedy in the message of <see cref="Degraded"/>.</summary>
+    public const string RemedySeparator = ". Remedy: ";
+
     /// <summary>The type of the condition about the upload.</summary>
     public const string Uploading = nameof(Uploading);
 
@@ -17,8 +23,9 @@ public sealed record LoadedImageStatus
     public long? ObservedGeneration { get; init; }
 
     /// <summary>
-    /// Conditions of the LoadedImage. Ready: the content has its copies, and the agents resolve the name. Uploading, only with
-    /// spec.upload: an agent accepts the blobs. False is a refusal or a failure, and Unknown is work in progress. At most 16.
+    /// Conditions of the LoadedImage. Ready: the content has all copies that the nodes can keep. Degraded, only with spec.content: copies
+    /// are missing or unpinned, or a node cannot pull the name; the message has the remedy. Uploading, only with spec.upload: an agent
+    /// accepts the blobs. Unknown is work in progress. At most 16.
     /// </summary>
     [Items(16, Keys = ["type"])]
     public IReadOnlyList<Condition> Conditions { get; init => field = Bounded.List(value, 16); } = [];

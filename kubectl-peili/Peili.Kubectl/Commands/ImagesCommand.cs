@@ -12,7 +12,7 @@ internal static class ImagesCommand
     {
         var command = new HelpfulCommand(
             "images",
-            "List the loaded images and the nodes that keep them. Exit status 1 if an image is refused, or cannot get its copies.",
+            "List the loaded images and the nodes that keep them. Exit status 1 if an image lacks copies, or a node cannot pull it.",
             "kubectl peili images -o wide  # with whole digests");
         AnswerOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => Answers.ShowAsync(parsed, (_, token) => AskAsync(parsed, token), cancellation));

@@ -87,6 +87,10 @@ internal static class LoadCommand
             var status = (await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, timeout, cancellationToken)).Status!;
             progress.WriteLine(
                 $"{image.Spec.Image}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
+            if (status.Find(LoadedImageStatus.Degraded) is { Status: "True" } degraded)
+            {
+                progress.WriteLine($"warning: {degraded.Message}");
+            }
         }
 
         return ExitStatus.Success;

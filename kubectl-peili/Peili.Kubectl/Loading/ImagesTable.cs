@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Kubernetes.Models;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Loading;
@@ -8,9 +9,12 @@ internal static class ImagesTable
 {
     private const int ShortDigest = 19;
 
-    /// <summary>Returns true if an image needs attention. Uploads and copies in progress do not.</summary>
-    public static bool HasProblem(LoadedImage image) =>
-        image.Spec.Content is not null && image.Status?.Find(LoadedImageStatus.Ready)?.Status == "False";
+    /// <summary>Returns the condition Degraded if a part of the spec is not met, also while copies are made; otherwise null.</summary>
+    public static Condition? ShortfallOf(LoadedImage image) =>
+        image.Status?.Find(LoadedImageStatus.Degraded) is { Status: not "False" } degraded ? degraded : null;
+
+    /// <summary>Returns true if an image needs attention. Copies in progress do not, nor does the one copy of a single node.</summary>
+    public static bool HasProblem(LoadedImage image) => ShortfallOf(image) is { Status: "True", Reason: not "SingleNode" };
 
     public static void Write(TextReport report, IReadOnlyList<LoadedImage> images)
     {
@@ -24,7 +28,7 @@ internal static class ImagesTable
         report.Table([headings, .. images.Select(image => RowOf(image, report.IsWide))]);
         foreach (var image in images.Where(HasProblem))
         {
-            report.Paragraph(new Cell($"{image.Spec.Image}: {image.Status!.Find(LoadedImageStatus.Ready)!.Message}", Tint.Red));
+            report.Paragraph(new Cell($"{image.Spec.Image}: {ShortfallOf(image)!.Message}", Tint.Red));
         }
     }
 
@@ -32,7 +36,8 @@ internal static class ImagesTable
     {
         var content = image.Spec.Content;
         var digest = content?.Digest ?? "-";
-        var state = image.Spec.Upload is null ? image.Status?.Find(LoadedImageStatus.Ready)?.Reason : LoadedImageStatus.Uploading;
+        var condition = ShortfallOf(image) ?? image.Status?.Find(LoadedImageStatus.Ready);
+        var state = image.Spec.Upload is null ? condition?.Reason : LoadedImageStatus.Uploading;
         return
         [
             image.Spec.Image,

@@ -5,7 +5,7 @@ using Peili.Kubernetes.Rest;
 
 namespace Peili.Kubectl.Overview;
 
-/// <summary>Finds the loaded images that are lost, refused, or cannot get their copies.</summary>
+/// <summary>Finds the loaded images whose spec is not met.</summary>
 internal static class LoadedImageProblems
 {
     public static async Task<IReadOnlyList<Problem>> ReadAsync(Installation installation, CancellationToken cancellationToken)
@@ -13,17 +13,25 @@ internal static class LoadedImageProblems
         try
         {
             var images = await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken);
-            return
-            [
-                .. from image in images.Items.Where(ImagesTable.HasProblem)
-                   let ready = image.Status!.Find(LoadedImageStatus.Ready)!
-                   select new Problem(true, $"Loaded image {image.Spec.Image}, {ready.Reason}: {ready.Message}", "kubectl peili images"),
-            ];
+            return [.. images.Items.Select(Of).OfType<Problem>()];
         }
         catch (ApiException unknown) when (unknown.IsNotFound)
         {
             // The definitions are older than 0.4.0.
             return [];
         }
+    }
+
+    /// <summary>Returns null for an image whose spec is met.</summary>
+    public static Problem? Of(LoadedImage image)
+    {
+        if (ImagesTable.ShortfallOf(image) is not { } degraded)
+        {
+            return null;
+        }
+
+        var parts = degraded.Message.Split(LoadedImageStatus.RemedySeparator, 2);
+        var remedy = parts.ElementAtOrDefault(1) ?? "";
+        return new Problem(ImagesTable.HasProblem(image), $"Loaded image {image.Spec.Image}, {degraded.Reason}: {parts[0]}", remedy);
     }
 }

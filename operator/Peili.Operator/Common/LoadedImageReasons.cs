@@ -6,11 +6,31 @@ internal static class LoadedImageReasons
     /// <summary><c>Ready</c> is true: the image has its copies.</summary>
     public const string Stored = nameof(Stored);
 
-    /// <summary><c>Ready</c> is true, but fewer nodes can keep the image than <c>spec.copies</c> requires.</summary>
-    /// <remarks>Keep the archive. Nodes that join get the missing copies.</remarks>
+    /// <summary><c>Ready</c> and <c>Degraded</c> are true: fewer nodes can keep the image than <c>spec.copies</c> requires.</summary>
+    /// <remarks>Add or uncordon nodes of its platform, or lower <c>spec.copies</c>.</remarks>
     public const string FewerCopies = nameof(FewerCopies);
 
-    /// <summary><c>Ready</c> is unknown: nodes are fetching their copies.</summary>
+    /// <summary><c>Degraded</c> is true: the only node has the only copy. <c>kubectl peili status</c> still exits with 0.</summary>
+    /// <remarks>Keep the archive. The next node that joins gets a copy.</remarks>
+    public const string SingleNode = nameof(SingleNode);
+
+    /// <summary><c>Degraded</c> is true: a node's agent is older than 0.4.0, does not respond, or does not mirror.</summary>
+    /// <remarks>Upgrade or repair that agent. Until then its pods get no image, or an earlier one.</remarks>
+    public const string NameUnconfirmed = nameof(NameUnconfirmed);
+
+    /// <summary><c>Degraded</c> is true: a RegistryMirror allows the name, but does not mirror it.</summary>
+    /// <remarks>Change its <c>spec.registries</c> or <c>spec.filters</c>.</remarks>
+    public const string NameExcluded = nameof(NameExcluded);
+
+    /// <summary><c>Degraded</c> is true: containerd on a node with a copy cannot pin it.</summary>
+    /// <remarks>Upgrade containerd to 1.6.22, 1.7.3 or newer.</remarks>
+    public const string NotPinned = nameof(NotPinned);
+
+    /// <summary><c>Degraded</c> is true: a node has the image, but another one cannot fetch its copy.</summary>
+    /// <remarks>Open the peer port between the nodes.</remarks>
+    public const string CopyStalled = nameof(CopyStalled);
+
+    /// <summary><c>Ready</c> and <c>Degraded</c> are unknown: nodes are fetching their copies.</summary>
     public const string Copying = nameof(Copying);
 
     /// <summary><c>Ready</c> is false: copies are missing, and no other node can take them.</summary>

@@ -12,15 +12,25 @@ internal static class LoadStatusReport
 
     /// <param name="planned">The image.</param>
     /// <param name="uploadError">The error of the last call to its upload's node.</param>
-    /// <param name="unconfirmed">The number of agents that have not taken the current list.</param>
+    /// <param name="mirrors">The nodes of each RegistryMirror that mirrors.</param>
     /// <param name="now">The time of a transition.</param>
-    public static LoadedImageStatus Of(PlannedImage planned, string? uploadError, int unconfirmed, DateTimeOffset now)
+    public static LoadedImageStatus Of(
+        PlannedImage planned, string? uploadError, IReadOnlyCollection<MirrorNodes> mirrors, DateTimeOffset now)
     {
         var image = planned.Image;
         var holders = planned.Keepers.Where(node => node.Holds(image.Spec.Content!.Digest)).ToList();
-        Condition[] conditions = image.Spec.Upload is null
-            ? [Ready(planned, holders, unconfirmed)]
-            : [Ready(planned, holders, unconfirmed), Uploading(planned, uploadError)];
+        var ready = Ready(planned, holders);
+        List<Condition> conditions = [ready];
+        if (image.Spec.Content is not null)
+        {
+            conditions.Add(Degraded(ready, [.. Shortfalls.Of(planned, ready, mirrors)]));
+        }
+
+        if (image.Spec.Upload is not null)
+        {
+            conditions.Add(Uploading(planned, uploadError));
+        }
+
         return new LoadedImageStatus
         {
             ObservedGeneration = image.Metadata.Generation,
@@ -34,7 +44,7 @@ internal static class LoadStatusReport
             .In(image.Status?.Conditions, now).First(other => other.Type == condition.Type);
     }
 
-    private static Condition Ready(PlannedImage planned, List<LoadNode> holders, int unconfirmed)
+    private static Condition Ready(PlannedImage planned, List<LoadNode> holders)
     {
         var spec = planned.Image.Spec;
         if (planned.Refusal is { } refusal)
@@ -47,7 +57,7 @@ internal static class LoadStatusReport
             return Ready("False", LoadedImageReasons.NoContent, "No upload is complete");
         }
 
-        var summary = $"{holders.Count} of {spec.Copies} copies" + Remarks(holders, unconfirmed);
+        var summary = $"{holders.Count} of {spec.Copies} copies";
         if (holders.Count >= spec.Copies)
         {
             return Ready("True", LoadedImageReasons.Stored, summary);
@@ -76,10 +86,18 @@ internal static class LoadStatusReport
             : Ready("False", LoadedImageReasons.CopyFailed, $"{summary}; {failed.Name}: {copy.Message}");
     }
 
-    private static string Remarks(List<LoadNode> holders, int unconfirmed)
+    private static Condition Degraded(Condition ready, List<Shortfall> shortfalls)
     {
-        var pins = holders.Find(node => node.Status.CannotPin) is { } old ? $"; containerd on {old.Name} is too old to pin it" : "";
-        return unconfirmed == 0 ? pins : $"{pins}; the agents of {unconfirmed} nodes have not confirmed the name";
+        if (shortfalls.Count == 0)
+        {
+            return Of(LoadedImageStatus.Degraded, ready.Status == "True" ? "False" : "Unknown", ready.Reason, ready.Message);
+        }
+
+        // A long error of an agent must leave room for the remedies.
+        var problems = string.Join(". ", shortfalls.Select(shortfall => shortfall.Problem));
+        var remedies = string.Join(". ", shortfalls.Select(shortfall => shortfall.Remedy));
+        var message = problems[..Math.Min(problems.Length, MaxMessage / 2)] + LoadedImageStatus.RemedySeparator + remedies;
+        return Of(LoadedImageStatus.Degraded, "True", shortfalls[0].Reason, message);
     }
 
     private static Condition Uploading(PlannedImage planned, string? error)

@@ -70,31 +70,51 @@ internal sealed partial class LoadedImageController(
         await Parallel.ForEachAsync(FindUploaded(images), cancellationToken, AskAsync);
         var mirrors = cache.Mirrors.Items.Values
             .Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
-            .ToDictionary(mirror => mirror.Key.Name, mirror => mirror.Spec, StringComparer.Ordinal);
-        var nodes = cache.Nodes.Items.Values.Select(node => Observe(node, mirrors)).OfType<LoadNode>().ToList();
+            .ToDictionary(mirror => mirror.Key.Name, mirror => new MirrorNodes(mirror), StringComparer.Ordinal);
+        var nodes = ObserveNodes(mirrors);
         var admission = new LoadAdmission(
-            [.. mirrors.Values.Select(mirror => mirror.LoadedImages)],
+            [.. mirrors.Values.Select(mirror => mirror.Spec.LoadedImages)],
             images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
         _plan = new LoadPlan(images, nodes, admission, _plan);
         await requests.SendAsync(_plan, nodes, cancellationToken);
+        foreach (var node in nodes.Select(node => node.Node).Where(node => requests.ErrorOf(node.Name) is not null))
+        {
+            mirrors[node.Mirror!].AddFailure(node, $"its agent has not confirmed the name: {requests.ErrorOf(node.Name)}");
+        }
 
-        // Agents before 0.4.0, and those that have never answered, are not among the nodes.
-        var mirroring = cache.Nodes.Items.Values.Count(node => node.Mirror is { } name && mirrors.ContainsKey(name));
-        var unconfirmed = requests.Failed.Count() + Math.Max(0, mirroring - nodes.Count(node => node.IsReachable));
         foreach (var planned in _plan.Images)
         {
             var error = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
-            await WriteStatusAsync(planned.Image, LoadStatusReport.Of(planned, error, unconfirmed, time.GetUtcNow()), cancellationToken);
+            var status = LoadStatusReport.Of(planned, error, mirrors.Values, time.GetUtcNow());
+            await WriteStatusAsync(planned.Image, status, cancellationToken);
         }
 
         await abandoned.WithdrawAsync(images, cancellationToken);
     }
 
-    private LoadNode? Observe(Node node, Dictionary<string, RegistryMirrorSpec> mirrors) =>
-        node.Mirror is { } name && mirrors.TryGetValue(name, out var mirror)
-        && reports.Of(node.Name) is { Reply: { Loading: { } status, Released: false } reply } report
-            ? new LoadNode(node, mirror.LoadedImages, status, time.GetUtcNow() - report.UnreachableSince) { IsReady = reply.NotReady == "" }
-            : null;
+    /// <summary>Adds each node with an agent to its RegistryMirror, and returns those that can load images.</summary>
+    private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors)
+    {
+        var now = time.GetUtcNow();
+        var nodes = new List<LoadNode>();
+        foreach (var node in cache.Nodes.Items.Values.Where(addresses.HasAgent))
+        {
+            if (!mirrors.TryGetValue(node.Mirror!, out var mirror))
+            {
+                continue;
+            }
+
+            var report = reports.Of(node.Name);
+            mirror.Add(node, report);
+            if (report?.Reply is { Loading: { } status, Released: false } reply)
+            {
+                var silence = now - report.UnreachableSince;
+                nodes.Add(new LoadNode(node, mirror.Spec.LoadedImages, status, silence) { IsReady = reply.NotReady == "" });
+            }
+        }
+
+        return nodes;
+    }
 
     private async Task<IEnumerable<string>> ListSystemImagesAsync(CancellationToken cancellationToken)
     {

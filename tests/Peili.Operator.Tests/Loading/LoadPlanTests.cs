@@ -1,6 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Agents;
 using Peili.Operator.Common;
 using Peili.Operator.Loading;
 using Peili.Operator.Resources;
@@ -146,8 +147,81 @@ public sealed class LoadPlanTests
         Ready(nodes).ShouldBe(LoadedImageReasons.NoCopy);
     }
 
+    [Theory]
+    [InlineData(CopyState.Held, "False", LoadedImageReasons.Stored)]
+    [InlineData(CopyState.Copying, "Unknown", LoadedImageReasons.Copying)]
+    [InlineData(CopyState.NoSource, "True", LoadedImageReasons.CopyStalled)]
+    [InlineData(CopyState.Failed, "True", LoadedImageReasons.CopyFailed)]
+    public void Degraded_follows_the_second_copy(CopyState second, string status, string reason)
+    {
+        var degraded = Degraded([NodeOf("a", CopyState.Held), NodeOf("b", second)]);
+
+        degraded.Status.ShouldBe(status);
+        degraded.Reason.ShouldBe(reason);
+        degraded.Message.Contains(LoadedImageStatus.RemedySeparator, StringComparison.Ordinal).ShouldBe(status == "True");
+    }
+
+    [Fact]
+    public void Missing_and_unpinned_copies_are_degraded()
+    {
+        var holder = NodeOf("a", CopyState.Held);
+        var cordoned = NodeOf("b") with { Node = NodeOf("b").Node with { Spec = new NodeSpec { Unschedulable = true } } };
+        var old = NodeOf("b", CopyState.Held);
+        old.Status.CannotPin = true;
+
+        Degraded([holder]).Reason.ShouldBe(LoadedImageReasons.SingleNode);
+        Degraded([holder, cordoned]).Message.ShouldMatch("^1 of 2 copies.*uncordon");
+        Degraded([holder, old]).Reason.ShouldBe(LoadedImageReasons.NotPinned);
+    }
+
+    [Fact]
+    public void Node_that_cannot_pull_the_name_is_named_if_its_RegistryMirror_allows_the_name()
+    {
+        var old = new AgentReport { Reply = new StatusReply { Version = "0.3.0" } };
+
+        Describe(old, s_limits).ShouldMatch(@"on c \(its agent 0\.3\.0 .*spec\.agent\.image");
+        Describe(null, s_limits).ShouldContain("on c (its agent does not respond)");
+        Describe(ReportOf(NodeOf("c"), "Pending"), s_limits).ShouldContain("on c (it does not mirror)");
+        Describe(old, new LoadedImagesSpec { Prefixes = ["other.invalid"] }).ShouldBe("2 of 2 copies");
+
+        static string Describe(AgentReport? report, LoadedImagesSpec limits) =>
+            DegradedWithThirdNode(new RegistryMirrorSpec { LoadedImages = limits }, report).Message;
+    }
+
+    [Fact]
+    public void Name_that_a_RegistryMirror_does_not_mirror_is_degraded()
+    {
+        var report = ReportOf(NodeOf("c"));
+
+        DegradedWithThirdNode(new() { Registries = ["docker.io"] }, report).Message.ShouldContain("Add local.peili.invalid to");
+        DegradedWithThirdNode(new() { Filters = [":1$"] }, report).Reason.ShouldBe(LoadedImageReasons.NameExcluded);
+        DegradedWithThirdNode(new() { Filters = [":2$", "("] }, report).Status.ShouldBe("False");
+    }
+
+    private static Condition DegradedWithThirdNode(RegistryMirrorSpec spec, AgentReport? report)
+    {
+        var pool = new MirrorNodes(new RegistryMirror { Metadata = new ObjectMeta { Name = "pool" }, Spec = spec });
+        pool.Add(NodeOf("c").Node, report);
+        return Degraded([NodeOf("a", CopyState.Held), NodeOf("b", CopyState.Held)], pool);
+    }
+
+    private static Condition Degraded(LoadNode[] nodes, params MirrorNodes[] others)
+    {
+        var mirror = new MirrorNodes(new RegistryMirror());
+        foreach (var node in nodes)
+        {
+            mirror.Add(node.Node, ReportOf(node));
+        }
+
+        var status = LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [mirror, .. others], DateTimeOffset.UnixEpoch);
+        return status.Find(LoadedImageStatus.Degraded).ShouldNotBeNull();
+    }
+
+    private static AgentReport ReportOf(LoadNode node, string hosts = "Mirrored") =>
+        new() { Reply = new StatusReply { Loading = node.Status, Registries = { new AgentApi.RegistryState { State = hosts } } } };
+
     private static string Ready(LoadNode[] nodes) =>
-        LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, 0, DateTimeOffset.UnixEpoch).Conditions[0].Reason;
+        LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [], DateTimeOffset.UnixEpoch).Conditions[0].Reason;
 
     private static string[] Keepers(params LoadNode[] nodes) => Keepers(Plan([Image(App, 1)], nodes));
 
