@@ -56,6 +56,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public List<string> Orders { get; } = [];
 
+    /// <summary>Its loaded images; null as in agents before 0.4.0.</summary>
+    public LoadingStatus? Loading { get; set; }
+
     /// <summary>Goes up when the members would hear of a change.</summary>
     public uint StatusVersion => (uint)_version;
 
@@ -80,6 +83,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             RegistryAuth = "header",
             Released = IsReleased,
             Loaded = loaded,
+            Loading = Loading,
             Zone = Zone,
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },

@@ -180,6 +180,9 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             case AgentMethods.Stage:
                 agent.Change(each => each.Staged = StageRequest.Parser.ParseFrom(body));
                 return new StageReply();
+            case AgentMethods.Load:
+                agent.Change(each => each.Loading = new LoadingStatus { Version = LoadRequest.Parser.ParseFrom(body).Version });
+                return new LoadReply();
             case AgentMethods.Acquire:
                 agent.Orders.Add("Acquire");
                 agent.Change(each => each.IsReleased = false);

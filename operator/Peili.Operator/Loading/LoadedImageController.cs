@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
@@ -36,16 +37,21 @@ internal sealed partial class LoadedImageController(
     private LoadPlan? _plan;
     private string[]? _operatorImages;
 
+    /// <summary>True while there is no LoadedImage, and no agent that responds has a name. No timer runs then.</summary>
+    public bool IsIdle { get; private set; }
+
     /// <summary>Works until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         cache.LoadedImages.Subscribe(_ => _changed.Writer.TryWrite(true));
+        reports.LoadedNamesReported = WakeIfIdle;
 
         // An incomplete view would make agents drop their copies.
         await cache.LoadedImages.WaitForSyncAsync(cancellationToken);
         await poller.AskedAll.WaitAsync(cancellationToken);
         while (true)
         {
+            IsIdle = false;
             try
             {
                 await ReconcileAsync(cancellationToken);
@@ -55,12 +61,28 @@ internal sealed partial class LoadedImageController(
                 LogFailed(failure is ApiException ? null : failure, failure.Message);
             }
 
+            if (IsIdle)
+            {
+                await _changed.Reader.ReadAsync(cancellationToken);
+                continue;
+            }
+
             var copying = FindCopying();
             using var period = new CancellationTokenSource(copying.Count > 0 ? s_shortPeriod : s_period, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(period.Token, cancellationToken);
             Task change = _changed.Reader.ReadAsync(either.Token).AsTask();
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Parallel.ForEachAsync(copying.Select(node => node.Node), cancellationToken, AskAsync);
+        }
+    }
+
+    /// <summary>A node that was down during the last unload returns with its names and pins.</summary>
+    private void WakeIfIdle()
+    {
+        // Not IsIdle: the report may arrive during the reconcile that sets it.
+        if (cache.LoadedImages.Items.Count == 0)
+        {
+            _changed.Writer.TryWrite(true);
         }
     }
 
@@ -90,6 +112,7 @@ internal sealed partial class LoadedImageController(
         }
 
         await abandoned.WithdrawAsync(images, cancellationToken);
+        IsIdle = images.Count == 0 && !requests.Failed.Any() && !nodes.Exists(node => node.IsReachable && node.Status.Version != 0);
     }
 
     /// <summary>Adds each node with an agent to its RegistryMirror, and returns those that can load images.</summary>
@@ -151,9 +174,9 @@ internal sealed partial class LoadedImageController(
     /// <summary>The nodes of uploads that have just ended. Their last report may still say that the image is lost.</summary>
     private IEnumerable<Node> FindUploaded(List<LoadedImage> images)
     {
-        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode)
-            .ToHashSet(StringComparer.Ordinal);
-        return cache.Nodes.Items.Values.Where(node => names.Contains(node.Name));
+        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode ?? "")
+            .Distinct(StringComparer.Ordinal);
+        return names.Select(name => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name))).OfType<Node>();
     }
 
     /// <summary>The nodes that work on the copy of an image, and have not failed.</summary>
