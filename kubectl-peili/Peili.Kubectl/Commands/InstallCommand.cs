@@ -64,16 +64,16 @@ internal static partial class InstallCommand
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var steps = new Steps(progress, SetupOptions.TimeoutOf(parsed));
-        if (await new Installer(installation, options, steps).RunAsync(cancellationToken) is not { } agentImage)
+        var watch = new RolloutWatch(installation, steps);
+        if (await new Installer(installation, options, steps).RunAsync(watch, cancellationToken) is not { } agentImage)
         {
             return ExitStatus.Success;
         }
 
-        var watch = new RolloutWatch(installation, steps);
         var isSettled = true;
         try
         {
-            await watch.WaitAsync(agentImage, options.Version, cancellationToken);
+            await watch.WaitForAgentsAsync(agentImage, options.Version, cancellationToken);
         }
         catch (TimeoutException exception) when (watch.Last is not null)
         {

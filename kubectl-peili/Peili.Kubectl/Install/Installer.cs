@@ -15,9 +15,11 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
     private readonly ApiClient _client = installation.Client;
 
-    /// <summary>Returns the image that agents will run; null after a dry run.</summary>
+    private NamespacedName ImagesKey => new(installation.Namespace, OwnImages.ConfigMap);
+
+    /// <summary>Returns when the operator runs, with the image that agents will run; null after a dry run.</summary>
     /// <exception cref="IOException">Peili cannot be installed this way. A first installation leaves nothing behind then.</exception>
-    public async Task<string?> RunAsync(CancellationToken cancellationToken)
+    public async Task<string?> RunAsync(RolloutWatch watch, CancellationToken cancellationToken)
     {
         using var release = options.Registry is null
             ? await ReleaseImages.OpenAsync(options.Images, options.Version, cancellationToken)
@@ -40,12 +42,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
         steps.Report($"{(isUpgrade ? "upgrading to" : "installing")} Peili {options.Version} in {installation.Server}");
         await space.PrepareAsync(cancellationToken);
-        if (release is null)
-        {
-            await _client.DeleteAsync(
-                CoreKinds.ConfigMap, new NamespacedName(installation.Namespace, OwnImages.ConfigMap), cancellationToken);
-        }
-        else
+        if (release is not null)
         {
             await SeedAsync(release, candidates, isUpgrade ? null : space, cancellationToken);
         }
@@ -58,7 +55,34 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
         await steps.WaitAsync(mirror.TryWriteAsync, cancellationToken);
         steps.Report("applied the manifests");
+        try
+        {
+            await watch.WaitForOperatorAsync(agentImage, cancellationToken);
+        }
+        catch (Exception exception) when (release is null && exception is IOException or TimeoutException)
+        {
+            await RestoreCopiedImagesAsync(manifests, cancellationToken);
+            throw;
+        }
+
+        // Until the registry has delivered the operator, new nodes need the copied images.
+        if (release is null)
+        {
+            await _client.DeleteAsync(CoreKinds.ConfigMap, ImagesKey, cancellationToken);
+        }
+
         return agentImage;
+    }
+
+    /// <summary>Undoes a failed move to a registry.</summary>
+    private async Task RestoreCopiedImagesAsync(IReadOnlyList<Manifest> manifests, CancellationToken cancellationToken)
+    {
+        if (OwnImages.Read(await _client.GetAsync(CoreKinds.ConfigMap, ImagesKey, cancellationToken)) is { } copied)
+        {
+            Manifests.UseImages(Manifests.OperatorPodOf(manifests), copied);
+            await Manifests.OperatorOf(manifests).ApplyAsync(_client, cancellationToken);
+            steps.Report($"rolled the operator back to {copied.NameOf(OwnImages.Operator)}");
+        }
     }
 
     /// <summary>Puts the images into the manifests, and returns the agent's.</summary>

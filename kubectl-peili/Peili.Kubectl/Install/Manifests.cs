@@ -32,10 +32,12 @@ internal static class Manifests
     /// <summary>The objects that users may have added from config/.</summary>
     public static IEnumerable<Manifest> Optional(string inNamespace) => Read("config/workloads", inNamespace);
 
+    /// <summary>The operator's Deployment.</summary>
+    public static Manifest OperatorOf(IEnumerable<Manifest> manifests) =>
+        manifests.Single(manifest => manifest.Kind.Kind == "Deployment" && manifest.Key.Name == Installation.OperatorName);
+
     /// <summary>The template of the operator's pods.</summary>
-    public static JsonNode OperatorPodOf(IEnumerable<Manifest> manifests) => manifests
-        .Single(manifest => manifest.Kind.Kind == "Deployment" && manifest.Key.Name == Installation.OperatorName)
-        .Json["spec"]!["template"]!["spec"]!;
+    public static JsonNode OperatorPodOf(IEnumerable<Manifest> manifests) => OperatorOf(manifests).Json["spec"]!["template"]!["spec"]!;
 
     /// <summary>Makes the operator use the images of a registry.</summary>
     public static void UseImages(JsonNode operatorPod, string operatorImage, string agentImage)

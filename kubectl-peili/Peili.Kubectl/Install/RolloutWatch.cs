@@ -16,10 +16,15 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
 
     /// <exception cref="TimeoutException">The rollout has stopped.</exception>
     /// <exception cref="IOException">The operator's image cannot be pulled.</exception>
-    public async Task WaitAsync(string agentImage, string version, CancellationToken cancellationToken)
+    public async Task WaitForOperatorAsync(string agentImage, CancellationToken cancellationToken)
     {
         await steps.WaitAsync(token => FindPendingOperatorAsync(agentImage, token), cancellationToken);
         steps.Report("the operator runs");
+    }
+
+    /// <exception cref="TimeoutException">The rollout has stopped.</exception>
+    public async Task WaitForAgentsAsync(string agentImage, string version, CancellationToken cancellationToken)
+    {
         await steps.WaitAsync(
             async token =>
             {

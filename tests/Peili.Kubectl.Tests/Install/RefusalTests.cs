@@ -60,12 +60,16 @@ public sealed class RefusalTests : IDisposable
         await RefusesAsync("the cluster rejects the pod", "install", "--images", arm64, "--namespace", "shared");
         (await SnapshotAsync()).ShouldBe(before);
 
-        // No operator starts here, but the manifests are applied.
+        // No operator starts here, as with a mistyped registry. The manifests are applied, and copied images stay in use.
+        await kubectl.RunAsync("create", "configmap", "peili-images", "--from-literal=tag=copied", "--namespace=shared");
         var installed = await Plugin.RunAsync(
             server.KubeConfig, null, ["peili", "install", "--registry", "registry.example", "--namespace", "shared", "--timeout", "1s"]);
         (await SnapshotAsync()).ShouldContain(
             line => line.StartsWith("shared", StringComparison.Ordinal) && line.Contains("privileged", StringComparison.Ordinal),
             installed.Error);
+        (await kubectl.RunAsync("get", "configmaps", "--namespace=shared")).ShouldContain("peili-images");
+        (await kubectl.RunAsync("get", "deployments", "--namespace=shared", "-o", "jsonpath={..containers[0].image}"))
+            .ShouldBe("install.peili.invalid/peili-operator:copied");
         await kubectl.RunAsync("wait", "--for=condition=Established", "crds", "--all");
         await kubectl.RunAsync("delete", "registrymirrors", "--all");
         var removed = await Plugin.RunAsync(server.KubeConfig, null, ["peili", "uninstall", "--namespace", "shared"]);
