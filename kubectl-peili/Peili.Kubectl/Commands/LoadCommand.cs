@@ -83,6 +83,11 @@ internal static class LoadCommand
 
         foreach (var image in uploaded)
         {
+            if (await NameAdmission.CheckAsync(installation, image.Spec.Image, cancellationToken) is { } warning)
+            {
+                progress.WriteLine($"warning: {warning}");
+            }
+
             progress.Say($"waiting for the copies of {image.Spec.Image}");
             var status = (await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, timeout, cancellationToken)).Status!;
             progress.WriteLine(

@@ -34,7 +34,12 @@ internal sealed class Installer(Installation installation, InstallOptions option
         var agentImage = UseImages(manifests, release);
         if (options.IsDryRun)
         {
-            await ShowPlanAsync(manifests, candidates, isPrivileged, cancellationToken);
+            if (release is not null && isPrivileged)
+            {
+                await CheckAdmissionAsync(release, candidates[0][0], cancellationToken);
+            }
+
+            await ShowPlanAsync(manifests, candidates, cancellationToken);
             steps.Report($"would run agents of {agentImage}");
             steps.Report($"would {mirror.Description ?? "leave the RegistryMirrors as they are"}");
             return null;
@@ -134,6 +139,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
         var seeds = new List<PipeTarget>();
         try
         {
+            await CheckAdmissionAsync(release, candidates[0][0], cancellationToken);
             foreach (var nodes in candidates)
             {
                 seeds.AddRange(await seeder.SeedAsync(nodes, cancellationToken));
@@ -157,6 +163,15 @@ internal sealed class Installer(Installation installation, InstallOptions option
         }
     }
 
+    /// <summary>A policy may pass the sandbox image, in which the copy runs, and still rewrite or reject the copied names.</summary>
+    private async Task CheckAdmissionAsync(ReleaseImages release, PipeTarget target, CancellationToken cancellationToken)
+    {
+        foreach (var program in OwnImages.Programs)
+        {
+            await PipeAdmission.FindAsync(_client, target, release.Names.NameOf(program), cancellationToken);
+        }
+    }
+
     /// <summary>A failure in here must not hide the one that caused it.</summary>
     private async Task RollBackAsync(Seeder seeder, InstallNamespace space, CancellationToken cancellationToken)
     {
@@ -171,16 +186,10 @@ internal sealed class Installer(Installation installation, InstallOptions option
         }
     }
 
-    private async Task ShowPlanAsync(
-        IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, bool isPrivileged, CancellationToken cancellationToken)
+    private async Task ShowPlanAsync(IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, CancellationToken cancellationToken)
     {
         foreach (var nodes in candidates)
         {
-            if (isPrivileged)
-            {
-                await PipeAdmission.FindAsync(_client, nodes[0], CarrierImages.Placeholder, cancellationToken);
-            }
-
             var names = string.Join(" and ", nodes.Take(SeedNodes.Wanted).Select(target => target.Node.Name));
             steps.Report($"would copy the {nodes[0].Node.Architecture} images to {names}, and from there to the other nodes");
         }

@@ -10,6 +10,9 @@ namespace Peili.Kubectl.Install;
 /// </summary>
 internal static class Manifests
 {
+    /// <summary>On the operator's pods: their image before admission, which may rewrite it.</summary>
+    public const string ImageAnnotation = "peili.dev/requested-image";
+
     private const int MinMinorVersion = 20;
     private const int MinMinorVersionWithRules = 25;
 
@@ -44,6 +47,7 @@ internal static class Manifests
     {
         var container = operatorPod["containers"]![0]!;
         container["image"] = operatorImage;
+        operatorPod.Parent!["metadata"]!["annotations"]![ImageAnnotation] = operatorImage;
         container["env"]!.AsArray().Single(variable => (string?)variable!["name"] == "PEILI_AGENT_IMAGE")!["value"] = agentImage;
     }
 

@@ -30,6 +30,11 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
             {
                 Last = await ReadAsync(token);
                 await ReportFailedCopiesAsync(agentImage, token);
+                if (!OwnImages.IsOwn(agentImage) && Last.AgentPods.FirstOrDefault(pod => pod.LacksImage) is { } stuck)
+                {
+                    Warn($"{stuck.Spec?.NodeName} cannot pull its agent: {stuck.Trouble}");
+                }
+
                 foreach (var condition in Last.Mirrors.SelectMany(mirror => mirror.Status?.Conditions ?? []))
                 {
                     var isBlocking = condition is { Type: "Degraded", Status: "True", Reason: "Refused" or "ReferenceMissing" };
@@ -53,7 +58,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
         // Pods of an earlier attempt may still be there.
         var image = agentImage.Replace($"/{OwnImages.Agent}:", $"/{OwnImages.Operator}:", StringComparison.Ordinal);
         var pods = await installation.ReadOperatorPodsAsync(cancellationToken);
-        foreach (var pod in pods.Where(pod => pod.Spec?.Containers?.Any(container => container.Image == image) == true))
+        foreach (var pod in pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(Manifests.ImageAnnotation) == image))
         {
             if (!OwnImages.IsOwn(image) && pod.Trouble?.StartsWith("ImagePullBackOff", StringComparison.Ordinal) == true)
             {

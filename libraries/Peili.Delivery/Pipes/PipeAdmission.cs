@@ -36,7 +36,7 @@ internal static class PipeAdmission
 
         throw new DeliveryException(
             $"the cluster rejects the pod that copies images: {rejection!.Message.TrimEnd('.')}. Like the agents, it needs the host's "
-            + $"network and containerd's socket. Allow that in the namespace {target.Namespace}",
+            + $"network, containerd's socket and the image {image}. Allow that in the namespace {target.Namespace}",
             rejection)
         { IsPolicy = true };
     }

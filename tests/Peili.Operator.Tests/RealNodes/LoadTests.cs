@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Kubernetes;
 
 namespace Peili.Operator.Tests.RealNodes;
 
@@ -92,6 +93,74 @@ public sealed class LoadTests(SharedRealCluster shared)
 
         await LoadScene.CtrAsync(other, "images", "export", "--platform=linux/amd64", scene.PathOf("ctr.tar"), Name);
         (await scene.PluginAsync(0, "load", scene.PathOf("ctr.tar"), "--as", scene.Name)).ShouldContain("sent 0 of 2 layers");
+    }
+
+    [Fact]
+    public async Task Webhook_that_rewrites_names_gets_a_warning_from_load_and_stops_install()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "load-webhook");
+        var cluster = scene.Cluster;
+        var archive = await scene.WriteArchiveAsync(LoadScene.Recipe(585, 1000));
+        var images = Path.GetDirectoryName((await PackedImages.PackAsync(Cancellation)).Archives[0])!;
+        await using var webhook = await PodWebhook.StartAsync(cluster.Kubernetes, Rewrite, Cancellation);
+        try
+        {
+            const string ForAllPods = """[{"op": "remove", "path": "/webhooks/0/objectSelector"}]""";
+            await cluster.KubectlAsync("patch", "mutatingwebhookconfiguration", "pods", "--type=json", "-p", ForAllPods);
+            string[] probe = ["run", "a", $"--image={scene.Name}", "--labels=app.kubernetes.io/name=a", "--dry-run=server", "-o", "json"];
+            await RealCluster.IsTrueAsync(
+                async () => (await cluster.KubectlAsync(probe)).Contains("proxy.test/", StringComparison.Ordinal), "the webhook applies");
+
+            (await scene.PluginAsync(0, "load", archive)).ShouldContain($"rewrites {scene.Name} to proxy.test/");
+            (await scene.PluginAsync(3, "install", "--images", images, "--dry-run")).ShouldContain("to proxy.test/install.peili.invalid/");
+            (await scene.PluginAsync(3, "install", "--images", images)).ShouldContain("Exempt the namespace peili-system");
+        }
+        finally
+        {
+            await cluster.KubectlAsync("delete", "mutatingwebhookconfiguration", "pods");
+        }
+
+        static void Rewrite(JsonNode pod)
+        {
+            var container = pod["spec"]!["containers"]![0]!;
+            if ($"{container["image"]}".Contains(".peili.invalid/", StringComparison.Ordinal))
+            {
+                container["image"] = $"proxy.test/{container["image"]}";
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Loader_role_leaves_nothing_without_the_rights_to_pods_and_loads_with_them()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "load-role");
+        var archive = await scene.WriteArchiveAsync(LoadScene.Recipe(586, 1000));
+        var config = JsonNode.Parse(await scene.Cluster.KubectlAsync("config", "view", "--flatten", "--minify", "-o", "json"))!;
+        config["users"]![0]!["user"]!["as"] = "ci";
+        await File.WriteAllTextAsync(scene.PathOf("ci.json"), config.ToJsonString(), Cancellation);
+        string[] load = ["load", archive, "--kubeconfig", scene.PathOf("ci.json")];
+
+        await GrantAsync("kubectl create clusterrolebinding ci-loads --clusterrole=peili-image-loader --user=ci", "loadedimages");
+        (await scene.PluginAsync(3, load)).ShouldContain("pods is forbidden");
+        await scene.WaitUntilNothingIsLeftAsync();
+
+        await GrantAsync(
+            """
+            kubectl -n peili-system create role forward --verb=get,list,create --resource=pods/portforward
+            kubectl -n peili-system create role read-pods --verb=get,list --resource=pods
+            kubectl -n peili-system create rolebinding ci-forwards --role=forward --user=ci
+            kubectl -n peili-system create rolebinding ci-reads-pods --role=read-pods --user=ci
+            """,
+            "pods");
+        (await scene.PluginAsync(0, load)).ShouldContain("2 of 2 copies");
+
+        async Task GrantAsync(string commands, string resource)
+        {
+            (await scene.ShellAsync(commands)).OutputOrThrow("kubectl create");
+            await RealCluster.IsTrueAsync(
+                async () => (await scene.ShellAsync($"kubectl auth can-i list {resource} -n peili-system --as=ci")).ExitCode == 0,
+                $"the user may list {resource}");
+        }
     }
 
     [Fact]
