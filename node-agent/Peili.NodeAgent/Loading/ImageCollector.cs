@@ -1,11 +1,10 @@
+using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
-using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
-using Peili.Terminal;
 
 namespace Peili.NodeAgent.Loading;
 
@@ -14,9 +13,12 @@ namespace Peili.NodeAgent.Loading;
 /// <see cref="InvalidDataException"/> for a wrong image, and <see cref="IOException"/> if this node cannot store it.
 /// </summary>
 internal sealed class ImageCollector(
-    AgentOptions options, ContainerdClient containerd, ImageStoreWatcher watcher, RegistryPolicy policy, PeerBlobs peers, TimeProvider time)
+    LoadRoom room, ContainerdClient containerd, ImageStoreWatcher watcher, RegistryPolicy policy, PeerBlobs peers, TimeProvider time)
 {
     private const int MaxBlobs = 4096;
+
+    /// <summary>As in a pull. containerd hashes and syncs one layer while the next ones arrive.</summary>
+    private const int ConcurrentFetches = 3;
 
     /// <summary>A user waits for these writes. With its header, such a block still fits a pooled buffer of 512 KiB.</summary>
     private const int BlockSize = 496 * 1024;
@@ -33,14 +35,6 @@ internal sealed class ImageCollector(
 
     public static string NewLeaseId() => $"{Lease.LoadingPrefix}{Guid.NewGuid():N}";
 
-    /// <summary>Returns the bytes that may be stored. kubelet cannot free them, so they end below its threshold.</summary>
-    public long ReadRoom()
-    {
-        // containerd 2 creates the directory with its first blob.
-        var directory = Directory.Exists(Store.Root) ? Store.Root : Path.GetFullPath(Path.Combine(Store.Root, ".."));
-        return DiskSpace.Read(directory).RoomInUse(options.Layers, collectable: 0);
-    }
-
     /// <summary>Fetches what peers have. It sees the children of a manifest only if it has the manifest.</summary>
     public async Task<CollectedImage> CollectAsync(LoadedImage image, string lease, CancellationToken cancellationToken)
     {
@@ -51,43 +45,40 @@ internal sealed class ImageCollector(
 
         await _leases.CreateAsync(lease, time.GetUtcNow() + s_leaseLife, cancellationToken);
         var collected = new CollectedImage();
-        var pending = new Queue<Descriptor>([image.Target]);
         var size = 0L;
-        while (pending.TryDequeue(out var blob))
+
+        // One round for each level: the index, its manifests, and then configs and layers.
+        List<Descriptor> level = [image.Target];
+        while (level.Count > 0)
         {
-            if (!collected.Blobs.Add(blob.Digest))
+            level = [.. level.ExceptBy(collected.Blobs, blob => blob.Digest)];
+            collected.Blobs.UnionWith(level.Select(blob => blob.Digest));
+            foreach (var blob in level)
             {
-                continue;
+                if (blob.Size < 0 || blob.Size > image.Entry.Size - size || collected.Blobs.Count > MaxBlobs)
+                {
+                    throw new InvalidDataException(
+                        $"the image has over {MaxBlobs} blobs, or more than its declared {image.Entry.Size} bytes");
+                }
+
+                size += blob.Size;
             }
 
-            if (blob.Size < 0 || blob.Size > image.Entry.Size - size || collected.Blobs.Count > MaxBlobs)
-            {
-                throw new InvalidDataException($"the image has over {MaxBlobs} blobs, or more than its declared {image.Entry.Size} bytes");
-            }
-
-            size += blob.Size;
-            if (!await FetchAsync(image, blob, lease, cancellationToken))
-            {
-                collected.Missing.Add(blob);
-            }
-            else if (image.Manifests.Contains(blob.Digest))
-            {
-                var children = ReadChildren(image, blob.Digest);
-                await _pins.LinkAsync(blob.Digest, children.Select(child => child.Digest), cancellationToken);
-                children.ForEach(pending.Enqueue);
-            }
+            var absent = await FindAbsentAsync(level, lease, cancellationToken);
+            await room.RequireAsync(absent.Sum(blob => blob.Size), collected.Blobs, cancellationToken);
+            collected.Missing.AddRange(await FetchAsync(image, absent, lease, cancellationToken));
+            level = await LinkChildrenAsync(image, level.Except(collected.Missing), cancellationToken);
         }
 
-        RequireRoom(collected.Missing.Sum(blob => blob.Size));
         return collected;
     }
 
     /// <summary>Stores an uploaded blob. containerd verifies it.</summary>
-    public Task StoreAsync(LoadedImage image, Descriptor blob, Stream content, string lease, CancellationToken cancellationToken)
+    public async Task StoreAsync(LoadedImage image, Descriptor blob, Stream content, string lease, CancellationToken cancellationToken)
     {
-        RequireRoom(blob.Size);
+        await room.RequireAsync(blob.Size, reused: [], cancellationToken);
         var owner = new LeasedWrite(lease, RegistryName.WithoutPort(image.Request.Registry!), image.Request.Path.Repository, BlockSize);
-        return containerd.WriteContentAsync(blob, content, s_stall, cancellationToken, owner);
+        await containerd.WriteContentAsync(blob, content, s_stall, cancellationToken, owner);
     }
 
     /// <summary>Deletes a lease. containerd then removes what no image holds.</summary>
@@ -98,25 +89,55 @@ internal sealed class ImageCollector(
         ? [.. children.Where(child => image.Manifests.Contains(child.Digest) || !MediaTypes.IsManifest(child.MediaType))]
         : throw new InvalidDataException($"{manifest} is neither a manifest nor an index");
 
-    private async Task<bool> FetchAsync(LoadedImage image, Descriptor blob, string lease, CancellationToken cancellationToken)
+    /// <summary>Returns the children of the manifests among stored blobs, and protects them from garbage collection.</summary>
+    private async Task<List<Descriptor>> LinkChildrenAsync(
+        LoadedImage image, IEnumerable<Descriptor> stored, CancellationToken cancellationToken)
     {
-        // First the lease and then the check, so that what exists also stays.
-        await _leases.AddBlobAsync(lease, blob.Digest, cancellationToken);
-        if (await containerd.GetContentInfoAsync(blob.Digest, cancellationToken) is { } info)
+        var all = new List<Descriptor>();
+        foreach (var manifest in stored.Where(blob => image.Manifests.Contains(blob.Digest)))
         {
-            return info.Size == blob.Size ? true : throw new InvalidDataException($"{blob.Digest} has {info.Size} bytes, not {blob.Size}");
+            var children = ReadChildren(image, manifest.Digest);
+            await _pins.LinkAsync(manifest.Digest, children.Select(child => child.Digest), cancellationToken);
+            all.AddRange(children);
         }
 
-        RequireRoom(blob.Size);
-        return await peers.StoreAsync(image.Request, blob, lease, cancellationToken) is not null;
+        return all;
     }
 
-    private void RequireRoom(long bytes)
+    private async Task<List<Descriptor>> FindAbsentAsync(List<Descriptor> blobs, string lease, CancellationToken cancellationToken)
     {
-        if (bytes > 0 && ReadRoom() is var room && room < bytes)
+        var absent = new List<Descriptor>();
+        foreach (var blob in blobs)
         {
-            throw new IOException($"the disk is too full: {ByteCount.Format(bytes)} are needed, and {ByteCount.Format(Math.Max(room, 0))} "
-                + "are left below kubelet's threshold. Free space, or unload images");
+            // First the lease and then the check, so that what exists also stays.
+            await _leases.AddBlobAsync(lease, blob.Digest, cancellationToken);
+            if (await containerd.GetContentInfoAsync(blob.Digest, cancellationToken) is not { } info)
+            {
+                absent.Add(blob);
+            }
+            else if (info.Size != blob.Size)
+            {
+                throw new InvalidDataException($"{blob.Digest} has {info.Size} bytes, not {blob.Size}");
+            }
         }
+
+        return absent;
+    }
+
+    /// <summary>Returns the blobs that no peer delivers, in their order.</summary>
+    private async Task<List<Descriptor>> FetchAsync(
+        LoadedImage image, List<Descriptor> blobs, string lease, CancellationToken cancellationToken)
+    {
+        var fetched = new ConcurrentBag<Descriptor>();
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentFetches, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(blobs, parallel, async (blob, token) =>
+        {
+            await room.RequireAsync(blob.Size, reused: [], token);
+            if (await peers.StoreAsync(image.Request, blob, lease, token) is not null)
+            {
+                fetched.Add(blob);
+            }
+        });
+        return [.. blobs.Except(fetched)];
     }
 }

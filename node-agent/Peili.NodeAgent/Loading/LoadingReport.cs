@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Loading;
 
 /// <summary>Tells the operator about this node's loaded images.</summary>
 internal sealed class LoadingReport(
-    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, ImageCollector collector)
+    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, LoadRoom room)
 {
     public void AddTo(StatusReply status)
     {
@@ -44,7 +44,7 @@ internal sealed class LoadingReport(
     {
         try
         {
-            status.Loading?.Room = collector.ReadRoom();
+            status.Loading?.Room = room.Read();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -10,6 +10,7 @@ internal static class LoadingServices
     {
         services.AddSingleton<LoadedNames>();
         services.AddSingleton<HeldCopies>();
+        services.AddSingleton<LoadRoom>();
         services.AddSingleton<ImageCollector>();
         services.AddSingleton<LoadKeeper>();
         services.AddSingleton<CopyWorker>();

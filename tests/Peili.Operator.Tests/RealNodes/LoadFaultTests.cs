@@ -181,13 +181,19 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
     {
         // A pull removes the label that pins a name.
         (await node.Containerd.PullAsync(Name, cancellationToken: Cancellation)).Error.ShouldBeNull();
-        var unpinned = await scene.Cluster.Machines.PublishAsync(ImageRecipe.OneLayer(581, 1000), "team/unpinned", "v1", Cancellation);
+        var unused = ImageRecipe.OneLayer(581, 10_000_000);
+        var unpinned = await scene.Cluster.Machines.PublishAsync(unused, "team/unpinned", "v1", Cancellation);
         (await node.Containerd.PullAsync(unpinned.ByTag, cancellationToken: Cancellation)).Error.ShouldBeNull();
         var imageId = (await node.Containerd.ReadImageStatusAsync(Name, Cancellation))!.Id;
 
         await SmallDiskTests.FillAsync(node, thousandths: 840);
-        var large = await scene.WriteArchiveAsync(ImageRecipe.OneLayer(582, 20_000_000), $"{Domain}/large:1");
+        var large = await scene.WriteArchiveAsync(ImageRecipe.OneLayer(582, 50_000_000), $"{Domain}/large:1");
         (await scene.PluginAsync(3, "load", large)).ShouldContain("the disk is too full");
+
+        // This one ends above 84.5 percent, so it fits only because kubelet could delete an old, unused image.
+        const string Age = "touch -d yesterday /var/lib/containerd/io.containerd.content.v1.content/blobs/sha256/*";
+        (await node.Machine.RunAsync("sh", ["-c", Age], Cancellation)).OutputOrThrow("touch");
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(ImageRecipe.OneLayer(587, 7_000_000), $"{Domain}/small:1"));
 
         // No other node has a copy from which the agent could restore it.
         await SmallDiskTests.FillAsync(node, thousandths: 900);
