@@ -15,6 +15,9 @@ internal static class LoadCommand
     private const int Runs = 3;
     private const int Layers = 5;
 
+    /// <summary>Unlike the bare upload, a load hashes and stores each byte twice, here on the same processors.</summary>
+    private static readonly Target s_ratio = Target.AtMost(4);
+
     public static Task<int> RunAsync(IReadOnlyList<string> arguments) =>
         BenchArguments.RunAsync(arguments, "load [--megabytes 1-5000]", (parsed, cancellationToken) =>
             RunAsync((long)parsed.GetNumber("--megabytes", 500, 5000), new Screen(), cancellationToken));
@@ -59,7 +62,7 @@ internal static class LoadCommand
             new Figure("load.bare.seconds", $"{megabytes} MB through port-forward", Median(run => run.Bare), "s", null),
             new Figure("load.one.seconds", "load with one copy", Median(run => run.OneCopy), "s", null),
             new Figure("load.two.seconds", "load with two copies", Median(run => run.TwoCopies), "s", null),
-            new Figure("load.two.ratio", "the same, relative to the bare upload", Median(run => run.TwoCopies / run.Bare), "x", null),
+            new Figure("load.two.ratio", "the same, relative to the bare upload", Median(run => run.TwoCopies / run.Bare), "x", s_ratio),
             new Figure("load.rebuild.seconds", "load with one new layer of 1 MB", Median(run => run.Rebuild), "s", null),
         ]);
 
