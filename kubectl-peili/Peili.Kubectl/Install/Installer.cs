@@ -186,7 +186,8 @@ internal sealed class Installer(Installation installation, InstallOptions option
         }
     }
 
-    private async Task ShowPlanAsync(IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, CancellationToken cancellationToken)
+    private async Task ShowPlanAsync(
+        IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, CancellationToken cancellationToken)
     {
         foreach (var nodes in candidates)
         {
