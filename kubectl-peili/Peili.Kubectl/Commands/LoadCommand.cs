@@ -27,12 +27,10 @@ internal static class LoadCommand
         HelpName = "N",
     };
 
-    private static readonly Option<string> s_timeout = new("--timeout")
-    {
-        Description = "Maximum wait for the copies after the upload.",
-        HelpName = "DURATION",
-        DefaultValueFactory = _ => "15m",
-    };
+    private static readonly Option<TimeSpan?> s_timeout =
+        SetupOptions.CreateTimeout("Maximum wait for the copies after the upload (default: 15m).");
+
+    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromMinutes(15);
 
     public static Command Create()
     {
@@ -61,11 +59,7 @@ internal static class LoadCommand
             throw new UsageException($"--copies must be between 1 and {LoadedImageSpec.MaxCopies}, not {copies}");
         }
 
-        if (!GoDuration.TryParse(parsed.GetValue(s_timeout), out var timeout))
-        {
-            throw new UsageException($"--timeout must be a duration, such as 30s or 5m, not \"{parsed.GetValue(s_timeout)}\"");
-        }
-
+        var timeout = parsed.GetValue(s_timeout) ?? s_defaultTimeout;
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var mirrors = await installation.ReadMirrorsAsync(cancellationToken);
@@ -89,10 +83,19 @@ internal static class LoadCommand
 
         foreach (var image in uploaded)
         {
+            if (await NameAdmission.CheckAsync(installation, image.Spec.Image, cancellationToken) is { } warning)
+            {
+                progress.WriteLine($"warning: {warning}");
+            }
+
             progress.Say($"waiting for the copies of {image.Spec.Image}");
             var status = (await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, timeout, cancellationToken)).Status!;
             progress.WriteLine(
                 $"{image.Spec.Image}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
+            if (status.Find(LoadedImageStatus.Degraded) is { Status: "True" } degraded)
+            {
+                progress.WriteLine($"warning: {degraded.Message}");
+            }
         }
 
         return ExitStatus.Success;

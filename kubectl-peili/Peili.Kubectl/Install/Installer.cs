@@ -15,9 +15,11 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
     private readonly ApiClient _client = installation.Client;
 
-    /// <summary>Returns the image that agents will run; null after a dry run.</summary>
+    private NamespacedName ImagesKey => new(installation.Namespace, OwnImages.ConfigMap);
+
+    /// <summary>Returns when the operator runs, with the image that agents will run; null after a dry run.</summary>
     /// <exception cref="IOException">Peili cannot be installed this way. A first installation leaves nothing behind then.</exception>
-    public async Task<string?> RunAsync(CancellationToken cancellationToken)
+    public async Task<string?> RunAsync(RolloutWatch watch, CancellationToken cancellationToken)
     {
         using var release = options.Registry is null
             ? await ReleaseImages.OpenAsync(options.Images, options.Version, cancellationToken)
@@ -32,7 +34,12 @@ internal sealed class Installer(Installation installation, InstallOptions option
         var agentImage = UseImages(manifests, release);
         if (options.IsDryRun)
         {
-            await ShowPlanAsync(manifests, candidates, isPrivileged, cancellationToken);
+            if (release is not null && isPrivileged)
+            {
+                await CheckAdmissionAsync(release, candidates[0][0], cancellationToken);
+            }
+
+            await ShowPlanAsync(manifests, candidates, cancellationToken);
             steps.Report($"would run agents of {agentImage}");
             steps.Report($"would {mirror.Description ?? "leave the RegistryMirrors as they are"}");
             return null;
@@ -40,12 +47,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
         steps.Report($"{(isUpgrade ? "upgrading to" : "installing")} Peili {options.Version} in {installation.Server}");
         await space.PrepareAsync(cancellationToken);
-        if (release is null)
-        {
-            await _client.DeleteAsync(
-                CoreKinds.ConfigMap, new NamespacedName(installation.Namespace, OwnImages.ConfigMap), cancellationToken);
-        }
-        else
+        if (release is not null)
         {
             await SeedAsync(release, candidates, isUpgrade ? null : space, cancellationToken);
         }
@@ -58,7 +60,34 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
         await steps.WaitAsync(mirror.TryWriteAsync, cancellationToken);
         steps.Report("applied the manifests");
+        try
+        {
+            await watch.WaitForOperatorAsync(agentImage, cancellationToken);
+        }
+        catch (Exception exception) when (release is null && exception is IOException or TimeoutException)
+        {
+            await RestoreCopiedImagesAsync(manifests, cancellationToken);
+            throw;
+        }
+
+        // Until the registry has delivered the operator, new nodes need the copied images.
+        if (release is null)
+        {
+            await _client.DeleteAsync(CoreKinds.ConfigMap, ImagesKey, cancellationToken);
+        }
+
         return agentImage;
+    }
+
+    /// <summary>Undoes a failed move to a registry.</summary>
+    private async Task RestoreCopiedImagesAsync(IReadOnlyList<Manifest> manifests, CancellationToken cancellationToken)
+    {
+        if (OwnImages.Read(await _client.GetAsync(CoreKinds.ConfigMap, ImagesKey, cancellationToken)) is { } copied)
+        {
+            Manifests.UseImages(Manifests.OperatorPodOf(manifests), copied);
+            await Manifests.OperatorOf(manifests).ApplyAsync(_client, cancellationToken);
+            steps.Report($"rolled the operator back to {copied.NameOf(OwnImages.Operator)}");
+        }
     }
 
     /// <summary>Puts the images into the manifests, and returns the agent's.</summary>
@@ -110,6 +139,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
         var seeds = new List<PipeTarget>();
         try
         {
+            await CheckAdmissionAsync(release, candidates[0][0], cancellationToken);
             foreach (var nodes in candidates)
             {
                 seeds.AddRange(await seeder.SeedAsync(nodes, cancellationToken));
@@ -133,6 +163,15 @@ internal sealed class Installer(Installation installation, InstallOptions option
         }
     }
 
+    /// <summary>A policy may pass the sandbox image, in which the copy runs, and still rewrite or reject the copied names.</summary>
+    private async Task CheckAdmissionAsync(ReleaseImages release, PipeTarget target, CancellationToken cancellationToken)
+    {
+        foreach (var program in OwnImages.Programs)
+        {
+            await PipeAdmission.FindAsync(_client, target, release.Names.NameOf(program), cancellationToken);
+        }
+    }
+
     /// <summary>A failure in here must not hide the one that caused it.</summary>
     private async Task RollBackAsync(Seeder seeder, InstallNamespace space, CancellationToken cancellationToken)
     {
@@ -148,15 +187,10 @@ internal sealed class Installer(Installation installation, InstallOptions option
     }
 
     private async Task ShowPlanAsync(
-        IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, bool isPrivileged, CancellationToken cancellationToken)
+        IReadOnlyList<Manifest> manifests, List<List<PipeTarget>> candidates, CancellationToken cancellationToken)
     {
         foreach (var nodes in candidates)
         {
-            if (isPrivileged)
-            {
-                await PipeAdmission.FindAsync(_client, nodes[0], CarrierImages.Placeholder, cancellationToken);
-            }
-
             var names = string.Join(" and ", nodes.Take(SeedNodes.Wanted).Select(target => target.Node.Name));
             steps.Report($"would copy the {nodes[0].Node.Architecture} images to {names}, and from there to the other nodes");
         }

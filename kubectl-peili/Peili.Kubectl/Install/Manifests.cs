@@ -10,6 +10,9 @@ namespace Peili.Kubectl.Install;
 /// </summary>
 internal static class Manifests
 {
+    /// <summary>On the operator's pods: their image before admission, which may rewrite it.</summary>
+    public const string ImageAnnotation = "peili.dev/requested-image";
+
     private const int MinMinorVersion = 20;
     private const int MinMinorVersionWithRules = 25;
 
@@ -32,16 +35,19 @@ internal static class Manifests
     /// <summary>The objects that users may have added from config/.</summary>
     public static IEnumerable<Manifest> Optional(string inNamespace) => Read("config/workloads", inNamespace);
 
+    /// <summary>The operator's Deployment.</summary>
+    public static Manifest OperatorOf(IEnumerable<Manifest> manifests) =>
+        manifests.Single(manifest => manifest.Kind.Kind == "Deployment" && manifest.Key.Name == Installation.OperatorName);
+
     /// <summary>The template of the operator's pods.</summary>
-    public static JsonNode OperatorPodOf(IEnumerable<Manifest> manifests) => manifests
-        .Single(manifest => manifest.Kind.Kind == "Deployment" && manifest.Key.Name == Installation.OperatorName)
-        .Json["spec"]!["template"]!["spec"]!;
+    public static JsonNode OperatorPodOf(IEnumerable<Manifest> manifests) => OperatorOf(manifests).Json["spec"]!["template"]!["spec"]!;
 
     /// <summary>Makes the operator use the images of a registry.</summary>
     public static void UseImages(JsonNode operatorPod, string operatorImage, string agentImage)
     {
         var container = operatorPod["containers"]![0]!;
         container["image"] = operatorImage;
+        operatorPod.Parent!["metadata"]!["annotations"]![ImageAnnotation] = operatorImage;
         container["env"]!.AsArray().Single(variable => (string?)variable!["name"] == "PEILI_AGENT_IMAGE")!["value"] = agentImage;
     }
 

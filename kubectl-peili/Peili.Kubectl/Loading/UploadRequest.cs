@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
-using Peili.Kubectl.Archives;
+using Peili.Delivery.Images;
 using Peili.Kubernetes.Rest;
 
 namespace Peili.Kubectl.Loading;
@@ -20,7 +20,7 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     /// <summary>The secret that the agent wants with each request. Only its digest is in the cluster.</summary>
     public string Token { get; } = RandomNumberGenerator.GetHexString(64);
 
-    private string TokenDigest => Blob.FormatDigest(SHA256.HashData(Encoding.UTF8.GetBytes(Token)));
+    private string TokenDigest => Descriptor.FormatDigest(SHA256.HashData(Encoding.UTF8.GetBytes(Token)));
 
     /// <summary>Asks the operator for the upload. It replaces another upload of the name.</summary>
     public async Task<LoadedImage> BeginAsync(CancellationToken cancellationToken)
@@ -65,14 +65,38 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     /// <summary>Withdraws the upload, unless another one has replaced it. The name keeps its content, if it had one.</summary>
     public async Task WithdrawAsync(CancellationToken cancellationToken)
     {
-        if (await EndAsync([], cancellationToken) is { Spec.Content: null })
+        while (await client.GetAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken) is { } image
+            && image.Spec.Upload?.TokenDigest == TokenDigest)
         {
-            await client.DeleteAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken);
+            if (image.Spec.Content is not null)
+            {
+                await EndAsync([], cancellationToken);
+                return;
+            }
+
+            if (await TryDeleteAsync(image, cancellationToken))
+            {
+                return;
+            }
         }
     }
 
     private static JsonObject Operation(string op, string path, JsonNode? value) =>
         new() { ["op"] = op, ["path"] = path, ["value"] = value };
+
+    /// <summary>Returns false if the object has changed since it was read.</summary>
+    private async Task<bool> TryDeleteAsync(LoadedImage image, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.DeleteAsync(CrdKinds.LoadedImage, image.Key, cancellationToken, image.Metadata.ResourceVersion);
+            return true;
+        }
+        catch (ApiException changed) when (changed.IsConflict)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Returns null if the object has another upload or none, or is gone.</summary>
     private async Task<LoadedImage?> EndAsync(JsonNode[] changes, CancellationToken cancellationToken)

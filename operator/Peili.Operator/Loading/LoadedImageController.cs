@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
@@ -36,16 +37,21 @@ internal sealed partial class LoadedImageController(
     private LoadPlan? _plan;
     private string[]? _operatorImages;
 
+    /// <summary>True while there is no LoadedImage, and no agent that responds has a name. No timer runs then.</summary>
+    public bool IsIdle { get; private set; }
+
     /// <summary>Works until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         cache.LoadedImages.Subscribe(_ => _changed.Writer.TryWrite(true));
+        reports.LoadedNamesReported = WakeIfIdle;
 
         // An incomplete view would make agents drop their copies.
         await cache.LoadedImages.WaitForSyncAsync(cancellationToken);
         await poller.AskedAll.WaitAsync(cancellationToken);
         while (true)
         {
+            IsIdle = false;
             try
             {
                 await ReconcileAsync(cancellationToken);
@@ -53,6 +59,12 @@ internal sealed partial class LoadedImageController(
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
                 LogFailed(failure is ApiException ? null : failure, failure.Message);
+            }
+
+            if (IsIdle)
+            {
+                await _changed.Reader.ReadAsync(cancellationToken);
+                continue;
             }
 
             var copying = FindCopying();
@@ -64,37 +76,68 @@ internal sealed partial class LoadedImageController(
         }
     }
 
+    /// <summary>A node that was down during the last unload returns with its names and pins.</summary>
+    private void WakeIfIdle()
+    {
+        // Not IsIdle: the report may arrive during the reconcile that sets it.
+        if (cache.LoadedImages.Items.Count == 0)
+        {
+            _changed.Writer.TryWrite(true);
+        }
+    }
+
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
         var images = cache.LoadedImages.Items.Values.ToList();
         await Parallel.ForEachAsync(FindUploaded(images), cancellationToken, AskAsync);
         var mirrors = cache.Mirrors.Items.Values
             .Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror && mirror.Metadata.DeletionTimestamp is null)
-            .ToDictionary(mirror => mirror.Key.Name, mirror => mirror.Spec, StringComparer.Ordinal);
-        var nodes = cache.Nodes.Items.Values.Select(node => Observe(node, mirrors)).OfType<LoadNode>().ToList();
+            .ToDictionary(mirror => mirror.Key.Name, mirror => new MirrorNodes(mirror), StringComparer.Ordinal);
+        var nodes = ObserveNodes(mirrors);
         var admission = new LoadAdmission(
-            [.. mirrors.Values.Select(mirror => mirror.LoadedImages)],
+            [.. mirrors.Values.Select(mirror => mirror.Spec.LoadedImages)],
             images.Count == 0 ? [] : await ListSystemImagesAsync(cancellationToken));
         _plan = new LoadPlan(images, nodes, admission, _plan);
         await requests.SendAsync(_plan, nodes, cancellationToken);
+        foreach (var node in nodes.Select(node => node.Node).Where(node => requests.ErrorOf(node.Name) is not null))
+        {
+            mirrors[node.Mirror!].AddFailure(node, $"its agent has not confirmed the name: {requests.ErrorOf(node.Name)}");
+        }
 
-        // Agents before 0.4.0, and those that have never answered, are not among the nodes.
-        var mirroring = cache.Nodes.Items.Values.Count(node => node.Mirror is { } name && mirrors.ContainsKey(name));
-        var unconfirmed = requests.Failed.Count() + Math.Max(0, mirroring - nodes.Count(node => node.IsReachable));
         foreach (var planned in _plan.Images)
         {
             var error = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
-            await WriteStatusAsync(planned.Image, LoadStatusReport.Of(planned, error, unconfirmed, time.GetUtcNow()), cancellationToken);
+            var status = LoadStatusReport.Of(planned, error, mirrors.Values, time.GetUtcNow());
+            await WriteStatusAsync(planned.Image, status, cancellationToken);
         }
 
         await abandoned.WithdrawAsync(images, cancellationToken);
+        IsIdle = images.Count == 0 && !requests.Failed.Any() && !nodes.Exists(node => node.IsReachable && node.Status.Version != 0);
     }
 
-    private LoadNode? Observe(Node node, Dictionary<string, RegistryMirrorSpec> mirrors) =>
-        node.Mirror is { } name && mirrors.TryGetValue(name, out var mirror)
-        && reports.Of(node.Name) is { Reply: { Loading: { } status, Released: false } reply } report
-            ? new LoadNode(node, mirror.LoadedImages, status, time.GetUtcNow() - report.UnreachableSince) { IsReady = reply.NotReady == "" }
-            : null;
+    /// <summary>Adds each node with an agent to its RegistryMirror, and returns those that can load images.</summary>
+    private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors)
+    {
+        var now = time.GetUtcNow();
+        var nodes = new List<LoadNode>();
+        foreach (var node in cache.Nodes.Items.Values.Where(addresses.HasAgent))
+        {
+            if (!mirrors.TryGetValue(node.Mirror!, out var mirror))
+            {
+                continue;
+            }
+
+            var report = reports.Of(node.Name);
+            mirror.Add(node, report);
+            if (report?.Reply is { Loading: { } status, Released: false } reply)
+            {
+                var silence = now - report.UnreachableSince;
+                nodes.Add(new LoadNode(node, mirror.Spec.LoadedImages, status, silence) { IsReady = reply.NotReady == "" });
+            }
+        }
+
+        return nodes;
+    }
 
     private async Task<IEnumerable<string>> ListSystemImagesAsync(CancellationToken cancellationToken)
     {
@@ -131,9 +174,9 @@ internal sealed partial class LoadedImageController(
     /// <summary>The nodes of uploads that have just ended. Their last report may still say that the image is lost.</summary>
     private IEnumerable<Node> FindUploaded(List<LoadedImage> images)
     {
-        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode)
-            .ToHashSet(StringComparer.Ordinal);
-        return cache.Nodes.Items.Values.Where(node => names.Contains(node.Name));
+        var names = images.Where(image => image.Spec.Upload is null).Select(image => image.Status?.UploadNode ?? "")
+            .Distinct(StringComparer.Ordinal);
+        return names.Select(name => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name))).OfType<Node>();
     }
 
     /// <summary>The nodes that work on the copy of an image, and have not failed.</summary>
