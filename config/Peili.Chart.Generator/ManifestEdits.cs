@@ -80,8 +80,6 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
 
         var agent = container["env"]!.AsArray().Single(variable => (string)variable!["name"]! == "PEILI_AGENT_IMAGE")!;
         agent["value"] = Image("agentImage", (string)agent["value"]!);
-        var policy = container["env"]!.AsArray().Single(variable => (string)variable!["name"]! == "PEILI_AGENT_PULL_POLICY")!;
-        policy["value"] = text.Inline("include \"peili.agentPullPolicy\" .Values");
         EditPods(spec["template"]!);
     }
 

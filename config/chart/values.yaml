@@ -23,9 +23,6 @@ agentImage:
   tag: ""
   # Digest of the image, such as sha256:.... Can be combined with the tag.
   digest: ""
-  # Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev without a digest. If `image.pullPolicy`
-  # pulls the operator from there, the agents are pulled too.
-  pullPolicy: ""
 
 # Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.
 imagePullSecrets: []

@@ -58,8 +58,6 @@ spec:
         # glibc would keep a heap for each thread, of what thousands of TLS handshakes needed for a moment.
         - name: MALLOC_ARENA_MAX
           value: "1"
-        - name: PEILI_AGENT_PULL_POLICY
-          value: IfNotPresent
         ports:
         - name: health
           containerPort: 8081

@@ -81,9 +81,7 @@ public sealed class KustomizeTests
         var expected = (await Rendered.KustomizationAsync(folder)).ToDictionary();
 
         // The base leaves the pull policy to overlays, which rename the image.
-        var container = expected["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!;
-        container["imagePullPolicy"] = "Never";
-        container["env"]!.AsArray().Single(variable => (string?)variable!["name"] == "PEILI_AGENT_PULL_POLICY")!["value"] = "Never";
+        expected["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!["imagePullPolicy"] = "Never";
 
         // Helm makes the namespace itself, and the definitions outlive the chart.
         expected.Remove(Namespace).ShouldBeTrue();

@@ -55,7 +55,6 @@ public sealed class PackageTests : IDisposable
         var result = await Command.RunAsync("env", ["REGISTRY=", Checkout.PathOf("scripts", "manifests")], "", Cancellation);
 
         result.OutputOrThrow("scripts/manifests").ShouldMatch(@"image: peili\.dev/peili-operator:\S+\s+imagePullPolicy: Never");
-        result.Output.ShouldMatch(@"PEILI_AGENT_PULL_POLICY\s+value: Never");
     }
 
     [Theory]

@@ -25,7 +25,6 @@ internal static class ValueExamples
         ("agentImage.repository", "\"registry.example/agent\"", [Operator]),
         ("agentImage.tag", "\"9.9.9\"", [Operator]),
         ("agentImage.digest", $"\"sha256:{new string('b', 64)}\"", [Operator]),
-        ("agentImage.pullPolicy", "\"IfNotPresent\"", [Operator]),
         ("imagePullSecrets", """[{"name":"login"}]""", [Operator, Release]),
         ("logLevel", "\"Debug\"", [Operator]),
         ("logFormat", "\"json\"", [Operator]),

@@ -102,19 +102,6 @@ public sealed partial class ValueTests
             .Distinct().ShouldBe([policy]);
     }
 
-    [Theory]
-    [InlineData("image.repository", "registry.example/peili-operator", "Never")]
-    [InlineData("image.pullPolicy", "Always", "IfNotPresent")]
-    [InlineData("agentImage.repository", "registry.example/peili-agent", "IfNotPresent")]
-    [InlineData("agentImage.digest", "sha256:1111111111111111111111111111111111111111111111111111111111111111", "IfNotPresent")]
-    public async Task Agent_image_is_pulled_only_from_a_source_that_the_user_chose(string name, string value, string policy)
-    {
-        var chart = await Rendered.ChartAsync(Helm.Four, At(name, $"\"{value}\""));
-
-        chart["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray()
-            .Single(variable => (string?)variable!["name"] == "PEILI_AGENT_PULL_POLICY")!["value"]!.ToString().ShouldBe(policy);
-    }
-
     [Fact]
     public async Task A_list_or_map_that_is_not_wanted_is_null()
     {

@@ -209,23 +209,6 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
     }
 
     [Fact]
-    public async Task The_pull_policy_Never_applies_only_to_the_default_image()
-    {
-        await using var scene = await OperatorScene.StartAsync(shared);
-        await scene.StopOperatorAsync();
-        await scene.StartOperatorAsync(options => options with { NeverPullsAgentImage = true });
-        await scene.AddNodeAsync("a");
-        await scene.ApplyAsync("default");
-        await scene.MirrorsAsync();
-        (await PolicyAsync()).ShouldBe("Never");
-
-        await scene.ApplyAsync("default", new JsonObject { ["agent"] = new JsonObject { ["image"] = "other:1" } });
-        await Eventually.IsTrueAsync(async () => await PolicyAsync() == "IfNotPresent", "the image of the spec is pulled");
-
-        async Task<string?> PolicyAsync() => (string?)(await TemplateAsync(scene))["containers"]![0]!["imagePullPolicy"];
-    }
-
-    [Fact]
     public async Task Paused_it_changes_nothing()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

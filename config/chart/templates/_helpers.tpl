@@ -9,16 +9,6 @@
 {{- .pullPolicy | default (ternary "Never" "IfNotPresent" (hasPrefix "peili.dev/" .repository)) }}
 {{- end }}
 
-{{/* The same for the agents. A digest is safe from any registry, and a cluster that pulls the operator from peili.dev redirects it. */}}
-{{- define "peili.agentPullPolicy" -}}
-{{- $isRedirected := and (hasPrefix "peili.dev/" .image.repository) (ne (include "peili.pullPolicy" .image) "Never") -}}
-{{- if or .agentImage.digest $isRedirected -}}
-{{- .agentImage.pullPolicy | default "IfNotPresent" -}}
-{{- else -}}
-{{- include "peili.pullPolicy" .agentImage -}}
-{{- end -}}
-{{- end }}
-
 {{/*
 Whether RegistryMirrors have to wait for their definition, which comes with this very release: Helm maps every object to an API before it creates the first. They are created by a hook then,
 marked as Helm's own, and are ordinary objects of the release from the next upgrade on. The first revision does not have them then, so a rollback to it would delete them and give their

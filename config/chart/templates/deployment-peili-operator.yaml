@@ -88,8 +88,6 @@ spec:
               fieldPath: metadata.namespace
         - name: MALLOC_ARENA_MAX
           value: "1"
-        - name: PEILI_AGENT_PULL_POLICY
-          value: {{ include "peili.agentPullPolicy" .Values }}
         ports:
         - name: health
           containerPort: 8081

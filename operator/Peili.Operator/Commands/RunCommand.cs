@@ -33,13 +33,6 @@ internal static class RunCommand
         HelpName = "IMAGE",
     };
 
-    private static readonly Option<string?> s_agentPullPolicy = new("--agent-pull-policy")
-    {
-        Description = "Pull policy of the agents' default image: IfNotPresent or Never "
-            + "(default: PEILI_AGENT_PULL_POLICY, else IfNotPresent).",
-        HelpName = "POLICY",
-    };
-
     private static readonly Option<IPEndPoint> s_probeAddress = new("--probe-address")
     {
         Description = "Address of /healthz and /readyz.",
@@ -116,7 +109,7 @@ internal static class RunCommand
             "Run the operator until SIGTERM. Replicas elect a leader through a Lease; the others stand by. Exit status 75: lost leadership, restart the process.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_namespace, s_agentImage, s_probeAddress, s_metricsAddress, s_pageAddress, s_startupTaint, s_logLevel,
-            s_logFormat, s_writesPerSecond, s_leaseDuration, s_renewDeadline, s_retryPeriod, s_agentPullPolicy,
+            s_logFormat, s_writesPerSecond, s_leaseDuration, s_renewDeadline, s_retryPeriod,
         };
         command.SetAction(RunAsync);
         return command;
@@ -138,19 +131,11 @@ internal static class RunCommand
                 OperatorCommandLine.Usage);
         }
 
-        var pullPolicy = parsed.GetValue(s_agentPullPolicy) ?? Variable("PEILI_AGENT_PULL_POLICY");
-        if (pullPolicy is not (null or "IfNotPresent" or "Never"))
-        {
-            return OperatorCommandLine.Refuse(
-                $"{s_agentPullPolicy.Name} must be IfNotPresent or Never, not \"{pullPolicy}\"", OperatorCommandLine.Usage);
-        }
-
         var options = new OperatorOptions
         {
             Namespace = parsed.GetValue(s_namespace) ?? Variable("POD_NAMESPACE") ?? "peili-system",
             AgentImage = parsed.GetValue(s_agentImage) ?? Variable("PEILI_AGENT_IMAGE")
                 ?? throw new IOException("--agent-image or PEILI_AGENT_IMAGE is required"),
-            NeverPullsAgentImage = pullPolicy == "Never",
             Identity = $"{Variable("POD_NAME") ?? Environment.MachineName}_{Guid.NewGuid():N}",
             ProbeAddress = parsed.GetRequiredValue(s_probeAddress),
             PageAddress = parsed.GetRequiredValue(s_pageAddress),

@@ -15,9 +15,6 @@ internal sealed record OperatorOptions
     /// <summary>The agents' image where a RegistryMirror names none.</summary>
     public required string AgentImage { get; init; }
 
-    /// <summary>True if nodes must have <see cref="AgentImage"/> imported.</summary>
-    public bool NeverPullsAgentImage { get; init; }
-
     /// <summary>Who this replica is.</summary>
     public required string Identity { get; init; }
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Delivery;
-using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Manifests;
@@ -43,16 +42,6 @@ internal static class AgentPod
     {
         container["image"] = image;
         if (OwnImages.IsOwn(image))
-        {
-            container["imagePullPolicy"] = "Never";
-        }
-    }
-
-    /// <summary>Applies <c>--agent-pull-policy</c> to a pod or a template, if it has the default image.</summary>
-    public static void ApplyPullPolicy(JsonNode pod, OperatorOptions options)
-    {
-        var container = pod["spec"]!["containers"]![0]!;
-        if (options.NeverPullsAgentImage && (string?)container["image"] == options.AgentImage)
         {
             container["imagePullPolicy"] = "Never";
         }

@@ -8,7 +8,6 @@ using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
-using Peili.Operator.Manifests;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 
@@ -204,7 +203,6 @@ internal sealed partial class MirrorController(
             refused = await TryAsync(name, async () =>
             {
                 var rendered = AgentDaemonSet.Render(mirror, flavor, flavors.Unknown, image, options.Namespace, hash, bootstrap);
-                AgentPod.ApplyPullPolicy(rendered["spec"]!["template"]!, options);
                 if (keepsStateInPods)
                 {
                     AgentDaemonSet.KeepStateInPod(rendered);

@@ -89,7 +89,6 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
                 .Where(option => option.Item2.Length > 0).Select(option => $"{option.Item1}={option.Item2}"),
         ];
         var rendered = HostPod.Render("remediate", options.Namespace, mirror.Metadata.Name!, node.Name, mirror.Spec.Agent, image, said);
-        AgentPod.ApplyPullPolicy(rendered, options);
         rendered["metadata"]!["annotations"]![NodeAnnotation] = node.Name;
         return rendered;
     }

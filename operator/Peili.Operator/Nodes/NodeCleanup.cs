@@ -41,7 +41,6 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
             if (pod is null && cache.AgentPodOn(node.Name) is null)
             {
                 var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, "--state-path=/var/lib/peili");
-                AgentPod.ApplyPullPolicy(rendered, options);
                 await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, owner), cancellationToken);
             }
             else if (pod?.LacksImage == true && image != options.AgentImage)
