@@ -26,9 +26,9 @@ internal static class GrantProblems
 
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
 
-        // The remedy is a pull, and the project runs no registry at peili.dev.
+        // The remedy is a pull, and the default names of Peili's own images have no registry.
         var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
-            .Where(repository => !repository.StartsWith("peili.dev/", StringComparison.Ordinal)).ToList();
+            .Where(repository => repository.Split('/')[0] is not ("peili.dev" or "install.peili.invalid")).ToList();
         if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
         {
             var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";

@@ -23,7 +23,8 @@ public sealed class ProblemFinderTests
     public void What_Verified_refuses_is_named_and_an_old_agent_is_wrong(PrivateImages value, string version, string text, bool isWrong)
     {
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
-        var grants = new GrantsStatus { None = 2, WithoutGrant = ["peili.dev/peili-agent", "reg.test/app"], UnverifiedPulls = 3 };
+        string[] repositories = ["peili.dev/peili-agent", "install.peili.invalid/peili-agent", "reg.test/app"];
+        var grants = new GrantsStatus { None = 3, WithoutGrant = [.. repositories], UnverifiedPulls = 3 };
         var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants, Agent = new AgentStatus { Version = version } };
         var mirror = s_mirror with { Spec = new RegistryMirrorSpec { PrivateImages = value } };
 
