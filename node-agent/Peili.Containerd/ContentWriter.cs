@@ -23,6 +23,7 @@ internal sealed class ContentWriter : IContentWriter
     private readonly WriteContentRequest _request;
     private readonly AsyncDuplexStreamingCall<WriteContentRequest, Empty> _call;
     private bool _isStored;
+    private bool _ownsIngest = true;
 
     public ContentWriter(
         ContainerdClient client, Descriptor blob, LeasedWrite? owner, TimeSpan stallTimeout, TimeProvider time, CancellationToken cancelled)
@@ -73,7 +74,7 @@ internal sealed class ContentWriter : IContentWriter
         _stalled.Dispose();
 
         // The ingest of a cancelled write is reused by the next one, or expires after a day.
-        if (!_isStored && !_cancelled.IsCancellationRequested)
+        if (_ownsIngest && !_isStored && !_cancelled.IsCancellationRequested)
         {
             await _client.AbortIngestAsync(_request.Ref, _cancelled);
         }
@@ -142,6 +143,9 @@ internal sealed class ContentWriter : IContentWriter
         catch (Exception failure) when (failure is RpcException or IOException or OperationCanceledException)
         {
             _cancelled.ThrowIfCancellationRequested();
+
+            // containerd refuses a second writer with this status. An abort would delete the file of the first.
+            _ownsIngest = failure is not RpcException { StatusCode: StatusCode.Unavailable };
             var reason = _stalled.IsCancellationRequested ? $"no progress for {_stallTimeout.TotalSeconds} s" : failure.Message;
             throw new IOException(reason, failure);
         }
