@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace Peili.Crds;
 
 /// <summary>
@@ -53,19 +51,9 @@ public static class BootstrapImages
     {
         ArgumentNullException.ThrowIfNull(spec);
         ArgumentNullException.ThrowIfNull(image);
-        if (spec.Registries.Count > 0 && !spec.Registries.Contains(image.Registry, StringComparer.OrdinalIgnoreCase))
-        {
-            return $"{image} is not mirrored. Add {image.Registry} to spec.registries.";
-        }
-
-        return spec.Filters.FirstOrDefault(filter => Matches(filter, image)) is { } matching
-            ? $"{image} is not mirrored. Change {matching} in spec.filters."
-            : null;
+        return MirrorScope.FindRemedy(spec, image.ToString(), digest: "") is { } remedy ? $"{image} is not mirrored. {remedy}." : null;
     }
 
     private static IEnumerable<PinnedImage> Parse(RegistryMirrorSpec spec, string agentImage) =>
         new[] { agentImage, spec.Bootstrap.SandboxImage }.Select(PinnedImage.Parse).OfType<PinnedImage>().Distinct();
-
-    private static bool Matches(string filter, PinnedImage image) =>
-        Regex.IsMatch(image.ToString(), filter, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
 }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Peili.Crds;
 using Peili.Operator.Common;
 using Peili.Operator.Workloads;
@@ -43,14 +42,11 @@ internal static class UnusableCopies
 
     private static string[] ListExcluded(SetObservation seen, RegistryMirrorSpec mirror)
     {
-        var names = seen.Images.Select(ImageReferences.Of).Select(ImageNames.FullNameOf).ToList();
-        var unlisted = names.Where(name =>
-            mirror.Registries.Count > 0 && !mirror.Registries.Contains(name.Split('/')[0], StringComparer.OrdinalIgnoreCase));
-        var filtered =
-            from filter in mirror.Filters
-            from name in names
-            where Regex.IsMatch(name, filter, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
+        var excluded =
+            from image in seen.Images
+            let name = ImageNames.FullNameOf(ImageReferences.Of(image))
+            where MirrorScope.FindRemedy(mirror, name, image.Digest) is not null
             select name;
-        return [.. unlisted.Union(filtered, StringComparer.Ordinal)];
+        return [.. excluded.Distinct(StringComparer.Ordinal)];
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Peili.Crds;
 using Peili.Operator.Agents;
 using Peili.Operator.Common;
@@ -49,7 +48,7 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
             return null;
         }
 
-        if (FindExclusion(name) is { } remedy)
+        if (MirrorScope.FindRemedy(Spec, name, content.Digest) is { } remedy)
         {
             return new Shortfall(LoadedImageReasons.NameExcluded, $"The RegistryMirror {mirror.Key.Name} does not mirror the name", remedy);
         }
@@ -63,31 +62,6 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
         var others = obstacles.Count > 1 ? $" and {obstacles.Count - 1} more" : "";
         return new Shortfall(
             LoadedImageReasons.NameUnconfirmed, $"Pods may not get the image on {first.Node.Name} ({first.Cause}){others}", first.Remedy);
-    }
-
-    /// <summary>Returns the remedy if agents refuse requests for the name.</summary>
-    private string? FindExclusion(string name)
-    {
-        var host = name.Split('/')[0];
-        if (Spec.Registries.Count > 0 && !Spec.Registries.Contains(host, StringComparer.OrdinalIgnoreCase))
-        {
-            return $"Add {host} to its spec.registries";
-        }
-
-        return Spec.Filters.FirstOrDefault(filter => Matches(filter, name)) is { } match ? $"Change {match} in its spec.filters" : null;
-    }
-
-    private static bool Matches(string filter, string name)
-    {
-        try
-        {
-            return Regex.IsMatch(name, filter, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
-        }
-        catch (Exception invalid) when (invalid is ArgumentException or NotSupportedException)
-        {
-            // The RegistryMirror's conditions report an invalid filter, and no agent gets it.
-            return false;
-        }
     }
 
     private sealed record Obstacle(Node Node, string Cause, string Remedy);

@@ -210,6 +210,7 @@ public sealed class WorkloadPlanTests
     [Theory]
     [InlineData(First, 2, "docker.io", "unshared", "CopiesNotMirrored")]
     [InlineData("redis", 2, "docker.io", "library/redis:latest$", "CopiesNotMirrored")]
+    [InlineData("redis", 2, "docker.io", "library/redis@", "CopiesNotMirrored")]
     [InlineData("redis", 2, "docker.io", "unshared", "AsExpected")]
     [InlineData(First, 0, "docker.io", "shop", "AsExpected")]
     public void Copies_that_the_mirror_excludes_are_reported(string image, int copies, string registry, string filter, string reason)

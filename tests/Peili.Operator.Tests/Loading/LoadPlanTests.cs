@@ -195,6 +195,7 @@ public sealed class LoadPlanTests
 
         DegradedWithThirdNode(new() { Registries = ["docker.io"] }, report).Message.ShouldContain("Add local.peili.invalid to");
         DegradedWithThirdNode(new() { Filters = [":1$"] }, report).Reason.ShouldBe(LoadedImageReasons.NameExcluded);
+        DegradedWithThirdNode(new() { Filters = ["@sha256"] }, report).Reason.ShouldBe(LoadedImageReasons.NameExcluded);
         DegradedWithThirdNode(new() { Filters = [":2$", "("] }, report).Status.ShouldBe("False");
     }
 
