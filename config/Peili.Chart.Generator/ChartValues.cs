@@ -38,7 +38,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
             Schemas.Text(Duration), ""),
         Own("crds.install", "Whether the chart installs the definitions of RegistryMirror, ImageSet, LoadedImage and NodeMirrorStatus. They remain after `helm uninstall`, and if you set this to false later.", Schemas.Switch, true),
         Own("workloads.enabled",
-            "Whether the operator may read Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. "
+            "Whether the operator may read pods, Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. "
             + "ImageSets with spec.workloads require it.",
             Schemas.Switch, false),
         Of("resources", "Resource requests and limits of the operator.", Schemas.Resources),

@@ -53,8 +53,8 @@ crds:
   install: true
 
 workloads:
-  # Whether the operator may read Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. ImageSets with spec.workloads require
-  # it.
+  # Whether the operator may read pods, Deployments, StatefulSets, DaemonSets and CronJobs in all namespaces. ImageSets with spec.workloads
+  # require it.
   enabled: false
 
 # Resource requests and limits of the operator.

@@ -22,7 +22,7 @@ internal static class UnloadCommand
     {
         var command = new HelpfulCommand(
             "unload",
-            "Remove loaded images, and warn of workloads that use them. Running containers go on. Exit status 1 if a name is not loaded.",
+            "Remove loaded images, and warn of workloads that use them. Containers keep running. Exit status 1 if a name is not loaded.",
             "kubectl peili unload local.peili.invalid/app:dev")
         {
             s_images,

@@ -26,7 +26,9 @@ internal static class ReasonsPage
             | reported by | section |
             |---|---|
             | `kubectl peili pulls` | [pulls](#pulls) |
-            | `kubectl describe` | [RegistryMirror](#registrymirror), [NodeMirrorStatus](#nodemirrorstatus), [ImageSet](#imageset), [events](#events) |
+            | `kubectl describe` | [RegistryMirror](#registrymirror), [NodeMirrorStatus](#nodemirrorstatus), [ImageSet](#imageset) |
+            | `kubectl describe loadedimage` | [LoadedImage](#loadedimage) |
+            | `kubectl get events` | [events](#events) |
             | `kubectl peili check`, `peili-agent check` | [findings](#findings) |
             | `kubectl peili status` | [outages](#outages), and the reasons of conditions |
             | `kubectl peili coverage` | [coverage](#coverage) |
