@@ -51,6 +51,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 };
             },
         })));
+        builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = BindToLoopbackDevice);
         _host = builder.Build();
         _host.Run(AnswerAsync);
     }
@@ -93,6 +94,17 @@ internal sealed class SimulatedAgents : IAsyncDisposable
         await _stopping.CancelAsync();
         await _host.DisposeAsync();
         _stopping.Dispose();
+    }
+
+    /// <summary>Only the wildcard address covers all of 127.0.0.0/8. The device keeps other machines out.</summary>
+    private static Socket BindToLoopbackDevice(EndPoint endpoint)
+    {
+        const int SocketLevel = 1;
+        const int BindToDevice = 25;
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        socket.SetRawSocketOption(SocketLevel, BindToDevice, "lo"u8);
+        socket.Bind(endpoint);
+        return socket;
     }
 
     private async Task FollowSecretAsync(CancellationToken cancellationToken)
