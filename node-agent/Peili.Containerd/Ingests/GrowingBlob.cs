@@ -30,6 +30,9 @@ public sealed class GrowingBlob
     /// <summary>What containerd expects it to be.</summary>
     public Digest Digest { get; }
 
+    /// <summary>containerd's name of a watched ingest, such as <c>layer-sha256:..</c>.</summary>
+    public string? Name { get; internal init; }
+
     /// <summary>The length in bytes it is to reach, as the manifest has it.</summary>
     public long Total { get; }
 

@@ -29,6 +29,7 @@ internal sealed class IngestFolder(
     private readonly string _updatedPath = System.IO.Path.Combine(store.IngestDirectory, name.Hex, StoreLayout.UpdatedFile);
     private bool _isOld = isOld;
     private Digest? _expected;
+    private string? _ingestName;
     private FileStatus? _updated;
     private long _lastProgress;
     private TimeSpan _toHash;
@@ -125,6 +126,7 @@ internal sealed class IngestFolder(
         {
             IsForeign = !IngestReference.TryParse(note, out var reference) || reference.Namespace != containerdNamespace || reference.Expected is null;
             _expected = IsForeign ? null : reference.Expected;
+            _ingestName = reference.Name;
         }
     }
 
@@ -143,7 +145,7 @@ internal sealed class IngestFolder(
         }
 
         var status = FileStatus.Read(data);
-        var blob = new GrowingBlob(expected, total, data, status);
+        var blob = new GrowingBlob(expected, total, data, status) { Name = _ingestName };
         Blob = blob;
         _updated = null;
         Closed = null;

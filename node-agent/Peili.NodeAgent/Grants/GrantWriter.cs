@@ -20,6 +20,12 @@ internal sealed partial class GrantWriter(
     /// <summary>Of each kind. Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
     private const int MaxJobs = 128;
 
+    /// <summary>The number of simultaneous pulls above which their probes are postponed.</summary>
+    private const int BurstSize = 8;
+
+    /// <summary>Well within the time for which the agent holds a pull's credentials.</summary>
+    private static readonly TimeSpan s_maxPostponement = TimeSpan.FromSeconds(45);
+
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The time in which a pull that succeeds usually downloads a manifest.</summary>
@@ -124,7 +130,8 @@ internal sealed partial class GrantWriter(
             }
 
             var seemsDone = time.GetElapsedTime(start) >= s_refusalTime && store.Holds(request.Repository);
-            if (seemsDone || (HasDownloaded(request, start) && known.Contains(request.Registry)))
+            var isUnderWay = HasDownloaded(request, start) && known.Contains(request.Registry);
+            if (seemsDone || (isUnderWay && !IsPostponed(request, start)))
             {
                 return true;
             }
@@ -133,13 +140,21 @@ internal sealed partial class GrantWriter(
         return false;
     }
 
+    /// <summary>
+    /// Each probe is one more pull for containerd. In a burst it waits for its image, whose other holders often have the grant by then.
+    /// </summary>
+    private bool IsPostponed(ProbeRequest request, long start) =>
+        !store.Holds(request.Repository) && time.GetElapsedTime(start) < s_maxPostponement && CountJobs(JobKind.Await) > BurstSize;
+
+    private int CountJobs(JobKind kind) => _jobs.Keys.Count(job => job.Kind == kind);
+
     private bool HasDownloaded(ProbeRequest request, long since) =>
         _downloads.TryGet(request.Repository, out var downloadedAt) && downloadedAt >= since;
 
     private void Start(JobKind kind, ProbeRequest request, Func<CancellationToken, Task> job)
     {
         var key = (kind, request.Repository, request.Credentials.Fingerprint);
-        if (!options.UsesGrants || _jobs.Keys.Count(other => other.Kind == kind) >= MaxJobs || !_jobs.TryAdd(key, true))
+        if (!options.UsesGrants || CountJobs(kind) >= MaxJobs || !_jobs.TryAdd(key, true))
         {
             return;
         }

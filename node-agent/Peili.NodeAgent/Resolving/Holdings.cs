@@ -26,6 +26,13 @@ internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders 
     public Task<Holding> FindInOutageAsync(ContentRequest question, CancellationToken cancellationToken) =>
         FindAsync(question, isLastChance: true, s_longTimeout, cancellationToken);
 
+    /// <summary>Returns true if a node holds the content under any name. No holder is asked.</summary>
+    public async Task<bool> ExistsAsync(ContentRequest content, CancellationToken cancellationToken)
+    {
+        using var found = await local.OpenAsync(content, cancellationToken);
+        return found is not null || (await peers.LocateAsync(content, cancellationToken)).Count > 0;
+    }
+
     private async Task<Holding> FindAsync(ContentRequest question, bool isLastChance, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var found = await local.OpenAsync(question, cancellationToken);

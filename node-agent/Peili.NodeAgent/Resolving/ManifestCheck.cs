@@ -19,9 +19,15 @@ internal sealed class ManifestCheck(
     RegistryHealth health,
     TimeProvider time) : IDisposable
 {
-    private const int MaxRepositories = 256;
+    private const int MaxEntries = 256;
 
-    private readonly ExpiringMap<string, bool> _resolvedByNodes = new(MaxRepositories, ProbeTiming.CredentialsLifetime, time);
+    private readonly ExpiringMap<string, bool> _resolvedByNodes = new(MaxEntries, ProbeTiming.CredentialsLifetime, time);
+
+    /// <summary>
+    /// The downloads that passed the check at the referral. containerd may queue for a slot before it asks the agent itself. It locks the
+    /// manifest's ingest meanwhile, so the next request for that manifest is of the same pull.
+    /// </summary>
+    private readonly ExpiringMap<string, bool> _passed = new(MaxEntries, ProbeTiming.Expiry, time);
 
     /// <summary>Returns true for containerd's download of a manifest.</summary>
     public static bool IsDownload(HttpRequest request, ContentRequest content) =>
@@ -51,29 +57,51 @@ internal sealed class ManifestCheck(
     /// </summary>
     public async Task<HostAnswer?> FindRefusalAsync(HttpContext http, ContentRequest content, PullStage stage)
     {
+        var hasPassed = _passed.Remove(content.QualifiedName);
+        if (hasPassed && stage != PullStage.Referral)
+        {
+            return null;
+        }
+
         var registry = content.Registry!;
         if (!options.UsesGrants || IsForIndex(http.Request) || health.Read(registry).IsDownForAll)
         {
             return null;
         }
 
-        var holding = await holdings.FindAsync(content, isLastChance: false, http.RequestAborted);
-        var mayProbe = stage == PullStage.Referral ? holding == Holding.Named : holding == Holding.Named || known.Contains(registry);
-        if (holding == Holding.None || !mayProbe || challenge.ReadOrChallenge(http) is not { } credentials
-            || !permits.TryAcquire(registry, holding, stage))
+        // A known registry may be probed for any name, so a silent holder need not delay the pull.
+        var isPermitted = stage != PullStage.Referral && known.Contains(registry);
+        var isHeld = isPermitted
+            ? await holdings.ExistsAsync(content, http.RequestAborted)
+            : await holdings.FindAsync(content, isLastChance: false, http.RequestAborted) == Holding.Named;
+        if (!isHeld || challenge.ReadOrChallenge(http) is not { } credentials)
+        {
+            return null;
+        }
+
+        if (!isPermitted && !permits.TryAcquire(registry, Holding.Named, stage))
         {
             return null;
         }
 
         var request = new ProbeRequest(registry, content.Path) { Credentials = credentials, Purpose = ProbePurpose.Download };
         var answer = await health.ProbeAsync(request, ProbeReuse.SameRequest, ProbeWait.UntilSilent, http.RequestAborted);
+        if (stage == PullStage.Referral && answer is { Outcome: HostOutcome.Found })
+        {
+            _passed.Set(content.QualifiedName, true);
+        }
+
         var isRefusal = answer is { Outcome: HostOutcome.Refused, Status: not (null or 405), IsTentative: false };
 
         // The pull has been resolved. So a 401 to no credentials only shows that containerd keeps them from the agent.
         return isRefusal && (credentials.HasSecret || answer!.Status != 401) ? answer : null;
     }
 
-    public void Dispose() => _resolvedByNodes.Dispose();
+    public void Dispose()
+    {
+        _resolvedByNodes.Dispose();
+        _passed.Dispose();
+    }
 
     /// <summary>containerd names the media type that it expects first. The resolution has already asked for the index.</summary>
     private static bool IsForIndex(HttpRequest request) =>

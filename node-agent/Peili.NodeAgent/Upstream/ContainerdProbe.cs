@@ -16,7 +16,11 @@ namespace Peili.NodeAgent.Upstream;
 /// and the agent cancels the pull. No content has the marker digest, so nothing can be stored.
 /// </remarks>
 internal sealed partial class ContainerdProbe(
-    AgentOptions options, Protocol.RegistryAccess access, ContainerdClient containerd, ILogger<ContainerdProbe> logger) : IDisposable
+    AgentOptions options,
+    Protocol.RegistryAccess access,
+    ContainerdClient containerd,
+    Pulls.GrowingBlobs ingests,
+    ILogger<ContainerdProbe> logger) : IDisposable
 {
     /// <summary>"peili-probe" in hexadecimal.</summary>
     private const string MarkerPrefix = "sha256:7065696c692d70726f6265";
@@ -157,23 +161,30 @@ internal sealed partial class ContainerdProbe(
             while (true)
             {
                 await Task.Delay(ProbeTiming.IngestPoll, cancellationToken);
-                if (pull.WasRedirected && await containerd.FindIngestAsync(marker, cancellationToken) is { } ingest)
+                if (pull.WasRedirected && FindWatchedIngest(marker) is { } ingest)
                 {
-                    // containerd names an ingest after the media type of the response.
-                    var delay = pull.Purpose == ProbePurpose.Download ? TimeSpan.Zero : ProbeTiming.Prompt / 2;
-                    await Task.Delay(delay, cancellationToken);
-                    pull.Accept(isManifest: ingest.Split('-')[0] is "manifest" or "index");
+                    // containerd names an ingest after the media type of the response. Plain text counts as a manifest too.
+                    var kind = ingest.Split('-')[0];
+                    if (pull.Purpose != ProbePurpose.Download && kind != "index")
+                    {
+                        await Task.Delay(ProbeTiming.Prompt / 2, cancellationToken);
+                    }
+
+                    pull.Accept(isManifest: kind is "manifest" or "index");
                     return;
                 }
             }
         }
-        catch (Exception exception) when (exception is RpcException or ObjectDisposedException)
+        catch (IOException exception)
         {
-            // The pull itself still decides, and reports a containerd that has gone.
+            // The pull itself still decides.
             LogError(pull.Url, exception.Message);
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
         }
     }
+
+    /// <summary>Returns the name of a probe's ingest. containerd's API would read the files of all ingests for each call.</summary>
+    private string? FindWatchedIngest(string marker) => Digest.TryParse(marker, out var digest) ? ingests.Find(digest)?.Name : null;
 
     private ProbeFolder? TryCreateFolder(UpstreamHost host)
     {
@@ -199,12 +210,13 @@ internal sealed partial class ContainerdProbe(
     {
         try
         {
-            if (await containerd.FindIngestAsync(marker) is { } ingest)
+            // An ingest without a length is not watched.
+            if ((FindWatchedIngest(marker) ?? await containerd.FindIngestAsync(marker)) is { } ingest)
             {
                 await containerd.AbortIngestAsync(ingest);
             }
         }
-        catch (Exception exception) when (exception is RpcException or ObjectDisposedException)
+        catch (Exception exception) when (exception is RpcException or IOException or ObjectDisposedException)
         {
             LogIngestLeft(marker, exception.Message);
         }

@@ -157,10 +157,20 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
         }
     }
 
-    /// <summary>A response to the agent counts too: containerd reports its result late while its disk is busy.</summary>
+    /// <summary>
+    /// The agent's own request has a head start. Probes are also late when containerd is busy, and another pull would add to its load.
+    /// </summary>
     private async Task<bool> IsAliveAsync(HostRequest request, CancellationToken cancellationToken)
     {
-        await foreach (var sign in Task.WhenEach(OwnAsync(), containerd.AskAsync(request, () => { }, cancellationToken)))
+        var direct = OwnAsync();
+        await Task.WhenAny(direct, Task.Delay(ProbeTiming.Prompt / 2, time, cancellationToken));
+        cancellationToken.ThrowIfCancellationRequested();
+        if (direct.IsCompletedSuccessfully && await direct is { IsOutage: false })
+        {
+            return true;
+        }
+
+        await foreach (var sign in Task.WhenEach(direct, containerd.AskAsync(request, () => { }, cancellationToken)))
         {
             if (sign.IsCompletedSuccessfully && await sign is { IsOutage: false })
             {

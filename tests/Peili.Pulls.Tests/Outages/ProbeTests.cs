@@ -26,6 +26,66 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         requests.ShouldAllBe(request => request.Method == "HEAD");
     });
 
+    /// <summary>Between the referral and the agent, each download queues for a slot behind the probes of the others.</summary>
+    [Fact]
+    public async Task Pulls_that_queue_for_download_slots_probe_each_manifest_once()
+    {
+        await Nodes.PrepareAsync();
+        var node = Nodes.WithAgent(ContainerdRelease.V2_1);
+        var registry = Nodes.Internet.Add(new Behavior());
+        var images = await Task.WhenAll(Enumerable.Range(0, 7).Select(async index =>
+        {
+            var image = registry.Push($"team/app{index}", await Nodes.BuildAsync(withIndex: true));
+            await OutageCluster.HoldAsync(Nodes.Holders[0], image, node);
+            return image;
+        }));
+        registry.ManifestDelay = TimeSpan.FromSeconds(1.2);
+
+        await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
+
+        var heads = RequestsOf(node, registry).Where(request => request is { Method: "HEAD", IsFromContainerd: true }).ToList();
+        var probes = images.SelectMany(image => image.Image.Platforms)
+            .Select(platform => heads.Count(head => head.Path.Contains(platform.Manifest.Digest, StringComparison.Ordinal)));
+        probes.Max().ShouldBe(1, OutageCluster.Describe(node, registry));
+    }
+
+    /// <summary>On containerd 1.7 each pull has its own download slots, so all of them reach their blobs.</summary>
+    [Fact]
+    public async Task Burst_of_new_images_is_not_probed_during_the_downloads_and_gets_its_grants_afterwards()
+    {
+        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        var node = Nodes.WithAgent(ContainerdRelease.V1_7);
+        var registry = Nodes.Internet.Add(new Behavior());
+        var images = await Task.WhenAll(
+            Enumerable.Range(10, 12).Select(async index => registry.Push($"team/app{index}", await Nodes.BuildAsync())));
+        registry.ManifestDelay = TimeSpan.FromSeconds(2.5);
+        registry.Fault = new Fault(Step.Blob, Failure.RequestHangs);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
+        Task pulls = Task.WhenAll(images.Select(image => node.Containerd.PullAsync(image.ByTag, OutageCluster.Patience, ending.Token)));
+        try
+        {
+            await OutageCluster.EventuallyAsync(
+                () => Task.FromResult(images.All(image => Count("GET", $"{image.Repository}/blobs/") > 0)),
+                () => OutageCluster.Describe(node, registry));
+
+            var byTag = Count("HEAD", "/manifests/") - Count("HEAD", "/manifests/sha256");
+            byTag.ShouldBe(images.Length, OutageCluster.Describe(node, registry));
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await pulls.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            registry.ManifestDelay = TimeSpan.Zero;
+            registry.Fault = null;
+        }
+
+        await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
+        await Task.WhenAll(images.Select(image => OutageCluster.WaitForGrantAsync(node, image, "Everybody")));
+
+        int Count(string method, string path) =>
+            RequestsOf(node, registry).Count(request => request.Method == method && request.Path.Contains(path, StringComparison.Ordinal));
+    }
+
     /// <summary>From 2.1 on, all pulls share three download slots. Three downloads that hang take them all.</summary>
     [Fact]
     public async Task Healthy_registry_counts_as_up_while_all_download_slots_are_taken()
