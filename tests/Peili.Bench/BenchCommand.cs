@@ -25,14 +25,16 @@ internal static class BenchCommand
     private const string Miss = "miss";
     private const string Keep = "keep";
     private const string Burst = "burst";
+    private const string Serve = "serve";
 
     /// <param name="part">agent or operator, or one of their measurements; null for all.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep or Burst))
+        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep or Burst or Serve))
         {
             return Refuse(
-                $"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Burst}, {Workloads} and {Operator}", Failure);
+                $"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Burst}, {Serve}, {Workloads} and {Operator}",
+                Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
@@ -70,6 +72,7 @@ internal static class BenchCommand
             Workloads => await WorkloadMeasurement.RunAsync(screen, cancellationToken),
             Metrics => await MeasureMetricsAsync(release, screen, cancellationToken),
             Pair => await MeasurePairAsync(release, screen, cancellationToken),
+            Serve => await MeasureServingAsync(release, screen, cancellationToken),
             Light => await MeasureLightAsync(release, screen, cancellationToken),
             Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
             Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
@@ -111,14 +114,8 @@ internal static class BenchCommand
         var light = await LightMeasurement.RunAsync(bench, screen, cancellationToken);
         screen.Step("starting an agent ten times");
         var start = await StartMeasurement.RunAsync(bench, cancellationToken);
-        await bench.Holder.Agent.StartAsync(new AgentOptions(), cancellationToken);
-        await bench.Relay.Agent.StartAsync(new AgentOptions(), cancellationToken);
-        await bench.WaitReadyAsync(cancellationToken);
-        screen.Step("serving 1 GiB, agent and nginx in turn:");
-        var serve = await new ServeMeasurement(bench, screen, cancellationToken).RunAsync();
+        var serve = await MeasureServingAsync(bench, screen, cancellationToken);
         var metrics = await MeasureMetricsAsync(bench, screen, cancellationToken);
-        screen.Step("relaying 10 MB from agent to agent, 200 times");
-        var relay = await RelayMeasurement.RunAsync(bench, cancellationToken);
         screen.Step("asking for 1000 blobs that nobody has");
         var miss = await MissMeasurement.RunAsync(bench, cancellationToken);
         screen.Step("waiting a minute and a half, in which nobody asks for anything");
@@ -129,7 +126,27 @@ internal static class BenchCommand
         var growing = await GrowingMeasurement.RunAsync(bench, cancellationToken);
         screen.Step("relaying 1 GiB under TLS, two agents and two nginx in turn:");
         var pair = await PairMeasurement.RunAsync(bench, screen, cancellationToken);
-        return [.. light, .. serve, .. metrics, .. relay, .. miss, .. start, .. idle, .. relayMiss, .. growing, .. pair];
+        return [.. light, .. serve, .. metrics, .. miss, .. start, .. idle, .. relayMiss, .. growing, .. pair];
+    }
+
+    private static async Task<IReadOnlyList<Figure>> MeasureServingAsync(
+        ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+    {
+        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
+        return await MeasureServingAsync(bench, screen, cancellationToken);
+    }
+
+    private static async Task<IReadOnlyList<Figure>> MeasureServingAsync(
+        Workbench bench, Screen screen, CancellationToken cancellationToken)
+    {
+        await bench.Holder.Agent.StartAsync(new AgentOptions(), cancellationToken);
+        await bench.Relay.Agent.StartAsync(new AgentOptions(), cancellationToken);
+        await bench.WaitReadyAsync(cancellationToken);
+        screen.Step("serving 1 GiB, agent and nginx in turn:");
+        var serve = await new ServeMeasurement(bench, screen, cancellationToken).RunAsync();
+        screen.Step("relaying 10 MB from agent to agent, 200 times");
+        var relay = await RelayMeasurement.RunAsync(bench, cancellationToken);
+        return [.. serve, .. relay];
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureLightAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)

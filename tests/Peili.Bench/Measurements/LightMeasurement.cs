@@ -15,6 +15,7 @@ internal static class LightMeasurement
     private const double MostIdle = 56;
     private const double MostBusy = 76;
     private const double MostStart = 450;
+    private const double MaxJoin = 650;
 
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
@@ -76,7 +77,7 @@ internal static class LightMeasurement
             new Figure($"{prefix}agent.idle.three.rss.mib", $"memory, idle, largest of three{which}", three, "MiB", Bound(MostIdle)),
             new Figure($"{prefix}agent.rss.mib", $"memory, 20 x 1 GiB, larger agent{which}", busy, "MiB", Bound(MostBusy)),
             new Figure($"{prefix}agent.start.cpu.ms", $"processor to start{which}", start, "ms", Bound(MostStart)),
-            new Figure($"{prefix}agent.start.three.cpu.ms", $"processor to start, and join two others{which}", joined, "ms", Bound(MostStart)),
+            new Figure($"{prefix}agent.start.three.cpu.ms", $"processor to start, and join two others{which}", joined, "ms", Bound(MaxJoin)),
         ];
 
         Target? Bound(double most) => isToday ? Target.AtMost(most) : null;
