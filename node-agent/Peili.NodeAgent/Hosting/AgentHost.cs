@@ -94,6 +94,7 @@ internal static class AgentHost
             options.RegistryAuthentication == RegistryAuthentication.Header ? RegistrySecretFile.ReadOrCreate(options.StatePath) : null));
         services.AddSingleton(provider => new ContainerdProxy(options, HostRoot.Own, ContainerdProxy.OfThisProcess(), provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<RegistryClient>();
+        services.AddSingleton<IngestLookup>(provider => provider.GetRequiredService<GrowingBlobs>().Find);
         services.AddSingleton<ContainerdProbe>();
         services.AddSingleton<IHostProbe, HostProbe>();
         services.AddSingleton<UpstreamRoutes>();

@@ -19,7 +19,7 @@ internal sealed partial class ContainerdProbe(
     AgentOptions options,
     Protocol.RegistryAccess access,
     ContainerdClient containerd,
-    Pulls.GrowingBlobs ingests,
+    IngestLookup findIngest,
     ILogger<ContainerdProbe> logger) : IDisposable
 {
     /// <summary>"peili-probe" in hexadecimal.</summary>
@@ -184,7 +184,7 @@ internal sealed partial class ContainerdProbe(
     }
 
     /// <summary>Returns the name of a probe's ingest. containerd's API would read the files of all ingests for each call.</summary>
-    private string? FindWatchedIngest(string marker) => Digest.TryParse(marker, out var digest) ? ingests.Find(digest)?.Name : null;
+    private string? FindWatchedIngest(string marker) => Digest.TryParse(marker, out var digest) ? findIngest(digest)?.Name : null;
 
     private ProbeFolder? TryCreateFolder(UpstreamHost host)
     {

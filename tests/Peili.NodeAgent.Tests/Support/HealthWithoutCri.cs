@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
-using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Support;
@@ -11,7 +9,6 @@ namespace Peili.NodeAgent.Tests.Support;
 internal sealed class HealthWithoutCri : IDisposable
 {
     private readonly ContainerdClient _containerd;
-    private readonly GrowingBlobs _ingests;
     private readonly ContainerdProbe _probe;
     private readonly FailedLogins _logins;
 
@@ -20,9 +17,7 @@ internal sealed class HealthWithoutCri : IDisposable
         var options = TestOptions.Default with { HostsDirectory = hostsDirectory, ContainerdNamespace = "default" };
         var routes = new UpstreamRoutes(options);
         _containerd = new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, time);
-        var images = new ImageStoreWatcher(_containerd, options: null, NullLogger<ImageStoreWatcher>.Instance);
-        _ingests = new GrowingBlobs(options, images, time, NullLogger<IngestWatcher>.Instance);
-        _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, _ingests, NullLogger<ContainerdProbe>.Instance);
+        _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, _ => null, NullLogger<ContainerdProbe>.Instance);
         Known = new KnownRegistries(routes);
         _logins = new FailedLogins(time);
         var hosts = new HostSequence(routes, new HostProbe(options, _probe, new RegistryClient(proxy), time), time);
@@ -38,7 +33,6 @@ internal sealed class HealthWithoutCri : IDisposable
         Health.Dispose();
         _logins.Dispose();
         _probe.Dispose();
-        _ingests.Dispose();
         _containerd.Dispose();
     }
 }

@@ -1,0 +1,7 @@
+using Peili.Containerd;
+using Peili.Containerd.Ingests;
+
+namespace Peili.NodeAgent.Upstream;
+
+/// <summary>Returns containerd's ingest of a blob, or null if there is none.</summary>
+internal delegate GrowingBlob? IngestLookup(Digest digest);
