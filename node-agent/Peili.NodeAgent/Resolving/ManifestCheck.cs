@@ -24,10 +24,10 @@ internal sealed class ManifestCheck(
     private readonly ExpiringMap<string, bool> _resolvedByNodes = new(MaxEntries, ProbeTiming.CredentialsLifetime, time);
 
     /// <summary>
-    /// The downloads that passed the check at the referral. containerd may queue for a slot before it asks the agent itself. It locks the
-    /// manifest's ingest meanwhile, so the next request for that manifest is of the same pull.
+    /// The downloads that passed the check at the referral. containerd may queue for a slot before it asks the agent itself.
+    /// An entry counts once.
     /// </summary>
-    private readonly ExpiringMap<string, bool> _passed = new(MaxEntries, ProbeTiming.Expiry, time);
+    private readonly ExpiringMap<(string Manifest, Guid Credentials), bool> _passed = new(MaxEntries, ProbeTiming.Expiry, time);
 
     /// <summary>Returns true for containerd's download of a manifest.</summary>
     public static bool IsDownload(HttpRequest request, ContentRequest content) =>
@@ -57,12 +57,6 @@ internal sealed class ManifestCheck(
     /// </summary>
     public async Task<HostAnswer?> FindRefusalAsync(HttpContext http, ContentRequest content, PullStage stage)
     {
-        var hasPassed = _passed.Remove(content.QualifiedName);
-        if (hasPassed && stage != PullStage.Referral)
-        {
-            return null;
-        }
-
         var registry = content.Registry!;
         if (!options.UsesGrants || IsForIndex(http.Request) || health.Read(registry).IsDownForAll)
         {
@@ -79,6 +73,13 @@ internal sealed class ManifestCheck(
             return null;
         }
 
+        var download = (content.QualifiedName, credentials.Fingerprint);
+        var hasPassed = _passed.Remove(download);
+        if (hasPassed && stage != PullStage.Referral)
+        {
+            return null;
+        }
+
         if (!isPermitted && !permits.TryAcquire(registry, Holding.Named, stage))
         {
             return null;
@@ -88,7 +89,7 @@ internal sealed class ManifestCheck(
         var answer = await health.ProbeAsync(request, ProbeReuse.SameRequest, ProbeWait.UntilSilent, http.RequestAborted);
         if (stage == PullStage.Referral && answer is { Outcome: HostOutcome.Found })
         {
-            _passed.Set(content.QualifiedName, true);
+            _passed.Set(download, true);
         }
 
         var isRefusal = answer is { Outcome: HostOutcome.Refused, Status: not (null or 405), IsTentative: false };
