@@ -39,6 +39,8 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
             await OutageCluster.HoldAsync(Nodes.Holders[0], image, node);
             return image;
         }));
+
+        // Longer than the second for which the agent reuses any probe's result.
         registry.ManifestDelay = TimeSpan.FromSeconds(1.2);
 
         await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
@@ -58,15 +60,16 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         var registry = Nodes.Internet.Add(new Behavior());
         var images = await Task.WhenAll(
             Enumerable.Range(10, 12).Select(async index => registry.Push($"team/app{index}", await Nodes.BuildAsync())));
-        registry.ManifestDelay = TimeSpan.FromSeconds(2.5);
+        var allHaveStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        registry.ManifestGate = allHaveStarted.Task;
         registry.Fault = new Fault(Step.Blob, Failure.RequestHangs);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
         Task pulls = Task.WhenAll(images.Select(image => node.Containerd.PullAsync(image.ByTag, OutageCluster.Patience, ending.Token)));
         try
         {
-            await OutageCluster.EventuallyAsync(
-                () => Task.FromResult(images.All(image => Count("GET", $"{image.Repository}/blobs/") > 0)),
-                () => OutageCluster.Describe(node, registry));
+            await WaitForEachImageAsync("HEAD", "manifests");
+            allHaveStarted.SetResult();
+            await WaitForEachImageAsync("GET", "blobs");
 
             var byTag = Count("HEAD", "/manifests/") - Count("HEAD", "/manifests/sha256");
             byTag.ShouldBe(images.Length, OutageCluster.Describe(node, registry));
@@ -75,12 +78,15 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         {
             await ending.CancelAsync();
             await pulls.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            registry.ManifestDelay = TimeSpan.Zero;
             registry.Fault = null;
         }
 
         await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
         await Task.WhenAll(images.Select(image => OutageCluster.WaitForGrantAsync(node, image, "Everybody")));
+
+        Task WaitForEachImageAsync(string method, string kind) => OutageCluster.EventuallyAsync(
+            () => Task.FromResult(images.All(image => Count(method, $"{image.Repository}/{kind}/") > 0)),
+            () => OutageCluster.Describe(node, registry));
 
         int Count(string method, string path) =>
             RequestsOf(node, registry).Count(request => request.Method == method && request.Path.Contains(path, StringComparison.Ordinal));

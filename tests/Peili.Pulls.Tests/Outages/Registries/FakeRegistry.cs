@@ -70,6 +70,9 @@ public sealed partial class FakeRegistry
     /// <summary>An additional delay of answers about manifests.</summary>
     public TimeSpan ManifestDelay { get; set; }
 
+    /// <summary>Answers about manifests wait until this task is complete.</summary>
+    public Task ManifestGate { get; set; } = Task.CompletedTask;
+
     /// <summary>An additional delay of every answer, as behind a dead name server.</summary>
     public TimeSpan Delay { get; set; }
 
@@ -293,6 +296,7 @@ public sealed partial class FakeRegistry
 
     private async Task AnswerManifestAsync(HttpContext context, Repository stored, string reference)
     {
+        await ManifestGate.WaitAsync(context.RequestAborted);
         await Task.Delay(ManifestDelay, context.RequestAborted);
         var (response, isHead) = (context.Response, HttpMethods.IsHead(context.Request.Method));
         var found = stored.Find(reference, isManifest: true) ?? (AnswersEveryReference ? stored.Find(Tag, isManifest: true) : null);
