@@ -84,7 +84,7 @@ test-all: test ## The same, with repeats on further versions of containerd, Helm
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)
 
-bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve; ARGS=keep: a pull on a node that discards layers; ARGS=burst: memory with 200 requests; ARGS=workloads: the operator with 10,000 workloads)
+bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=serve: serving and relaying; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve; ARGS=keep: a pull on a node that discards layers; ARGS=burst: memory with 200 requests; ARGS=workloads: the operator with 10,000 workloads)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")

@@ -70,16 +70,16 @@ internal static class BenchCommand
         {
             Operator => [],
             Workloads => await WorkloadMeasurement.RunAsync(screen, cancellationToken),
-            Metrics => await MeasureMetricsAsync(release, screen, cancellationToken),
-            Pair => await MeasurePairAsync(release, screen, cancellationToken),
-            Serve => await MeasureServingAsync(release, screen, cancellationToken),
-            Light => await MeasureLightAsync(release, screen, cancellationToken),
+            Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
+            Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
+            Serve => await OnWorkbenchAsync(MeasureServingAsync),
+            Light => await OnWorkbenchAsync(LightMeasurement.RunAsync),
             Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
             Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
             Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             _ =>
             [
-                .. await MeasureAgentAsync(release, screen, cancellationToken),
+                .. await OnWorkbenchAsync(MeasureAgentAsync),
                 .. await UncachedPullMeasurement.RunAsync(release, cancellationToken),
                 .. await KeptLayersMeasurement.RunAsync(release, cancellationToken),
                 .. await BurstMeasurement.RunAsync(release, screen, cancellationToken),
@@ -91,6 +91,12 @@ internal static class BenchCommand
         }
 
         return FigureTable.Report(screen, figures);
+
+        async Task<IReadOnlyList<Figure>> OnWorkbenchAsync(Func<Workbench, Screen, CancellationToken, Task<IReadOnlyList<Figure>>> measure)
+        {
+            await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
+            return await measure(bench, screen, cancellationToken);
+        }
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureOperatorAsync(Screen screen, CancellationToken cancellationToken)
@@ -108,9 +114,8 @@ internal static class BenchCommand
         ];
     }
 
-    private static async Task<IReadOnlyList<Figure>> MeasureAgentAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<Figure>> MeasureAgentAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)
     {
-        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
         var light = await LightMeasurement.RunAsync(bench, screen, cancellationToken);
         screen.Step("starting an agent ten times");
         var start = await StartMeasurement.RunAsync(bench, cancellationToken);
@@ -130,13 +135,6 @@ internal static class BenchCommand
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureServingAsync(
-        ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
-    {
-        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
-        return await MeasureServingAsync(bench, screen, cancellationToken);
-    }
-
-    private static async Task<IReadOnlyList<Figure>> MeasureServingAsync(
         Workbench bench, Screen screen, CancellationToken cancellationToken)
     {
         await bench.Holder.Agent.StartAsync(new AgentOptions(), cancellationToken);
@@ -147,24 +145,6 @@ internal static class BenchCommand
         screen.Step("relaying 10 MB from agent to agent, 200 times");
         var relay = await RelayMeasurement.RunAsync(bench, cancellationToken);
         return [.. serve, .. relay];
-    }
-
-    private static async Task<IReadOnlyList<Figure>> MeasureLightAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
-    {
-        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
-        return await LightMeasurement.RunAsync(bench, screen, cancellationToken);
-    }
-
-    private static async Task<IReadOnlyList<Figure>> MeasurePairAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
-    {
-        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
-        return await PairMeasurement.RunAsync(bench, screen, cancellationToken);
-    }
-
-    private static async Task<IReadOnlyList<Figure>> MeasureMetricsAsync(ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
-    {
-        await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
-        return await MeasureMetricsAsync(bench, screen, cancellationToken);
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureMetricsAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)
