@@ -27,6 +27,9 @@ public sealed class OtlpTests(Nodes nodes)
         await collector.StartAsync(TestContext.Current.CancellationToken);
 
         var agent = await TestAgent.StartAsync(await nodes.EmptyAsync(), [], options => options with { OtlpEndpoint = new Uri($"{collector.Urls.Single()}/v1/metrics") });
+
+        // A later write would recreate the deleted folder.
+        await Eventually.IsTrueAsync(() => File.Exists(Path.Combine(agent.StatePath, "overlay.json")), "the agent has saved its state");
         await agent.DisposeAsync();
 
         lock (bodies)

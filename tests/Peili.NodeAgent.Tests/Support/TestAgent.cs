@@ -148,13 +148,21 @@ internal sealed class TestAgent : IAsyncDisposable
             ContainerdSocket = containerd.Socket,
             StatePath = state.FullName,
         };
-        var agent = new TestAgent(AgentHost.Build(change?.Invoke(options) ?? options, replace), state);
-        await agent._agent.StartAsync(TestContext.Current.CancellationToken);
-        await agent._agent.Services.GetRequiredService<ImageStoreWatcher>()
-            .WaitForFirstListAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
-        await agent._agent.Services.GetRequiredService<ClusterOverlay>()
-            .WaitForStartAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
-        return agent;
+        try
+        {
+            var agent = new TestAgent(AgentHost.Build(change?.Invoke(options) ?? options, replace), state);
+            await agent._agent.StartAsync(TestContext.Current.CancellationToken);
+            await agent._agent.Services.GetRequiredService<ImageStoreWatcher>()
+                .WaitForFirstListAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
+            await agent._agent.Services.GetRequiredService<ClusterOverlay>()
+                .WaitForStartAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
+            return agent;
+        }
+        catch
+        {
+            state.Delete(recursive: true);
+            throw;
+        }
     }
 
     private async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> type)
