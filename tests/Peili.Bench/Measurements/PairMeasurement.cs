@@ -69,7 +69,7 @@ internal static class PairMeasurement
             new Figure("pair.nginx.cpu_s_per_gib", "CPU of two nginx", one.NginxCost, "s/GiB"),
             new Figure("pair.vs_nginx", "throughput, 1 stream, two agents / two nginx", one.Speed, "x", Target.AtLeast(1)),
             new Figure("pair.8.vs_nginx", $"the same, {ManyConnections} streams", many.Speed, "x", Target.AtLeast(1)),
-            new Figure("pair.8.cpu.vs_nginx", $"CPU, {ManyConnections} streams", many.Cost, "x", Target.AtMost(1)),
+            new Figure("pair.8.cpu.vs_nginx", $"CPU, {ManyConnections} streams", many.Cost, "x", Target.AtMost(0.9)),
             new Figure("pair.link.cpu.vs_nginx", "CPU, over a link of 1 Gbit/s", linked.Cost, "x", Target.AtMost(1.2)),
 
             // Both fill it.
