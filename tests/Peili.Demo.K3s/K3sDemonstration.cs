@@ -62,7 +62,7 @@ internal static class K3sDemonstration
         screen.Step("upstream is switched off");
         foreach (var node in cluster.Nodes.Skip(1))
         {
-            await screen.FollowAsync($"a pod on {node.Name} needs {image}", cluster.PullWithRetriesAsync(node, image, cancellationToken));
+            await screen.FollowAsync($"a pod on {node.Name} needs {image}", cluster.PullAsync(node, image, cancellationToken));
             screen.Step($"{node.Name} pulled it from other nodes");
         }
 

@@ -9,20 +9,7 @@ internal static class K3sPulls
 
     /// <summary>Pulls an image on a node. The first attempt must succeed.</summary>
     /// <exception cref="InvalidOperationException">It failed; the message has kubelet's error.</exception>
-    internal static Task PullAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken) =>
-        RunPodAsync(cluster, node, image, state => IsPulled(state) || HasFailed(state), cancellationToken);
-
-    /// <summary>Pulls an image and lets kubelet retry: agents resolve a tag only 30 s after upstream's last answer.</summary>
-    /// <exception cref="TimeoutException">No attempt succeeded; the message has kubelet's error.</exception>
-    internal static Task PullWithRetriesAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken) =>
-        RunPodAsync(cluster, node, image, IsPulled, cancellationToken);
-
-    private static bool IsPulled(string state) => !state.StartsWith('|');
-
-    private static bool HasFailed(string state) => state.Contains("ImagePull", StringComparison.Ordinal);
-
-    private static async Task RunPodAsync(
-        K3sCluster cluster, K3sNode node, string image, Func<string, bool> isFinal, CancellationToken cancellationToken)
+    internal static async Task PullAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken)
     {
         var pod = $"pull-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
         var overrides = $$$"""{"apiVersion":"v1","spec":{"nodeName":"{{{node.Name}}}","automountServiceAccountToken":false}}""";
@@ -30,7 +17,7 @@ internal static class K3sPulls
         var state = await ClusterState.UntilAsync(
             $"{node.Name} has pulled {image}",
             () => cluster.KubectlAsync($"get pod {pod} -o jsonpath={State}", cancellationToken),
-            isFinal,
+            seen => IsPulled(seen) || HasFailed(seen),
             cancellationToken);
         await cluster.KubectlAsync($"delete pod {pod} --wait=false", cancellationToken);
         if (!IsPulled(state))
@@ -38,4 +25,8 @@ internal static class K3sPulls
             throw new InvalidOperationException($"{node.Name} did not pull {image}: {state[1..]}");
         }
     }
+
+    private static bool IsPulled(string state) => !state.StartsWith('|');
+
+    private static bool HasFailed(string state) => state.Contains("ImagePull", StringComparison.Ordinal);
 }

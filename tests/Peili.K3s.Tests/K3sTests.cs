@@ -196,7 +196,7 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         await _cluster.Upstream.Container.StopAsync(Cancellation);
         try
         {
-            await _cluster.PullWithRetriesAsync(node, image, Cancellation);
+            await _cluster.PullAsync(node, image, Cancellation);
         }
         finally
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Network;
@@ -173,12 +174,22 @@ public sealed class Cluster : IAsyncDisposable
 
     /// <summary>The same, for some agents only: in a large cluster each of them asks all the others.</summary>
     /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
-    public Task WaitAnnouncedAsync(ClusterNode holder, BuiltImage image, IReadOnlyList<ClusterNode> others, CancellationToken cancellationToken)
+    public Task WaitAnnouncedAsync(
+        ClusterNode holder, BuiltImage image, IReadOnlyList<ClusterNode> others, CancellationToken cancellationToken) =>
+        WaitAnnouncedAsync(holder, [.. image.Blobs.Select(blob => blob.Digest)], others, cancellationToken);
+
+    /// <summary>The same for digests and names of images.</summary>
+    /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
+    public Task WaitAnnouncedAsync(
+        ClusterNode holder, IReadOnlyList<string> references, IReadOnlyList<ClusterNode> others, CancellationToken cancellationToken)
     {
-        return WaitAsync(
-            async () => string.Join(' ', (await Task.WhenAll(others.SelectMany(node => image.Blobs.Select(blob => FindAsync(node, blob.Digest, holder, cancellationToken))))).OfType<string>()),
-            $"{holder.Name} is known to hold the image",
-            cancellationToken);
+        return WaitAsync(FindMissingAsync, $"{holder.Name} is known to hold the image", cancellationToken);
+
+        async Task<string> FindMissingAsync()
+        {
+            var lookups = others.SelectMany(node => references.Select(reference => FindAsync(node, reference, holder, cancellationToken)));
+            return string.Join(' ', (await Task.WhenAll(lookups)).OfType<string>());
+        }
     }
 
     /// <summary>What every containerd and agent wrote last, for the message of a failed test.</summary>
@@ -228,11 +239,12 @@ public sealed class Cluster : IAsyncDisposable
             .Select(other => $"{node.Name}->{other.Name}({members.GetValueOrDefault(other.Name) ?? "unknown"})");
     }
 
-    private static async Task<string?> FindAsync(ClusterNode node, string digest, ClusterNode holder, CancellationToken cancellationToken) =>
-        (await node.Agent.ReadAsync($"/locate?ref={digest}", cancellationToken)).GetProperty("holders").EnumerateArray()
-            .Any(found => found.GetProperty("node").GetString() == holder.Name && found.GetProperty("announced").GetBoolean())
-            ? null
-            : $"{node.Name}:{digest}";
+    private static async Task<string?> FindAsync(
+        ClusterNode node, string reference, ClusterNode holder, CancellationToken cancellationToken)
+    {
+        var answer = await node.Agent.ReadAsync($"/locate?ref={reference}", cancellationToken);
+        return answer.IsAnnouncedBy(holder.Name) ? null : $"{node.Name}:{reference}";
+    }
 
     /// <param name="findMissing">What there still is to wait for, for the message; empty when it is over.</param>
     /// <param name="what">What is waited for.</param>

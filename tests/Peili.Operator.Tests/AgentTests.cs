@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
@@ -73,13 +72,13 @@ public sealed class AgentTests(SharedControlPlane shared)
         var asked = a.Asked;
         a.Change(_ => { });
         await Eventually.IsTrueAsync(() => a.Asked > asked, "the agent is asked");
-        await Task.Delay(2000, Cancellation);
+        await scene.AdvanceAsync(seconds: 2);
         (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers.ShouldBe(1000);
 
         scene.Time.Leap(TimeSpan.FromMinutes(59));
         asked = a.Asked;
         await Eventually.IsTrueAsync(() => a.Asked > asked, "the agent is asked again");
-        await Task.Delay(2000, Cancellation);
+        await scene.AdvanceAsync(seconds: 2);
         (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers.ShouldBe(1000);
 
         scene.Time.Leap(TimeSpan.FromMinutes(2));
@@ -104,14 +103,17 @@ public sealed class AgentTests(SharedControlPlane shared)
         b.Change(agent => (agent.IsUp, agent.Hesitation) = (true, TimeSpan.FromMinutes(10)));
         await Eventually.IsTrueAsync(
             async () => (await ReachableAsync(scene, "b"))!.Message.Contains("Other agents reach it: check for a firewall", StringComparison.Ordinal), "it shows how its peers see it");
+
+        // From now on a call to it never times out, so news that waited for one would never arrive.
+        scene.Time.LongestTimer = TimeSpan.FromSeconds(9);
         for (var round = 0; round < 5; round++)
         {
-            var start = Stopwatch.GetTimestamp();
             var verdict = round % 2 == 0 ? Verdict.NeedsConfiguration : Verdict.Compatible;
             a.Change(agent => agent.Verdict = $"{verdict}");
             await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))!.Status!.Verdict == verdict, "the verdict shows");
-            Stopwatch.GetElapsedTime(start).ShouldBeLessThan(TimeSpan.FromSeconds(10));
         }
+
+        scene.Time.LongestTimer = null;
     }
 
     [Fact]
@@ -133,7 +135,7 @@ public sealed class AgentTests(SharedControlPlane shared)
         await scene.StartOperatorAsync();
         await scene.AddNodeAsync("c");
         await scene.NodeIsReadyAsync("c");
-        await Task.Delay(TimeSpan.FromSeconds(5), Cancellation);
+        await scene.AdvanceAsync(seconds: 5);
         (await ReachableAsync(scene, "a")).ShouldBe(before);
     }
 
@@ -171,7 +173,7 @@ public sealed class AgentTests(SharedControlPlane shared)
         var before = await AuthorityAsync(scene);
         scene.Time.Leap(TimeSpan.FromDays(89));
         await scene.KubectlAsync("annotate", "namespace", OperatorScene.Namespace, "looked=again", "--overwrite");
-        await Task.Delay(2000, Cancellation);
+        await scene.AdvanceAsync(seconds: 2);
         (await AuthorityAsync(scene)).ShouldBe(before);
 
         scene.Time.Leap(TimeSpan.FromDays(1));

@@ -46,7 +46,7 @@ public sealed class NodeTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))?.Status?.Conditions.Any(condition => condition is { Type: "Ready", Reason: "AgentNotReady" }) == true, "the agent was asked");
         scene.Time.Leap(TimeSpan.FromMinutes(4.5));
         await scene.KubectlAsync("annotate", "node", "a", "looked=again");
-        await Task.Delay(TimeSpan.FromSeconds(3), Cancellation);
+        await scene.AdvanceAsync(seconds: 3);
         (await scene.NodeAsync("a"))!.HasStartupTaint().ShouldBeTrue();
 
         scene.Time.Leap(TimeSpan.FromMinutes(0.5));
@@ -322,7 +322,7 @@ public sealed class NodeTests(SharedControlPlane shared)
         await scene.KubectlAsync("annotate", "secret", "-n", OperatorScene.Namespace, "peili-ca", "peili.dev/rotate=now");
 
         await Eventually.IsTrueAsync(async () => Count((await AgentSecretAsync(scene))!.Text("ca.crt")!, "BEGIN") == 2, "two authorities are believed");
-        await Task.Delay(3000, Cancellation);
+        await scene.AdvanceAsync(seconds: 3);
         var trusting = (await AgentSecretAsync(scene))!;
         trusting.Text("tls.crt").ShouldBe(before.Text("tls.crt"), "the agents have not loaded it");
         trusting.Text("keys").ShouldStartWith(before.Text("keys")!);
@@ -335,7 +335,7 @@ public sealed class NodeTests(SharedControlPlane shared)
         after.Text("keys").ShouldNotBe(before.Text("keys"));
         await scene.MirrorsAsync();
 
-        await Task.Delay(2000, Cancellation);
+        await scene.AdvanceAsync(seconds: 2);
         (await AgentSecretAsync(scene))!.Text("ca.crt").ShouldBe(after.Text("ca.crt"), "one annotation is one rotation");
     }
 

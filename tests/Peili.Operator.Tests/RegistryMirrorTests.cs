@@ -241,7 +241,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         await SetKubeletAsync(scene, "a", "v1.30.0+k3s1");
         agent.Change(each => each.NotReady = "");
         await Eventually.IsTrueAsync(async () => !(await scene.NodeAsync("a"))!.HasStartupTaint(), "the taint goes");
-        await Task.Delay(2000, Cancellation);
+        await scene.AdvanceAsync(seconds: 2);
         (await scene.NodeAsync("a"))!.Flavor.ShouldBe("kubeadm");
         agent.Orders.ShouldBeEmpty();
 
@@ -259,7 +259,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
 
         // Kubernetes 1.34 does so.
         await scene.KubectlAsync("annotate", "node", "a", "kubeadm.alpha.kubernetes.io/cri-socket-");
-        await Task.Delay(3000, Cancellation);
+        await scene.AdvanceAsync(seconds: 3);
         (await scene.NodeAsync("a"))!.Flavor.ShouldBe("kubeadm");
         agent.Orders.ShouldBeEmpty();
         (await scene.DaemonSetAsync("peili-default-unknown")).ShouldBeNull();
@@ -507,7 +507,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         a.IsUp = false;
         await scene.KubectlAsync("delete", "registrymirror", "default", "--wait=false");
         await scene.ConditionAsync("Progressing", "True", reason: "Deleting");
-        await Task.Delay(TimeSpan.FromSeconds(5), Cancellation);
+        await scene.AdvanceAsync(seconds: 5);
         (await scene.MirrorAsync()).ShouldNotBeNull("two minutes are not over");
 
         scene.Time.Leap(TimeSpan.FromMinutes(2));
@@ -622,7 +622,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         await SettleAsync(scene);
 
         var before = scene.Writes;
-        await Task.Delay(TimeSpan.FromSeconds(8), Cancellation);
+        await scene.AdvanceAsync(seconds: 8);
         (scene.Writes - before).ShouldBe(0);
     }
 

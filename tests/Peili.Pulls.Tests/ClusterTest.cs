@@ -17,7 +17,7 @@ public abstract class ClusterTest(MirroredCluster nodes)
     protected async Task PrepareAsync()
     {
         Assert.SkipWhen(nodes.WhyNot is not null, nodes.WhyNot ?? string.Empty);
-        await nodes.RestoreAsync(Cancelled);
+        await nodes.RestoreAsync(GetType(), Cancelled);
     }
 
     protected Task<PushedImage> SmallImageAsync() => nodes.PublishAsync(new ImageRecipe { Seed = MirroredCluster.NextSeed() }, Cancelled);
@@ -50,15 +50,16 @@ public abstract class ClusterTest(MirroredCluster nodes)
     protected async Task PullAndAnnounceAsync(ClusterNode node, PushedImage image)
     {
         await PullAsync(node, image.ByTag);
-        await nodes.Cluster.WaitAnnouncedAsync(node, image.Image, Cancelled);
+        await WaitAnnouncedAsync(node, image);
     }
 
-    /// <summary>Pulls with upstream down as kubelet does, again and again: who has an image is asked for milliseconds only, which a busy machine may not give it at once.</summary>
-    protected Task PullUntilUpstreamIsKnownDownAsync(ClusterNode node, string reference) =>
-        EventuallyAsync(async () => (await node.Containerd.PullAsync(reference, Patience, Cancelled)).Succeeded);
+    /// <summary>Waits until <c>locate</c> on every other node names the holder, for the image's tag and each of its blobs.</summary>
+    protected Task WaitAnnouncedAsync(ClusterNode holder, PushedImage image) => nodes.Cluster.WaitAnnouncedAsync(
+        holder, image.References, [.. nodes.Cluster.Nodes.Where(node => node.Agent.IsRunning && node != holder)], Cancelled);
 
     /// <summary>
-    /// A pull and, if it fails, the next one. kubelet waits for ten seconds in between, and long before that the agent knows that containerd refused a blob.
+    /// A pull and, if containerd refused a blob, one more: for a damaged copy the manual promises only kubelet's retry.
+    /// kubelet waits for ten seconds in between, and long before that the agent has seen the refusal.
     /// </summary>
     protected async Task PullTwiceIfRefusedAsync(ClusterNode node, string reference)
     {
@@ -73,6 +74,14 @@ public abstract class ClusterTest(MirroredCluster nodes)
                 () => $"{result.Error}; {before} wrong before, ingests {string.Join(", ", node.Containerd.Content.ReadIngests())}");
             await PullAsync(node, reference);
         }
+    }
+
+    /// <summary>The bytes that upstream has sent in this test, in multiples of the image.</summary>
+    protected async Task<double> UpstreamRatioAsync(PushedImage image)
+    {
+        var requests = await nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled);
+        var sent = requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes);
+        return (double)sent / image.Image.Blobs.Sum(blob => blob.Size);
     }
 
     /// <summary>Every blob of the image is in the node's content store with the right bytes.</summary>

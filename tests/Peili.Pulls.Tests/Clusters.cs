@@ -10,6 +10,18 @@ public sealed class Cluster1_7() : MirroredCluster(new ClusterOptions { Node = n
 
 public sealed class Cluster2_1() : MirroredCluster(new ClusterOptions { Node = new NodeOptions { Containerd = ContainerdRelease.V2_1 } });
 
+/// <summary>The classes that share three nodes. A class that damages or reconfigures containerd has nodes of its own.</summary>
+[CollectionDefinition]
+public sealed class SharedNodes1_6 : ICollectionFixture<Cluster1_6>;
+
+/// <inheritdoc cref="SharedNodes1_6"/>
+[CollectionDefinition]
+public sealed class SharedNodes1_7 : ICollectionFixture<Cluster1_7>;
+
+/// <inheritdoc cref="SharedNodes1_6"/>
+[CollectionDefinition]
+public sealed class SharedNodes2_1 : ICollectionFixture<Cluster2_1>;
+
 /// <summary>Content is not shared between containerd's namespaces, and there is no IPv4 but on loopback.</summary>
 public sealed class IsolatedCluster1_6() : MirroredCluster(IsolatedOptions(ContainerdRelease.V1_6));
 

@@ -12,46 +12,37 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     private const long LayerSize = 16_000_000;
     private const long UpstreamBits = 64_000_000;
     private const long SlowBits = 8_000_000;
-    private const int Rounds = 3;
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     [Fact]
     public async Task An_image_that_all_nodes_pull_at_once_leaves_upstream_once()
     {
         await PrepareHerdAsync();
+        var image = await LayersAsync(4);
 
-        // Trackers that have just begun do not grant roles yet, and the machine is shared: the best of three rounds counts.
-        var best = double.MaxValue;
-        for (var round = 0; round < Rounds && best > 1.05; round++)
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullPatientlyAsync(node, image)));
+
+        foreach (var node in Nodes.Cluster.Nodes)
         {
-            await Upstream.ForgetRequestsAsync(Cancelled);
-            var image = await LayersAsync(4);
-            await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullPatientlyAsync(node, image)));
-            foreach (var node in Nodes.Cluster.Nodes)
-            {
-                await ShouldHoldAsync(node, image.Image);
-            }
-
-            best = Math.Min(best, await UpstreamRatioAsync(image));
+            await ShouldHoldAsync(node, image.Image);
         }
 
-        Report($"upstream sent {best:0.00} x the image for {Nodes.Cluster.Nodes.Count} nodes");
-        best.ShouldBeLessThanOrEqualTo(1.05, Nodes.ReadAgentLogs());
+        var ratio = await UpstreamRatioAsync(image);
+        Report($"upstream sent {ratio:0.00} x the image for {Nodes.Cluster.Nodes.Count} nodes");
+        ratio.ShouldBeLessThanOrEqualTo(1.05, Nodes.ReadAgentLogs());
     }
 
     [Fact]
     public async Task A_manifest_that_all_nodes_want_at_once_counts_once_against_a_rate_limit()
     {
         await PrepareHerdAsync();
+        var image = await SmallImageAsync();
 
-        // On a busy machine a tracker may answer late: one round of several will do.
-        await EventuallyAsync(async () =>
-        {
-            var image = await SmallImageAsync();
-            await Upstream.ForgetRequestsAsync(Cancelled);
-            await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullPatientlyAsync(node, image)));
-            return (await Upstream.ReadRequestsAsync(Cancelled)).Count(request => request.Method == "GET" && request.Target.Contains("/manifests/", StringComparison.Ordinal)) == 1;
-        });
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullPatientlyAsync(node, image)));
+
+        var requests = await Upstream.ReadRequestsAsync(Cancelled);
+        requests.Count(request => request.Method == "GET" && request.Target.Contains("/manifests/", StringComparison.Ordinal))
+            .ShouldBe(1, Nodes.ReadAgentLogs());
     }
 
     [Fact]
@@ -236,10 +227,6 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
         var result = await node.Containerd.PullAsync(image.ByTag, s_patience, Cancelled);
         result.Error.ShouldBeNull($"{node.Name}\n{Nodes.ReadAgentLogs()}");
     }
-
-    private async Task<double> UpstreamRatioAsync(PushedImage image) =>
-        (double)(await Upstream.ReadRequestsAsync(Cancelled)).Where(request => request.Method == "GET").Sum(request => request.BodyBytes)
-        / image.Image.Blobs.Sum(blob => blob.Size);
 
     /// <summary>The node that fetches the image's first layer from upstream, once a part of it has come.</summary>
     private async Task<ClusterNode> FindOriginAsync(PushedImage image)

@@ -21,17 +21,20 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         damaged.Containerd.Content.CorruptThroughout(image.Image.Layers[0]);
         await Nodes.Cluster.Upstream.StopAsync();
 
+        // This provokes the fault: a pull that happens to take every byte from the good holder shows nothing.
         await EventuallyAsync(async () =>
         {
             await puller.Containerd.RemoveImageAsync(image.ByDigest, Cancelled);
-            return (await puller.Containerd.PullAsync(image.ByDigest, Patience, Cancelled)).Error?.Contains("digest sha256", StringComparison.Ordinal) == true;
+            var pull = await puller.Containerd.PullAsync(image.ByDigest, Patience, Cancelled);
+            pull.Error?.ShouldContain("digest sha256");
+            return !pull.Succeeded;
         });
 
         await EventuallyAsync(async () => Blames(puller, damaged) && !await ServesAsync(damaged, image));
         Blames(puller, good).ShouldBeFalse(puller.Agent.Log);
         (await ServesAsync(good, image)).ShouldBeTrue();
         var sent = await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled);
-        await PullUntilUpstreamIsKnownDownAsync(puller, image.ByDigest);
+        await PullAsync(puller, image.ByDigest);
         if (puller.Agent.Log.Contains("sent corrupt data", StringComparison.Ordinal))
         {
             // Both had sent a part, as they do unless the machine is too busy to gain by it. What was good is not fetched again.
@@ -42,7 +45,7 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         (await MirroredCluster.ReadTotalAsync(puller, "wrongDigests", Cancelled)).ShouldBe(1);
 
         await damaged.Containerd.RemoveImageAsync(image.ByTag, Cancelled);
-        await PullUntilUpstreamIsKnownDownAsync(damaged, image.ByDigest);
+        await PullAsync(damaged, image.ByDigest);
         await EventuallyAsync(() => ServesAsync(damaged, image));
     }
 

@@ -12,7 +12,7 @@ public abstract class IsolatedTests(MirroredCluster nodes) : ClusterTest(nodes)
         var (reference, imported) = await ImportAsync(Nodes.First);
         await Nodes.Cluster.Upstream.StopAsync();
 
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Second, image.ByTag);
+        await PullAsync(Nodes.Second, image.ByTag);
         await PullAsync(Nodes.Third, image.ByDigest);
         await PullAsync(Nodes.Second, $"{reference}:v1");
         await PullAsync(Nodes.Third, $"{reference}@{imported.Root.Digest}");

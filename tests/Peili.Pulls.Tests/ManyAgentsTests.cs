@@ -55,8 +55,9 @@ public sealed class ManyAgentsTests(ManyNodes nodes) : ClusterTest(nodes), IClas
 
         // While upstream counts as up, a slow transfer is left to it. Only a pull by tag shows that it no longer does.
         await PullAsync(Nodes.First, image.ByTag);
+        await Nodes.Cluster.WaitAnnouncedAsync(Nodes.First, image.References, [slow], Cancelled);
         await Nodes.Cluster.Upstream.StopAsync();
-        await PullUntilUpstreamIsKnownDownAsync(slow, image.ByTag);
+        await PullAsync(slow, image.ByTag);
 
         // A transfer that begins before the rotation, and ends after the link is freed.
         await slow.Machine.LimitReceivingAsync(SlowBitsPerSecond, Cancelled);

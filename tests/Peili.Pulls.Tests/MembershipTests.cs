@@ -4,7 +4,8 @@ using Peili.LocalCluster.Agents;
 namespace Peili.Pulls.Tests;
 
 /// <summary>Agents find each other without Kubernetes, DNS or a registry, and say what stands between them.</summary>
-public sealed class MembershipTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFixture<Cluster1_6>
+[Collection(typeof(SharedNodes1_6))]
+public sealed class MembershipTests(Cluster1_6 nodes) : ClusterTest(nodes)
 {
     [Fact]
     public async Task All_agents_restarted_at_once_find_each_other_again_from_the_state_path_alone()
@@ -60,9 +61,9 @@ public sealed class MembershipTests(Cluster1_6 nodes) : ClusterTest(nodes), ICla
             }
 
             var image = await SmallImageAsync();
-            await PullAsync(Nodes.First, image.ByTag);
+            await PullAndAnnounceAsync(Nodes.First, image);
             await Nodes.Cluster.Upstream.StopAsync();
-            await EventuallyAsync(async () => (await Nodes.Second.Containerd.PullAsync(image.ByDigest, Patience, Cancelled)).Succeeded);
+            await PullAsync(Nodes.Second, image.ByDigest);
         }
         finally
         {

@@ -5,7 +5,8 @@ using Peili.LocalCluster.Agents;
 namespace Peili.Pulls.Tests;
 
 /// <summary>Memory does not grow with the size of blobs.</summary>
-public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFixture<Cluster1_6>
+[Collection(typeof(SharedNodes1_6))]
+public sealed class MemoryTests(Cluster1_6 nodes) : ClusterTest(nodes)
 {
     private const int Transfers = 20;
 

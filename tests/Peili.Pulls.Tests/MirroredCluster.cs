@@ -7,7 +7,7 @@ using Peili.LocalCluster.Security;
 
 namespace Peili.Pulls.Tests;
 
-/// <summary>A real cluster with an agent on every node, shared by the tests of one class. Each test uses an image that no node has seen.</summary>
+/// <summary>A real cluster with an agent on every node, shared by tests. Each test uses an image that no node has seen.</summary>
 public abstract class MirroredCluster(ClusterOptions options) : IAsyncLifetime
 {
     private static int s_lastSeed;
@@ -15,6 +15,7 @@ public abstract class MirroredCluster(ClusterOptions options) : IAsyncLifetime
     private Cluster? _cluster;
     private SecurityFiles? _security;
     private AgentOptions? _usual;
+    private Type? _lastTestClass;
 
     /// <summary>Why it cannot run here; tests are skipped with it.</summary>
     public string? WhyNot { get; } = Cluster.WhyNot(options.Node.Containerd);
@@ -80,12 +81,21 @@ public abstract class MirroredCluster(ClusterOptions options) : IAsyncLifetime
     }
 
     /// <summary>Puts every node and the upstream back to working order, whatever the last test did to them.</summary>
-    public async Task RestoreAsync(CancellationToken cancellationToken)
+    /// <param name="testClass">Each class begins with unlimited links, and with agents that remember no slow or faulty peer.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    public async Task RestoreAsync(Type testClass, CancellationToken cancellationToken)
     {
+        var isNextClass = _lastTestClass is not null && _lastTestClass != testClass;
+        _lastTestClass = testClass;
         await Cluster.Upstream.StartAsync(cancellationToken);
         foreach (var node in Cluster.Nodes)
         {
-            if (node.Agent.IsRunning && !ReferenceEquals(node.Agent.Options, OptionsOf()))
+            if (isNextClass)
+            {
+                await node.Machine.LimitSendingAsync(null, cancellationToken);
+            }
+
+            if (node.Agent.IsRunning && (isNextClass || !ReferenceEquals(node.Agent.Options, OptionsOf())))
             {
                 await node.Agent.StopAsync(cancellationToken);
             }

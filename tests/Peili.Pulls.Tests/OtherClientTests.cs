@@ -8,7 +8,8 @@ using Peili.LocalCluster.Upstream;
 namespace Peili.Pulls.Tests;
 
 /// <summary>The mirror is an OCI registry for others than containerd, too.</summary>
-public sealed class OtherClientTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFixture<Cluster1_6>
+[Collection(typeof(SharedNodes1_6))]
+public sealed class OtherClientTests(Cluster1_6 nodes) : ClusterTest(nodes)
 {
     [Fact]
     public async Task Skopeo_copies_an_image_from_the_registry_listener_and_verifies_it()

@@ -40,8 +40,8 @@ public abstract class PlatformHostsTests(MirroredCluster nodes, string refusal) 
         // By digest only where another image of this registry is.
         front.AnswerWith(503);
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.Second, moved, Cancelled);
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, old.ByTag);
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, old.ByDigest);
+        await PullAsync(Nodes.Third, old.ByTag);
+        await PullAsync(Nodes.Third, old.ByDigest);
     }
 }
 

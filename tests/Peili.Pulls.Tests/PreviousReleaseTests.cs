@@ -7,10 +7,9 @@ namespace Peili.Pulls.Tests;
 public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IClassFixture<Herd2_1>
 {
     private const long LayerSize = 16_000_000;
-    private const int Rounds = 3;
 
-    /// <summary>TwoVersionsTests exchanges blobs with every release, in both directions.</summary>
-    public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : [PreviousRelease.Last];
+    /// <summary>TwoVersionsTests exchanges blobs with every release, in both directions. 0.3.0 is the last without grants.</summary>
+    public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : ["0.3.0", PreviousRelease.Last];
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -19,10 +18,15 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
         await MixAsync(new PreviousRelease(version));
 
         await ShouldDownloadOnceAsync(version);
-        await ShouldServeEachOtherAsync(previous: Nodes.Cluster.Nodes[0], current: Nodes.Cluster.Nodes[1]);
+        var onCurrent = await ShouldServeEachOtherAsync(previous: Nodes.First, current: Nodes.Second);
+        if (Version.Parse(version) < new Version(0, 4, 0))
+        {
+            await ShouldNotWeakenVerifiedAsync(previous: Nodes.First, current: Nodes.Second, onCurrent);
+        }
     }
 
-    private async Task ShouldServeEachOtherAsync(ClusterNode previous, ClusterNode current)
+    /// <returns>The image that the agent of this release has served.</returns>
+    private async Task<PushedImage> ShouldServeEachOtherAsync(ClusterNode previous, ClusterNode current)
     {
         var (onPrevious, onCurrent) = (await OneLayerAsync(LayerSize), await OneLayerAsync(LayerSize));
         await PullAndAnnounceAsync(previous, onPrevious);
@@ -38,7 +42,7 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
 
         await ShouldHoldAsync(current, onPrevious.Image);
         await ShouldHoldAsync(previous, onCurrent.Image);
-        await ShouldNotWeakenVerifiedAsync(previous, current, onCurrent);
+        return onCurrent;
     }
 
     /// <summary>The registry is down, and has never accepted a pull of the image's new name.</summary>
@@ -66,21 +70,15 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
     private async Task ShouldDownloadOnceAsync(string version)
     {
         await Nodes.Cluster.Upstream.Machine.LimitSendingAsync(64_000_000, Cancelled);
-        var best = double.MaxValue;
-        for (var round = 0; round < Rounds && best > 1.05; round++)
-        {
-            await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
-            var image = await Nodes.PublishAsync(new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = [new(LayerSize), new(LayerSize)] }, Cancelled);
-            var pulls = await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => node.Containerd.PullAsync(image.ByTag, TimeSpan.FromMinutes(3), Cancelled)));
-            pulls.ShouldAllBe(pull => pull.Succeeded, Nodes.ReadAgentLogs());
-            best = Math.Min(
-                best,
-                (double)(await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled)).Where(request => request.Method == "GET").Sum(request => request.BodyBytes)
-                / image.Image.Blobs.Sum(blob => blob.Size));
-        }
+        await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
+        var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = [new(LayerSize), new(LayerSize)] };
+        var image = await Nodes.PublishAsync(recipe, Cancelled);
 
-        Report($"agents of {version} and of this release: upstream sent {best:0.00} x the image");
-        best.ShouldBeLessThanOrEqualTo(1.05, Nodes.ReadAgentLogs());
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => PullAsync(node, image.ByTag)));
+
+        var ratio = await UpstreamRatioAsync(image);
+        Report($"agents of {version} and of this release: upstream sent {ratio:0.00} x the image");
+        ratio.ShouldBeLessThanOrEqualTo(1.05, Nodes.ReadAgentLogs());
     }
 
     /// <summary>Every other agent, the first among them, is of the earlier release.</summary>

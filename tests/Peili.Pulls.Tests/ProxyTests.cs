@@ -34,8 +34,9 @@ public abstract class ProxyTests(MirroredCluster nodes) : ClusterTest(nodes)
         (await Nodes.Third.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // Without the proxy the registry is away, and the cluster answers.
+        await WaitAnnouncedAsync(Nodes.Second, old with { Image = moved });
         proxy.AnswerWith(503);
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, old.ByTag);
+        await PullAsync(Nodes.Third, old.ByTag);
     }
 
     /// <summary>Nodes whose containerd has the proxy.</summary>

@@ -6,7 +6,8 @@ using Peili.LocalCluster.Security;
 namespace Peili.Pulls.Tests;
 
 /// <summary>Who does not belong to the cluster is refused, counted by reason, and changes nothing.</summary>
-public sealed class RefusalTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassFixture<Cluster1_6>
+[Collection(typeof(SharedNodes1_6))]
+public sealed class RefusalTests(Cluster1_6 nodes) : ClusterTest(nodes)
 {
     private const int SilentConnections = 800;
 
@@ -82,7 +83,7 @@ public sealed class RefusalTests(Cluster1_6 nodes) : ClusterTest(nodes), IClassF
                 silent.Add(await Nodes.Second.Machine.ConnectAsync(Nodes.First.Agent.AdvertisedEndpoint, Cancelled));
             }
 
-            await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, image.ByDigest);
+            await PullAsync(Nodes.Third, image.ByDigest);
             var resident = Nodes.First.Agent.Process.ReadUsage().ResidentBytes;
             Report($"{SilentConnections} unfinished handshakes: {resident >> 20} MiB resident");
             resident.ShouldBeLessThan(MostMemory);

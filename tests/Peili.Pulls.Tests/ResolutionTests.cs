@@ -188,8 +188,8 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         await PullAndAnnounceAsync(Nodes.First, image);
         front.AnswerWith(status);
 
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Second, image.ByTag);
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, image.ByDigest);
+        await PullAsync(Nodes.Second, image.ByTag);
+        await PullAsync(Nodes.Third, image.ByDigest);
     }
 
     [Fact]
@@ -200,12 +200,12 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         await PullAndAnnounceAsync(Nodes.First, image);
         await Nodes.Cluster.Upstream.StopAsync();
 
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Second, image.ByTag);
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, image.ByDigest);
+        await PullAsync(Nodes.Second, image.ByTag);
+        await PullAsync(Nodes.Third, image.ByDigest);
     }
 
     [Fact]
-    public async Task A_silent_registry_is_waited_for_once()
+    public async Task The_images_of_a_silent_registry_come_from_the_cluster()
     {
         await PrepareAsync();
         PushedImage[] images = [await SmallImageAsync(), await SmallImageAsync()];
@@ -220,10 +220,10 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
             var first = await PullAsync(Nodes.Second, images[0].ByTag);
             var second = await PullAsync(Nodes.Second, images[1].ByTag);
 
-            // containerd by itself waits 30 s for a connection.
+            // RegistryHealthTests shows on virtual time that only the first pull waits.
             Report($"pulls with a silent registry: {first.TotalSeconds:0.0} s, then {second.TotalSeconds:0.0} s");
-            first.ShouldBeLessThan(TimeSpan.FromSeconds(30));
-            second.ShouldBeLessThan(TimeSpan.FromSeconds(5));
+            await ShouldHoldAsync(Nodes.Second, images[0].Image);
+            await ShouldHoldAsync(Nodes.Second, images[1].Image);
         }
         finally
         {

@@ -1,6 +1,8 @@
 using Peili.LocalCluster;
+using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Pulls.Tests;
 
@@ -24,7 +26,7 @@ public abstract class ResumptionTests(MirroredCluster nodes) : ClusterTest(nodes
         var small = await SmallImageAsync();
         await PullAndAnnounceAsync(Nodes.First, small);
         await Nodes.Cluster.Upstream.StopAsync();
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Third, small.ByDigest);
+        await PullAsync(Nodes.Third, small.ByDigest);
 
         var pull = Nodes.Third.Containerd.PullAsync(image.ByDigest, Patience, Cancelled);
         var killed = await KillServerAtAsync(percent, pull);
@@ -57,25 +59,36 @@ public abstract class ResumptionTests(MirroredCluster nodes) : ClusterTest(nodes
         Report($"killed at {percent} %, no other holder: {layer.Sum(request => request.BodyBytes) * 100.0 / LayerSize:0.0} % came from upstream, pulled in {result.Elapsed.TotalSeconds:0.0} s");
     }
 
-    /// <summary>Tries again where a busy machine let the whole layer arrive before the kill: that would show nothing.</summary>
+    /// <summary>A packet filter holds the transfer at the right byte, so the kill is in time on a machine of any speed.</summary>
     private async Task<(PushedImage Image, PullResult Result)> PullAndKillOnlyHolderAsync(int percent)
     {
-        for (var attempt = 0; ; attempt++)
-        {
-            var image = await PrepareHoldersAsync(1);
-            await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
-            var pull = Nodes.Third.Containerd.PullAsync(image.ByDigest, Patience, Cancelled);
+        Assert.SkipWhen(Tools.TryFind("iptables") is null, "iptables is not on this machine (make setup)");
+        var image = await PrepareHoldersAsync(1);
+        await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
 
-            // One percent is on its way.
-            await WaitUntilWrittenAsync(percent - 1 - (3 * attempt), pull);
+        // Up to two percent wait in the holder's sockets, and arrive after the kill.
+        var fromHolder = $"--append INPUT --protocol tcp --source {Nodes.First.Machine.Address} --sport {AgentProcess.PeerPort}";
+        await FilterAsync($"{fromHolder} --match quota --quota {LayerSize * (percent - 2) / 100} --jump ACCEPT");
+        await FilterAsync($"{fromHolder} --jump DROP");
+        var pull = Nodes.Third.Containerd.PullAsync(image.ByDigest, Patience, Cancelled);
+        try
+        {
+            await EventuallyAsync(async () => pull.IsCompleted || await HasDroppedAsync());
             await Nodes.First.Agent.KillAsync();
-            var result = await pull;
-            if (attempt == 3 || await MirroredCluster.ReadTotalAsync(Nodes.Third, "peerBytes", Cancelled) < LayerSize)
-            {
-                return (image, result);
-            }
         }
+        finally
+        {
+            await FilterAsync("--flush INPUT");
+        }
+
+        return (image, await pull);
+
+        // The line of a rule begins with its count of packets.
+        async Task<bool> HasDroppedAsync() => !(await FilterAsync("--list INPUT 2 --numeric --verbose")).TrimStart().StartsWith('0');
     }
+
+    private async Task<string> FilterAsync(string arguments) =>
+        (await Nodes.Third.Machine.RunAsync("iptables", arguments.Split(' '), Cancelled)).OutputOrThrow("iptables");
 
     private async Task<PushedImage> PrepareHoldersAsync(int holders)
     {

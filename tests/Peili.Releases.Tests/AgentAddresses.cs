@@ -1,5 +1,5 @@
 using System.Net;
-using Peili.NodeAgent.Tests.Support;
+using Peili.LocalCluster.Network;
 
 namespace Peili.Releases.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Peili.NodeAgent.Tests.Support;
+using Peili.LocalCluster.Network;
 
 namespace Peili.Releases.Tests;
 

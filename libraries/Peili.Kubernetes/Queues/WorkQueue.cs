@@ -44,6 +44,18 @@ public sealed class WorkQueue<TItem> : IDisposable
         }
     }
 
+    /// <summary>True if no item waits for a worker or is being processed. Delayed items do not count.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _dirty.Count == 0 && _processing.Count == 0;
+            }
+        }
+    }
+
     /// <summary>Adds an item, unless it waits already.</summary>
     public void Add(TItem item)
     {

@@ -83,6 +83,10 @@ public sealed class ToolArchiveTests : IDisposable
     private static async Task SkopeoAsync(string source, string destination)
     {
         Assert.SkipUnless(File.Exists("/usr/bin/skopeo"), "skopeo is not on this machine (make setup)");
-        (await Command.RunAsync("skopeo", ["--insecure-policy", "copy", source, destination], "", Token)).OutputOrThrow("skopeo");
+        var copy = await Command.RunAsync("skopeo", ["--insecure-policy", "copy", source, destination], "", Token);
+        Assert.SkipWhen(
+            !Environment.IsPrivilegedProcess && copy.Error.Contains("chown", StringComparison.Ordinal),
+            "this skopeo needs root to unpack an OCI archive");
+        copy.OutputOrThrow("skopeo");
     }
 }

@@ -24,7 +24,12 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
 
     private static async Task<PackedImages> PackOnceAsync()
     {
-        var areNative = s_programs.All(name => new FileInfo(Path.Combine(Checkout.Programs, name)) is { Exists: true, LinkTarget: null });
+        if (Checkout.Package is { } package)
+        {
+            return In(Path.Combine(package, "images"));
+        }
+
+        var areNative = s_programs.All(Checkout.IsNative);
         if (s_programs.FirstOrDefault(name => !File.Exists(Path.Combine(Checkout.Programs, name))) is { } missing)
         {
             return new PackedImages($"artifacts/bin has no {missing} (make build)", []);
@@ -39,6 +44,8 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
         }
 
         result.OutputOrThrow("build-images");
-        return new PackedImages(null, [.. s_programs.Select(name => Path.Combine(folder, $"{name}.tar"))]);
+        return In(folder);
     }
+
+    private static PackedImages In(string folder) => new(null, [.. s_programs.Select(name => Path.Combine(folder, $"{name}.tar"))]);
 }

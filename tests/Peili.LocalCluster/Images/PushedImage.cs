@@ -12,4 +12,7 @@ public sealed record PushedImage(BuiltImage Image, string Registry, string Repos
 
     /// <summary>The reference by the digest of the index, or of the manifest where there is no index.</summary>
     public string ByDigest => $"{Registry}/{Repository}@{Image.Root.Digest}";
+
+    /// <summary>The tag and the digests that a node announces after a pull by tag.</summary>
+    public IReadOnlyList<string> References => [ByTag, .. Image.Blobs.Select(blob => blob.Digest)];
 }

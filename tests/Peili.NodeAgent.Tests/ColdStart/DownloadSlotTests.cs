@@ -8,6 +8,7 @@ namespace Peili.NodeAgent.Tests.ColdStart;
 
 /// <summary>containerd 2.1 holds a download slot for each request. Nodes must not fill theirs with waits for each other.</summary>
 [Tier(Tier.Integration)]
+[Collection(typeof(OnIdleClock))]
 public sealed class DownloadSlotTests
 {
     private const string Containerd = "User-Agent: containerd/v2.1.0";
@@ -18,11 +19,11 @@ public sealed class DownloadSlotTests
         var blob = TestBlob.Random(2_000_000);
         await using var one = await ContainerdProcess.StartAsync();
         await using var two = await ContainerdProcess.StartAsync(release: "2.1");
-        await using var first = await TestAgent.StartInOverlayAsync(one, "first", []);
-        await using var second = await TestAgent.StartInOverlayAsync(
-            two, "second", [first.Peer], options => options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } });
+        using var time = new IdleClock(one, two);
+        await using var first = await TestAgent.StartInOverlayAsync(one, "first", [], replace: time.Register);
+        await using var second = await TestAgent.StartInOverlayAsync(two, "second", [first.Peer], Patient, time.Register);
         await Eventually.IsTrueAsync(() => Knows(first, "second") && Knows(second, "first"), "they have met");
-        await Task.WhenAll(first.WaitForTrackersAsync(blob), second.WaitForTrackersAsync(blob));
+        await time.FollowMachineAsync(Task.WhenAll(first.WaitForTrackersAsync(blob), second.WaitForTrackersAsync(blob)));
         using var origin = new ImitatedIngest(first.Store, blob.Bytes);
         using var child = new ImitatedIngest(second.Store, blob.Bytes);
         using var queued = ImitatedIngest.Open(second.Store, 1000);
@@ -49,12 +50,13 @@ public sealed class DownloadSlotTests
         await using var one = await ContainerdProcess.StartAsync();
         await using var two = await ContainerdProcess.StartAsync(release: "2.1");
         await using var three = await ContainerdProcess.StartAsync();
-        await using var far = await TestAgent.StartInOverlayAsync(one, "far", [], options => options with { Zone = "far" });
-        await using var busy = await TestAgent.StartInOverlayAsync(two, "busy", [far.Peer], Near);
-        await using var idle = await TestAgent.StartInOverlayAsync(three, "idle", [far.Peer], Near);
+        using var time = new IdleClock(one, two, three);
+        await using var far = await TestAgent.StartInOverlayAsync(one, "far", [], options => options with { Zone = "far" }, time.Register);
+        await using var busy = await TestAgent.StartInOverlayAsync(two, "busy", [far.Peer], Near, time.Register);
+        await using var idle = await TestAgent.StartInOverlayAsync(three, "idle", [far.Peer], Near, time.Register);
         TestAgent[] agents = [far, busy, idle];
         await Eventually.IsTrueAsync(() => Knows(busy, "idle") && Knows(idle, "busy") && Knows(far, "idle"), "they have met");
-        await Task.WhenAll(agents.Select(agent => agent.WaitForTrackersAsync(blob)));
+        await time.FollowMachineAsync(Task.WhenAll(agents.Select(agent => agent.WaitForTrackersAsync(blob))));
         using ImitatedIngest origin = new(far.Store, blob.Bytes), late = new(busy.Store, blob.Bytes), early = new(idle.Store, blob.Bytes);
         using var queued = ImitatedIngest.Open(busy.Store, 1000);
         Array.ForEach([origin, late, early], ingest => ingest.Open());
@@ -72,8 +74,7 @@ public sealed class DownloadSlotTests
         earlySession.Role.Path.ShouldBe(["far"]);
         lateSession.Role.Path.ShouldBe(["far", "idle"]);
 
-        static AgentOptions Near(AgentOptions options) =>
-            options with { Zone = "near", Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } };
+        static AgentOptions Near(AgentOptions options) => Patient(options) with { Zone = "near" };
     }
 
     [Theory]
@@ -94,6 +95,9 @@ public sealed class DownloadSlotTests
 
         (session.IsOrigin, session.Role.Download?.StartsAtOnce).ShouldBe((true, !hasOther));
     }
+
+    private static AgentOptions Patient(AgentOptions options) =>
+        options with { Relay = options.Relay with { Wait = TimeSpan.FromSeconds(20) } };
 
     private static bool Knows(TestAgent agent, string name) =>
         agent.Services.GetRequiredService<ClusterOverlay>().Node?.FindMember(name) is not null;

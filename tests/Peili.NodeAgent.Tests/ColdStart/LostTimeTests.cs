@@ -10,6 +10,7 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Tests.ColdStart;
 
 /// <summary>Ways in which the blobs of one image each lost time anew.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class LostTimeTests(Nodes nodes)
 {
     [Fact]
@@ -21,7 +22,7 @@ public sealed class LostTimeTests(Nodes nodes)
         await using var first = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "first", [], replace: services => services.AddSingleton<IStartupFilter>(outage));
         await using var second = await TestAgent.StartInOverlayAsync(containerd, "second", [first.Peer]);
         var path = $"/v2/team/app/blobs/{nodes.Layer}?ns={upstream.Address}";
-        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(second.Registry, path)).Status == 200, "the first is found");
+        await second.PullAsync(path);
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<RegistryHealth>()
             .IsUpAsync($"{upstream.Address}", null, false, CancellationToken.None), "upstream answers");
         outage.HasBegun = true;

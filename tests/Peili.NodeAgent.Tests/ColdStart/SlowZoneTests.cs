@@ -13,6 +13,7 @@ using Peili.Overlay.ColdStart;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
+[Collection(typeof(OnIdleClock))]
 public sealed class SlowZoneTests(Nodes nodes)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -23,20 +24,18 @@ public sealed class SlowZoneTests(Nodes nodes)
     public async Task A_node_learns_of_a_slow_link_with_a_blob_from_its_own_zone(string holderZone, bool learns)
     {
         await using var containerd = await ContainerdProcess.StartAsync();
+        using var time = new IdleClock(containerd, await nodes.HoldingAsync());
         await using var holder = await TestAgent.StartInOverlayAsync(
-            await nodes.HoldingAsync(), "holder", [], options => options with { Zone = holderZone });
+            await nodes.HoldingAsync(), "holder", [], options => options with { Zone = holderZone }, time.Register);
         await using var puller = await TestAgent.StartInOverlayAsync(
-            containerd, "puller", [holder.Peer], options => options with { Zone = "near" });
+            containerd, "puller", [holder.Peer], options => options with { Zone = "near" }, time.Register);
+        var path = $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test";
+        await puller.PullAsync(path);
 
-        await Eventually.IsTrueAsync(
-            async () =>
-            {
-                holder.Pulls.OtherZones.Adopt(TransferTiming.MaxDelay);
-                var response = await RawClient.GetAsync(puller.Registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test");
-                return response.Status == 200 && puller.Pulls.OtherZones.IsSlow == learns;
-            },
-            "the blob arrives");
+        holder.Pulls.OtherZones.Adopt(TransferTiming.MaxDelay);
+        await puller.PullAsync(path);
 
+        puller.Pulls.OtherZones.IsSlow.ShouldBe(learns);
         puller.Statistics.PeerBytes.ShouldBeGreaterThan(0);
     }
 
@@ -45,26 +44,27 @@ public sealed class SlowZoneTests(Nodes nodes)
     public async Task A_node_that_fetches_a_large_blob_from_another_zone_holds_a_lease_for_its_own_zone()
     {
         await using var containerd = await ContainerdProcess.StartAsync();
+        using var time = new IdleClock(containerd, await nodes.HoldingAsync());
         await using var holder = await TestAgent.StartInOverlayAsync(
-            await nodes.HoldingAsync(), "holder", [], options => options with { Zone = "far" });
+            await nodes.HoldingAsync(), "holder", [], options => options with { Zone = "far" }, time.Register);
         await using var gateway = await TestAgent.StartInOverlayAsync(
-            containerd, "gateway", [holder.Peer], options => options with { Zone = "near" });
+            containerd, "gateway", [holder.Peer], options => options with { Zone = "near" }, time.Register);
         await using var next = await TestAgent.StartInOverlayAsync(
-            await nodes.EmptyAsync(), "next", [holder.Peer, gateway.Peer], options => options with { Zone = "near" });
+            await nodes.EmptyAsync(), "next", [holder.Peer, gateway.Peer], options => options with { Zone = "near" }, time.Register);
         var path = $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test";
-        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the holder is found");
+        await gateway.PullAsync(path);
         using var ingest = new ImitatedIngest(gateway.Store, nodes.Image.Blobs[nodes.Layer]);
         ingest.Open();
-        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "the blob crosses");
+        await gateway.PullAsync(path);
         var session = gateway.Services.GetRequiredService<BlobSessions>().Find(nodes.Layer).ShouldNotBeNull();
         session.SetCandidates(["next"]);
-        await Eventually.IsTrueAsync(async () => (await RawClient.GetAsync(gateway.Registry, path)).Status == 200, "it crosses again");
+        await gateway.PullAsync(path);
         session.Role.Candidates.ShouldBeEmpty("a gateway that loses its holder must not wait for a node that waits for it");
         var overlay = next.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
         var number = 0UL;
 
         // With InZoneOnly, a tracker names a parent only if a node of the zone holds the blob or a lease.
-        await Eventually.IsTrueAsync(
+        await time.FollowMachineAsync(Eventually.IsTrueAsync(
             async () =>
             {
                 session.KeepAlive();
@@ -72,7 +72,7 @@ public sealed class SlowZoneTests(Nodes nodes)
                 var grant = await overlay.AskRoleAsync(request with { InZoneOnly = true }, TransferTiming.Attempt, CancellationToken.None);
                 return grant is { Kind: GrantKind.Child, Candidates: [{ Name: "gateway" }, ..] };
             },
-            "the next node follows the gateway");
+            "the next node follows the gateway"));
     }
 
     /// <summary>A full link drops packets, so a holder's headers can take seconds. A child that left would fetch a second copy.</summary>
@@ -89,7 +89,7 @@ public sealed class SlowZoneTests(Nodes nodes)
         await client.SendAsync("GET", $"/v2/team/app/blobs/{blob.Digest}?ns=registry.test");
         await Eventually.IsTrueAsync(() => holder.Gets.Count > 0, "the holder is asked");
 
-        await Task.Delay(TransferTiming.RelayStall + TransferTiming.Tick, Cancellation);
+        await Task.Delay(TransferTiming.RelayStall + TransferTiming.Tick, scenario.Time, Cancellation);
 
         session.IsLive.ShouldBeTrue();
     });
@@ -141,7 +141,8 @@ public sealed class SlowZoneTests(Nodes nodes)
     {
         var blob = TestBlob.Random(TestBlob.Small);
         await using var containerd = await ContainerdProcess.StartAsync();
-        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "parent", []);
+        using var time = new IdleClock(containerd);
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "parent", [], replace: time.Register);
         using var ingest = new ImitatedIngest(agent.Store, blob.Bytes);
         ingest.Open();
         var session = await agent.BeginSessionAsync(ingest);
@@ -152,7 +153,7 @@ public sealed class SlowZoneTests(Nodes nodes)
         var response = RawClient.GetAsync(agent.Peer, blob.Path, "X-Peili-Relay: child 1 20000");
 
         // A refusal comes at once. The pause only gives it the chance to come before the bytes.
-        await Task.WhenAny(response, Task.Delay(isGateway ? TransferTiming.Heartbeat : FaultScenario.Bounded, Cancellation));
+        await Task.WhenAny(response, Task.Delay(TransferTiming.Heartbeat, time, Cancellation));
         ingest.Write(blob.Length);
 
         (await response).Status.ShouldBe(status);

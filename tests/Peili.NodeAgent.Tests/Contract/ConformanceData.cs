@@ -32,12 +32,12 @@ public sealed class ConformanceData : IAsyncLifetime
     /// <summary>The manifest that others refer to.</summary>
     internal Digest Subject => Tags["image"].Target;
 
-    /// <summary>An answer of each agent, the one that has to find the content with a second chance: a lookup has milliseconds.</summary>
+    /// <summary>An answer of each agent: of the holder, and of the one that has to find the content.</summary>
     internal async Task<IReadOnlyList<RawResponse>> AskAsync(string path, int expected)
     {
-        RawResponse? found = null;
-        await Eventually.IsTrueAsync(async () => (found = await RawClient.GetAsync(Other.Registry, path)).Status == expected, $"{path} is answered with {expected}");
-        return [await RawClient.GetAsync(Holder.Registry, path), found!];
+        var found = await RawClient.GetAsync(Other.Registry, path);
+        found.Status.ShouldBe(expected, path);
+        return [await RawClient.GetAsync(Holder.Registry, path), found];
     }
 
     public async ValueTask InitializeAsync()
@@ -83,6 +83,10 @@ public sealed class ConformanceData : IAsyncLifetime
 
         _holder = await TestAgent.StartInOverlayAsync(_holding, "holder", []);
         _other = await TestAgent.StartInOverlayAsync(_empty, "other", [_holder.Peer]);
+        foreach (var reference in Tags.Values.SelectMany(image => image.Blobs.Keys.Select(digest => $"{digest}").Append(image.Name)))
+        {
+            await _other.WaitForHolderAsync(reference);
+        }
     }
 
     public async ValueTask DisposeAsync()

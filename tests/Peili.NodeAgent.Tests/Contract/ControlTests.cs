@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;

@@ -3,6 +3,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets whose bodies end, or stand still, before they are whole.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class BrokenBodyTests(Nodes nodes)
 {
     private readonly TestBlob _blob = TestBlob.Random(TestBlob.Large);

@@ -4,6 +4,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets that answer wrongly to manifests and tags.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class ManifestTests(Nodes nodes)
 {
     private const string TagPath = "/v2/team/app/manifests/1?ns=registry.test";
@@ -36,7 +37,7 @@ public sealed class ManifestTests(Nodes nodes)
         await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(401));
         scenario.Add(FakePeer.Holding(_manifest, async exchange =>
         {
-            await Task.Delay(40);
+            await exchange.DelayAsync(TimeSpan.FromMilliseconds(40));
             await exchange.SendBlobAsync(_manifest);
         }));
         await scenario.StartAsync();

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging;
-using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: several holders on bare sockets, none of which is fast, and one of which may be worse than that.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class ManySourcesTests(Nodes nodes)
 {
     private const int BytesPerSecond = 40_000_000;
@@ -116,10 +116,14 @@ public sealed class ManySourcesTests(Nodes nodes)
 
         await scenario.IsNotFoundAsync(path);
 
-        // The wrong one can be asked first, and again if the right one was slow: who pulls tries again.
-        RawResponse? answer = null;
-        await Eventually.IsTrueAsync(async () => !(answer = await scenario.FetchAsync(_blob)).EndedShort, "one of them sends it");
-        ShouldBeWhole(scenario, answer!);
+        // The wrong one can be asked first. For a damaged copy, the manual promises only kubelet's retry.
+        var answer = await scenario.FetchAsync(_blob);
+        if (answer.EndedShort)
+        {
+            answer = await scenario.FetchAsync(_blob);
+        }
+
+        ShouldBeWhole(scenario, answer);
     });
 
     private void ShouldBeWhole(FaultScenario scenario, RawResponse answer)
@@ -139,7 +143,7 @@ public sealed class ManySourcesTests(Nodes nodes)
         for (var offset = slice.Offset; offset < slice.End; offset += bytesPerSecond / steps)
         {
             await exchange.SendAsync(_blob.Bytes.AsMemory((int)offset, (int)Math.Min(bytesPerSecond / steps, slice.End - offset)));
-            await Task.Delay(TimeSpan.FromSeconds(1) / steps);
+            await exchange.DelayAsync(TimeSpan.FromSeconds(1) / steps);
         }
     }
 

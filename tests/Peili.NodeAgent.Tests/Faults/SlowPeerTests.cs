@@ -8,6 +8,7 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets that send slowly, beside an upstream registry that answers, or does not.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class SlowPeerTests(Nodes nodes)
 {
     private readonly TestBlob _blob = TestBlob.Random(TestBlob.Large);
@@ -89,7 +90,7 @@ public sealed class SlowPeerTests(Nodes nodes)
         await using var upstream = new FakePeer(exchange => exchange.SendEmptyAsync(503));
         scenario.Add(FakePeer.Holding(_blob, async exchange =>
         {
-            await Task.Delay(TransferTiming.OutageTimeout * 0.4);
+            await exchange.DelayAsync(TransferTiming.OutageTimeout * 0.4);
             await exchange.SendBlobHeadAsync(_blob);
             await exchange.SendAsync(_blob.Bytes);
         }));
@@ -165,7 +166,7 @@ public sealed class SlowPeerTests(Nodes nodes)
         for (var offset = slice.Offset; offset < slice.End; offset += bytesPerSecond / steps)
         {
             await exchange.SendAsync(_blob.Bytes.AsMemory((int)offset, (int)Math.Min(bytesPerSecond / steps, slice.End - offset)));
-            await Task.Delay(TimeSpan.FromSeconds(1) / steps);
+            await exchange.DelayAsync(TimeSpan.FromSeconds(1) / steps);
         }
     }
 }

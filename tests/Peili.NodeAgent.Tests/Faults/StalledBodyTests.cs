@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets whose bodies stand still, connection open.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class StalledBodyTests(Nodes nodes)
 {
     [Fact]

@@ -5,6 +5,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers that take connections and never answer, refuse them, or let them hang.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class UnreachablePeerTests(Nodes nodes)
 {
     private readonly TestBlob _blob = TestBlob.Random(TestBlob.Small);
@@ -25,20 +26,19 @@ public sealed class UnreachablePeerTests(Nodes nodes)
     });
 
     [Fact]
-    public async Task A_peer_that_stays_silent_hides_no_holder_and_is_not_asked_any_more()
+    public Task A_peer_that_stays_silent_hides_no_holder_and_is_not_asked_any_more() => FaultScenario.RunAsync(nodes, async scenario =>
     {
-        await using var silent = FakePeer.Silent();
-        await using var holder = FakePeer.Holding(_blob);
-        await using var agent = await TestAgent.StartAsync(await nodes.EmptyAsync(), [silent.Address, holder.Address]);
+        var silent = scenario.Add(FakePeer.Silent());
+        scenario.Add(FakePeer.Holding(_blob));
+        await scenario.StartAsync();
 
-        // Where the machine itself is too slow, the holder is avoided for a moment too.
-        await Eventually.IsTrueAsync(() => Fetch(agent).Status == 200, "the blob comes from the other peer");
-        await Eventually.IsTrueAsync(() => agent.Locator.IsAvoided(silent.Peer), "the silent one is avoided");
+        (await scenario.FetchAsync(_blob)).Status.ShouldBe(200);
+        await Eventually.IsTrueAsync(() => scenario.Agent.Locator.IsAvoided(silent.Peer), "the silent one is avoided");
         var asked = silent.Requests.Count;
-        await Eventually.IsTrueAsync(() => Fetch(agent).Status == 200, "the blob comes again");
+        (await scenario.FetchAsync(_blob)).Status.ShouldBe(200);
 
         silent.Requests.Count.ShouldBe(asked);
-    }
+    });
 
     [Fact]
     public async Task Without_upstream_a_pull_asks_its_first_holder_although_no_tracker_names_it()
@@ -56,6 +56,4 @@ public sealed class UnreachablePeerTests(Nodes nodes)
 
         (await RawClient.GetAsync(agent.Registry, path)).Status.ShouldBe(200);
     }
-
-    private RawResponse Fetch(TestAgent agent) => RawClient.GetAsync(agent.Registry, _blob.Path).GetAwaiter().GetResult();
 }

@@ -10,6 +10,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets that send other bytes than the digest says.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class WrongBytesTests(Nodes nodes)
 {
     [Theory]

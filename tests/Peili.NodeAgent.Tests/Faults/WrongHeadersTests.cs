@@ -4,6 +4,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Faults;
 
 /// <summary>Fault injection: peers on bare sockets whose status or headers are not what the protocol allows.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class WrongHeadersTests(Nodes nodes)
 {
     private const long Gigabyte = 1L << 30;

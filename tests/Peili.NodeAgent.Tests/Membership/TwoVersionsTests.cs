@@ -1,5 +1,6 @@
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Tests.Copies;
 using Peili.NodeAgent.Tests.Support;
 
@@ -29,6 +30,7 @@ public sealed class TwoVersionsTests(Nodes nodes)
         var registry = FreePort.Find();
         await using var old = await StartOldAsync(version, today, await nodes.EmptyAsync(), registry);
 
+        // The old agent does the lookup here, and the first releases give that only milliseconds.
         RawResponse? answer = null;
         await Eventually.IsTrueAsync(
             async () => (answer = await RawClient.GetAsync(registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=registry.test")).Status == 200, "it is found");

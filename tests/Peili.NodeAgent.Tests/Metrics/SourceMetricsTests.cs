@@ -6,6 +6,7 @@ using Peili.Prometheus.Tests.Support;
 namespace Peili.NodeAgent.Tests.Metrics;
 
 /// <summary>Bytes and requests, as they are scraped from agents to whom it happened.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class SourceMetricsTests(Nodes nodes)
 {
     [Fact]

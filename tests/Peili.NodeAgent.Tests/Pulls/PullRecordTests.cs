@@ -6,6 +6,7 @@ using Peili.NodeAgent.Tests.Support;
 namespace Peili.NodeAgent.Tests.Pulls;
 
 /// <summary>The record of a pull, against what containerd writes into its ingests.</summary>
+[Collection(typeof(OnIdleClock))]
 public sealed class PullRecordTests(Nodes nodes)
 {
     private const int Step = 1024 * 1024;

@@ -4,7 +4,7 @@ using System.Text;
 namespace Peili.NodeAgent.Tests.Support;
 
 /// <summary>One request to a fake peer, and the means to answer it rightly or wrongly.</summary>
-internal sealed class FakeExchange(FakeRequest request, Socket socket, CancellationToken stopping)
+internal sealed class FakeExchange(FakeRequest request, Socket socket, TimeProvider time, CancellationToken stopping)
 {
     public FakeRequest Request => request;
 
@@ -70,4 +70,7 @@ internal sealed class FakeExchange(FakeRequest request, Socket socket, Cancellat
         socket.Close();
         IsClosed = true;
     }
+
+    /// <summary>Pauses, on the peer's clock.</summary>
+    public Task DelayAsync(TimeSpan delay) => Task.Delay(delay, time, stopping);
 }

@@ -36,20 +36,16 @@ internal sealed class FakePeer : IAsyncDisposable
 
     public int Probes => _requests.Count(request => request.IsProbe);
 
-    /// <summary>True if the test wants it to send only after another peer.</summary>
-    public bool IsSecondChoice { get; private set; }
+    /// <summary>The clock of its pauses.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>A peer that has <paramref name="blob"/>, answers probes, and sends bodies as <paramref name="onGet"/> says; honestly where that is null.</summary>
     public static FakePeer Holding(TestBlob blob, Func<FakeExchange, Task>? onGet = null) =>
         Create(() => true, blob, onGet);
 
     /// <summary>A peer that has <paramref name="blob"/> only once <paramref name="condition"/> holds, and is honest.</summary>
-    public static FakePeer HoldingOnce(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet = null)
-    {
-        var peer = Create(condition, blob, onGet);
-        peer.IsSecondChoice = true;
-        return peer;
-    }
+    public static FakePeer HoldingOnce(Func<bool> condition, TestBlob blob, Func<FakeExchange, Task>? onGet = null) =>
+        Create(condition, blob, onGet);
 
     /// <summary>A peer that takes connections and never says a word.</summary>
     public static FakePeer Silent() => new(exchange => exchange.HangAsync());
@@ -103,7 +99,7 @@ internal sealed class FakePeer : IAsyncDisposable
                 while (await ReadRequestAsync(socket) is { } request)
                 {
                     _requests.Enqueue(request);
-                    var exchange = new FakeExchange(request, socket, _stop.Token);
+                    var exchange = new FakeExchange(request, socket, Time, _stop.Token);
                     await _behaviour(exchange);
                     if (exchange.IsClosed)
                     {

@@ -15,6 +15,7 @@ using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay;
@@ -75,10 +76,11 @@ internal sealed class TestAgent : IAsyncDisposable
 
     public static Task<TestAgent> StartAsync(
         ContainerdProcess containerd, IEnumerable<IPEndPoint> peers, Func<AgentOptions, AgentOptions>? change = null,
-        TimeProvider? fetchTime = null)
+        TimeProvider? fetchTime = null, TimeProvider? time = null)
     {
         var locator = new FixedLocator([.. peers.Select(FixedLocator.PeerAt)]);
         return StartAsync(containerd, change, services => services.AddSingleton<IPeerLocator>(locator)
+            .AddSingleton(time ?? TimeProvider.System)
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<FetchServices>(
                 provider, fetchTime ?? provider.GetRequiredService<TimeProvider>())));
     }
@@ -105,12 +107,22 @@ internal sealed class TestAgent : IAsyncDisposable
     public Task<LocateReport> LocateAsync(string reference) =>
         ReadAsync($"/locate?ref={Uri.EscapeDataString(reference)}", AgentStatusJson.Default.LocateReport);
 
-    /// <summary>Waits until it gets a content for its containerd. A lookup has milliseconds, which a busy machine may not give it at once.</summary>
+    /// <summary>Waits until <c>/locate</c> shows that another node has announced a digest or an image.</summary>
+    public Task WaitForHolderAsync(string reference) => Eventually.IsTrueAsync(
+        async () => (await LocateAsync(reference)).Holders.Any(holder => holder.Announced),
+        $"a node has announced {reference}");
+
+    /// <summary>Waits for a holder of the content, and then requests it once, as containerd does.</summary>
     public async Task<byte[]> PullAsync(string path)
     {
-        RawResponse? answer = null;
-        await Eventually.IsTrueAsync(async () => (answer = await RawClient.GetAsync(Registry, path)).Status == 200, $"{path} is found");
-        return answer!.Body.ToArray();
+        var parts = path.Split("?ns=");
+        RegistryPath.TryParse(parts[0], out var parsed, out _).ShouldBeTrue();
+        var content = new ContentRequest(parsed, parts[1]);
+        await WaitForHolderAsync(content.Digest?.ToString() ?? content.QualifiedName);
+
+        var answer = await RawClient.GetAsync(Registry, path);
+        answer.Status.ShouldBe(200, string.Join('\n', Log.AtLeast(LogLevel.Debug)));
+        return answer.Body.ToArray();
     }
 
     /// <summary>Begins the session of an ingest, as containerd's first request for the blob does.</summary>

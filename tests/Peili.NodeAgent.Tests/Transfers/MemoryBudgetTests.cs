@@ -12,6 +12,7 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Transfers;
 
+[Collection(typeof(OnIdleClock))]
 public sealed class MemoryBudgetTests(Nodes nodes)
 {
     [Fact]

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Protocol;

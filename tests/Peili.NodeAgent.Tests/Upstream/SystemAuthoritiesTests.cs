@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;

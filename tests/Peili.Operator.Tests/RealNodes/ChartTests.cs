@@ -5,7 +5,8 @@ using Peili.LocalCluster.Kubernetes;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>The Helm chart on real nodes: what its hooks do runs in pods, under kubelet, with the rights that the chart gives them.</summary>
-public sealed class ChartTests
+[Collection(typeof(InstallationCluster))]
+public sealed class ChartTests(EmptyRealCluster shared)
 {
     // Each version's hooks are tried on the API server, too; most installations have this one.
     private static readonly Helm s_helm = Helm.Three;
@@ -18,7 +19,7 @@ public sealed class ChartTests
     {
         // Helm is in no Debian release; set-up fetches it where it can.
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        await using var cluster = await RealCluster.StartAsync(nodes: 2);
+        var cluster = await shared.GetAsync();
         var before = cluster.ReadHosts();
         await using var policies = await ClusterPolicies.EnforceAsync(cluster);
 
@@ -54,7 +55,7 @@ public sealed class ChartTests
     public async Task What_helm_template_prints_can_be_applied_again_and_again_and_deleted_in_the_foreground()
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        await using var cluster = await RealCluster.StartAsync(nodes: 1);
+        var cluster = await shared.GetAsync();
         var before = cluster.ReadHosts();
         var rendered = await s_helm.RunAsync(
             [

@@ -41,7 +41,7 @@ public sealed class CoverageTests
         await cluster.Machines.Upstream.StopAsync();
         await ApplyAsync(cluster, workloads, isRunning: true);
 
-        // The kubelet retries a failed pull, so only a start is final.
+        // kubelet retries a pull that exceeded its rate limit, so only a start is final.
         Dictionary<string, string> states = [];
         await WaitAsync(
             async () => (states = await ReadPodsAsync(cluster, empty)) is var pods && workloads.All(workload =>
@@ -50,6 +50,7 @@ public sealed class CoverageTests
             () => $"every pod starts or fails: {Describe(states)}");
         states.Where(pod => pod.Value == "Started").Select(pod => pod.Key)
             .ShouldBe(predicted.Select(workload => workload.Name), ignoreOrder: true, $"seed {s_seed}");
+        await cluster.ShouldHaveNoFailedPullAsync(predicted.Select(workload => workload.Name));
         foreach (var workload in workloads.Except(predicted).Where(workload => workload.PullPolicy != "Never"))
         {
             var retry = await empty.Containerd.PullAsync(workload.Image, cancellationToken: Cancellation);

@@ -78,7 +78,7 @@ public sealed class DrawnClusterTests
         await cluster.Machines.Upstream.StopAsync();
         await ApplyAsync(cluster, workloads, replicas: 1);
 
-        // kubelet retries a failed pull, so a workload that is predicted to start is waited for.
+        // kubelet retries a pull that exceeded its rate limit, so a workload that is predicted to start is waited for.
         Dictionary<string, string> states = [];
         await WaitAsync(
             async () =>
@@ -88,6 +88,7 @@ public sealed class DrawnClusterTests
                     && (state == "Started" || (state == "Failed" && !Starts(verdicts[workload.Name]))));
             },
             () => $"{traits}: every pod starts or fails as predicted: {string.Join(", ", states)}");
+        await cluster.ShouldHaveNoFailedPullAsync(verdicts.Keys.Where(name => Starts(verdicts[name])));
         return [.. workloads.Select(workload => new Outcome(workload.Name, verdicts[workload.Name], states[workload.Name] == "Started"))];
     }
 

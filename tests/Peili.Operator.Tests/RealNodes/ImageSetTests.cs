@@ -64,11 +64,12 @@ public sealed class ImageSetTests(ITestOutputHelper output)
     /// <summary>A pod that never pulls waits for a node that is still to come.</summary>
     private static async Task JoinAsync(RealCluster cluster, PushedImage image)
     {
+        var architecture = await cluster.KubectlAsync("get", "nodes", "-o", "jsonpath={.items[0].status.nodeInfo.architecture}");
         var pod = $$$"""
             {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "first", "namespace": "{{{Namespace}}}"}, "spec": {
               "restartPolicy": "Never", "nodeSelector": {"joins": "late"}, "automountServiceAccountToken": false,
               "containers": [{"name": "first", "image": "{{{image.ByTag}}}", "imagePullPolicy": "Never", "command": ["/program/exit"], "volumeMounts": [{"name": "program", "mountPath": "/program"}]}],
-              "volumes": [{"name": "program", "configMap": {"name": "peili-pull", "defaultMode": 365, "items": [{"key": "amd64", "path": "exit"}]}}]}}
+              "volumes": [{"name": "program", "configMap": {"name": "peili-pull", "defaultMode": 365, "items": [{"key": "{{{architecture}}}", "path": "exit"}]}}]}}
             """;
         (await cluster.Kubernetes.KubectlAsync(["apply", "-f", "-"], pod, Cancellation)).OutputOrThrow("kubectl apply");
         await cluster.Kubernetes.AddNodeAsync(

@@ -43,6 +43,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 77, 1_000_000), "team/drained", "v1", Cancellation);
         await cluster.PullAsync(0, image.ByTag);
         await cluster.KubectlAsync("drain", drained.Name, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=120s");
+        await cluster.WaitAnnouncedAsync(1, image);
         await cluster.Machines.Upstream.StopAsync();
         await cluster.PullAsync(1, image.ByTag);
         await cluster.Machines.Upstream.StartAsync(Cancellation);
@@ -133,7 +134,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         const string upgrade = "peili.test/peili-agent:next";
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.4.0", upgrade], Cancellation))
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.5.0", upgrade], Cancellation))
                 .OutputOrThrow("ctr images tag");
         }
 

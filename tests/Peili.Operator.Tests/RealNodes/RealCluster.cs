@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
@@ -10,7 +12,6 @@ namespace Peili.Operator.Tests.RealNodes;
 /// <summary>A cluster with Peili's images on every node, and what tests do with it.</summary>
 internal sealed class RealCluster : IAsyncDisposable
 {
-    private const int Attempts = 60;
     private static readonly TimeSpan s_betweenPulls = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
 
@@ -90,20 +91,38 @@ internal sealed class RealCluster : IAsyncDisposable
     public async Task<string> OldKubectlAsync(string input, params string[] arguments) =>
         (await Command.RunAsync(KubernetesCluster.OldKubectl, [$"--kubeconfig={Kubernetes.KubeConfig}", .. arguments], input, Cancellation)).OutputOrThrow($"kubectl {string.Join(' ', arguments)}");
 
-    /// <summary>Has a node's containerd pull an image, as its kubelet would: again and again. A registry that has just gone counts as there for half a minute.</summary>
+    /// <summary>Has a node's containerd pull an image. The first attempt must succeed.</summary>
     public async Task PullAsync(int node, string reference)
     {
-        for (var attempt = 1; ; attempt++)
+        var pull = await Nodes[node].Containerd.PullAsync(reference, cancellationToken: Cancellation);
+        if (!pull.Succeeded)
         {
-            var pull = await Nodes[node].Containerd.PullAsync(reference, cancellationToken: Cancellation);
-            if (pull.Succeeded)
-            {
-                return;
-            }
-
-            attempt.ShouldBeLessThan(Attempts, $"{reference} on {Nodes[node].Name}: {pull.Error}");
-            await Task.Delay(s_betweenPulls, Cancellation);
+            Assert.Fail($"{reference} on {Nodes[node].Name}: {pull.Error}\n{await DescribeAsync()}");
         }
+    }
+
+    /// <summary>Waits until <c>locate</c> on a node names the first node, for the image's tag and each of its blobs.</summary>
+    public async Task WaitAnnouncedAsync(int node, PushedImage image, int? operationsPort = null)
+    {
+        using var client = Nodes[node].Machine.CreateHttpClient();
+        foreach (var reference in image.References)
+        {
+            var locate = new Uri($"http://127.0.0.1:{operationsPort ?? AgentProcess.OperationsEndpoint.Port}/locate?ref={reference}");
+            await IsTrueAsync(
+                async () => JsonElement.Parse(await client.GetStringAsync(locate, Cancellation)).IsAnnouncedBy(Nodes[0].Name),
+                $"{Nodes[node].Name} finds {reference}");
+        }
+    }
+
+    /// <summary>Fails if kubelet had to repeat a pull for one of these workloads, unless its own rate limit was the cause.</summary>
+    public async Task ShouldHaveNoFailedPullAsync(IEnumerable<string> workloads)
+    {
+        const string podAndMessage = """jsonpath={range .items[*]}{.involvedObject.name}- {.message}{"\n"}{end}""";
+        var events = await KubectlAsync("get", "events", "--field-selector=reason=Failed", "-o", podAndMessage);
+        events.Split('\n')
+            .Where(line => line.Contains("Failed to pull", StringComparison.Ordinal) && !line.Contains("QPS", StringComparison.Ordinal))
+            .Where(line => workloads.Any(name => line.StartsWith($"{name}-", StringComparison.Ordinal)))
+            .ShouldBeEmpty();
     }
 
     /// <summary>Has every node in turn pull an image that another one has, over and over, until the token fires. No pull may fail.</summary>

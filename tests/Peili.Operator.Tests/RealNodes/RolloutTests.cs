@@ -27,6 +27,9 @@ public sealed class RolloutTests
         var second = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 2, 5_000_000), "team/second", "v1", Cancellation);
         await cluster.PullAsync(0, image.ByTag);
         await cluster.PullAsync(0, second.ByTag);
+        await cluster.WaitAnnouncedAsync(1, image);
+        await cluster.WaitAnnouncedAsync(2, image);
+        await cluster.WaitAnnouncedAsync(1, second);
         await cluster.Machines.Upstream.StopAsync();
         await cluster.PullAsync(1, image.ByTag);
         await cluster.PullAsync(2, image.ByTag);

@@ -30,6 +30,7 @@ public sealed class SetPromiseTests(SharedRealCluster shared)
 
         // In an outage the borrower's own pull would succeed.
         await cluster.KubectlAsync("delete", "deployment", "-n", "private", "borrower", "--cascade=foreground");
+        await cluster.WaitAnnouncedAsync(cluster.Nodes.Count - 1, image);
         await cluster.Machines.Upstream.StopAsync();
         try
         {

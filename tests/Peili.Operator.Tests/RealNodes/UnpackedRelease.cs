@@ -6,7 +6,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>
-/// The plugin's archive of <c>make package</c>, unpacked outside the checkout. Without native programs: a folder like it.
+/// The plugin's archive of <c>make package</c>, unpacked outside the checkout. Outside of <c>make test</c>: a folder like it.
 /// </summary>
 internal sealed class UnpackedRelease : IDisposable
 {
@@ -22,14 +22,14 @@ internal sealed class UnpackedRelease : IDisposable
 
     public static async Task<UnpackedRelease> CreateAsync()
     {
-        const string package = """DIST="$0/dist" REGISTRY= "$1/scripts/package" && tar -xzf dist/kubectl-peili-*.tar.gz && rm -r dist""";
+        const string unpack = """tar -xzf "$4"/kubectl-peili-*.tar.gz""";
         const string copy =
             """cp -r "$(dirname "$(readlink -f "$1/artifacts/bin/kubectl-peili")")/." . && mkdir images && cp "$2" "$3" images""";
         var release = new UnpackedRelease();
-        var isNative = Directory.EnumerateFiles(Checkout.Programs).All(program => new FileInfo(program).LinkTarget is null);
+        var script = Checkout.Package is null ? copy : unpack;
         var archives = (await PackedImages.PackAsync(Cancellation)).Archives;
         string[] arguments =
-            ["-c", $"cd \"$0\" && {(isNative ? package : copy)}", release._folder.FullName, Checkout.PathOf(), .. archives];
+            ["-c", $"cd \"$0\" && {script}", release._folder.FullName, Checkout.PathOf(), .. archives, Checkout.Package ?? ""];
         (await Command.RunAsync("sh", arguments, "", Cancellation)).OutputOrThrow("unpacking the release");
         return release;
     }

@@ -77,6 +77,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await stop.CancelAsync();
         output.WriteLine($"{await pulling} pulls, none failed");
 
+        await cluster.WaitAnnouncedAsync(1, old, operationsPort: 30952);
         await cluster.Machines.Upstream.StopAsync();
         await cluster.PullAsync(1, old.ByTag);
         await cluster.Machines.Upstream.StartAsync(Cancellation);

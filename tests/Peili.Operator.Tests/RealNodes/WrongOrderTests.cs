@@ -1,12 +1,13 @@
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>The manifests deleted while a RegistryMirror is there: documented as wrong in config/README.md, and no dead end.</summary>
-public sealed class WrongOrderTests
+[Collection(typeof(InstallationCluster))]
+public sealed class WrongOrderTests(EmptyRealCluster shared)
 {
     [Fact]
     public async Task Deleted_in_the_wrong_order_everything_goes_once_the_operator_is_back()
     {
-        await using var cluster = await RealCluster.StartAsync(nodes: 1);
+        var cluster = await shared.GetAsync();
         var before = cluster.ReadHosts();
         await cluster.InstallAsync();
         await cluster.ApplyMirrorAsync("default");

@@ -2,14 +2,15 @@ using System.Collections.Concurrent;
 
 namespace Peili.Operator.Tests.Support;
 
-/// <summary>The machine's time, which can be put forward so that nobody has to wait for minutes, and stopped, so that nothing comes about by waiting. Timers run by the machine's.</summary>
+/// <summary>The machine's time, which a test can put forward instead of sleeping, and stop so that nothing happens by waiting.</summary>
 internal sealed class LeapingTime : TimeProvider
 {
-    private readonly ConcurrentDictionary<BoundedTimer, bool> _held = new();
+    private readonly ConcurrentDictionary<BoundedTimer, bool> _timers = new();
     private long _leapt;
+    private long _advanced;
     private long _stoppedAt;
 
-    /// <summary>Timers that are set for longer do not fire: what comes all the same has waited for none of them, however busy the machine is. Null lets all fire.</summary>
+    /// <summary>Timers that are set for longer do not fire, so what happens has waited for none of them. Null lets all fire.</summary>
     /// <remarks>A timer that was held back runs on when the bound is lifted. Its owner does not set it again.</remarks>
     public TimeSpan? LongestTimer
     {
@@ -17,63 +18,127 @@ internal sealed class LeapingTime : TimeProvider
         set
         {
             field = value;
-            foreach (var timer in _held.Keys)
-            {
-                timer.Arm();
-            }
+            ArmTimers();
         }
     }
 
-    /// <summary>Puts it forward.</summary>
+    /// <summary>Puts the date forward. Timers are not affected.</summary>
     public void Leap(TimeSpan span) => Interlocked.Add(ref _leapt, span.Ticks);
 
-    /// <summary>Stops it.</summary>
+    /// <summary>Puts the date and the timers forward.</summary>
+    public void Advance(TimeSpan span)
+    {
+        Leap(span);
+        Interlocked.Add(ref _advanced, (long)(span.TotalSeconds * TimestampFrequency));
+        ArmTimers();
+    }
+
+    /// <summary>Stops the date.</summary>
     public void Stop() => Interlocked.Exchange(ref _stoppedAt, base.GetUtcNow().Ticks);
 
     /// <summary>Lets it go on.</summary>
     public void Resume() => Interlocked.Exchange(ref _stoppedAt, 0);
 
-    public override DateTimeOffset GetUtcNow() =>
-        (Interlocked.Read(ref _stoppedAt) is > 0 and var stopped ? new DateTimeOffset(stopped, TimeSpan.Zero) : base.GetUtcNow()).AddTicks(Interlocked.Read(ref _leapt));
+    public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _advanced);
+
+    public override DateTimeOffset GetUtcNow()
+    {
+        var stoppedAt = Interlocked.Read(ref _stoppedAt);
+        var now = stoppedAt > 0 ? new DateTimeOffset(stoppedAt, TimeSpan.Zero) : base.GetUtcNow();
+        return now.AddTicks(Interlocked.Read(ref _leapt));
+    }
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new BoundedTimer(this, base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        var timer = new BoundedTimer(this, () => callback(state));
+        _timers[timer] = true;
         timer.Change(dueTime, period);
         return timer;
     }
 
-    private sealed class BoundedTimer(LeapingTime time, ITimer timer) : ITimer
+    private void ArmTimers()
+    {
+        foreach (var timer in _timers.Keys)
+        {
+            timer.Arm();
+        }
+    }
+
+    private sealed class BoundedTimer : ITimer
     {
         private readonly Lock _lock = new();
-        private (long At, TimeSpan DueTime, TimeSpan Period) _setting;
+        private readonly LeapingTime _time;
+        private readonly Action _callback;
+        private readonly Timer _timer;
+        private long _setAt;
+        private TimeSpan _dueTime = Timeout.InfiniteTimeSpan;
+        private TimeSpan _period;
+        private bool _isHeld;
+
+        public BoundedTimer(LeapingTime time, Action callback)
+        {
+            _time = time;
+            _callback = callback;
+            _timer = new Timer(_ => Fire());
+        }
+
+        private bool IsRunning => _dueTime != Timeout.InfiniteTimeSpan && !_isHeld;
+
+        private long RemainingMilliseconds => (long)Math.Ceiling(Math.Max(0, (_dueTime - _time.GetElapsedTime(_setAt)).TotalMilliseconds));
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
             lock (_lock)
             {
-                _setting = (time.GetTimestamp(), dueTime, period);
-                time._held[this] = true;
-                return dueTime > time.LongestTimer ? timer.Change(Timeout.InfiniteTimeSpan, period)
-                    : time._held.TryRemove(this, out _) && timer.Change(dueTime, period);
+                _setAt = _time.GetTimestamp();
+                _dueTime = dueTime;
+                _period = period;
+                _isHeld = dueTime > _time.LongestTimer;
+                return Arm();
             }
         }
 
-        /// <summary>Starts a timer that was held back with the rest of its time, if the bound allows it.</summary>
-        public void Arm()
+        /// <summary>Sets the machine's timer to the remaining time, if the bound allows it.</summary>
+        public bool Arm()
         {
             lock (_lock)
             {
-                if (!(_setting.DueTime > time.LongestTimer) && time._held.TryRemove(this, out _))
-                {
-                    var rest = _setting.DueTime - time.GetElapsedTime(_setting.At);
-                    timer.Change(rest > TimeSpan.Zero ? rest : TimeSpan.Zero, _setting.Period);
-                }
+                _isHeld &= _dueTime > _time.LongestTimer;
+                return _timer.Change(IsRunning ? RemainingMilliseconds : Timeout.Infinite, Timeout.Infinite);
             }
         }
 
-        public void Dispose() => timer.Dispose();
+        public void Dispose()
+        {
+            _time._timers.TryRemove(this, out _);
+            _timer.Dispose();
+        }
 
-        public ValueTask DisposeAsync() => timer.DisposeAsync();
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return ValueTask.CompletedTask;
+        }
+
+        private void Fire()
+        {
+            bool isDue;
+            lock (_lock)
+            {
+                isDue = IsRunning && RemainingMilliseconds == 0;
+                if (isDue)
+                {
+                    _setAt = _time.GetTimestamp();
+                    _dueTime = _period > TimeSpan.Zero ? _period : Timeout.InfiniteTimeSpan;
+                }
+
+                Arm();
+            }
+
+            if (isDue)
+            {
+                _callback();
+            }
+        }
     }
 }

@@ -119,6 +119,21 @@ internal sealed class OperatorScene : IAsyncDisposable
         return host;
     }
 
+    /// <summary>Advances the operator's clock in small steps, and waits after each until its queues are empty.</summary>
+    public async Task AdvanceAsync(int seconds)
+    {
+        const int stepsPerSecond = 4;
+        var queues = Services.GetRequiredService<Controllers>().Queues.Select(entry => entry.Queue).ToArray();
+        for (var step = 0; step < seconds * stepsPerSecond; step++)
+        {
+            Time.Advance(TimeSpan.FromSeconds(1) / stepsPerSecond);
+
+            // Timers fire and watch events arrive during this round trip to the API server.
+            await MirrorAsync();
+            await Eventually.IsTrueAsync(() => queues.All(queue => queue.IsIdle), "the operator is idle");
+        }
+    }
+
     /// <summary>Stops the operator as SIGTERM does.</summary>
     public async Task StopOperatorAsync()
     {

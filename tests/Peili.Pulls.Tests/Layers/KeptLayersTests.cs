@@ -26,14 +26,15 @@ public abstract class KeptLayersTests(DiscardingCluster nodes) : ClusterTest(nod
 
         (await CountLayersAsync(Nodes.First, image)).ShouldBe(2);
         await Nodes.Cluster.Upstream.StopAsync();
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.Second, image.ByTag);
+        await PullAsync(Nodes.Second, image.ByTag);
         (await CountLayersAsync(Nodes.Second, image)).ShouldBe(2);
 
         await Nodes.First.Containerd.RemoveImageAsync(image.ByTag, Cancelled);
         (await CountLayersAsync(Nodes.First, image)).ShouldBe(0);
 
         // The manifest is the same, and has no labels now.
-        await PullUntilUpstreamIsKnownDownAsync(Nodes.First, image.ByTag);
+        await WaitAnnouncedAsync(Nodes.Second, image);
+        await PullAsync(Nodes.First, image.ByTag);
         (await CountLayersAsync(Nodes.First, image)).ShouldBe(2);
     }
 

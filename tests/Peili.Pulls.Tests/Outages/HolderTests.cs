@@ -64,7 +64,7 @@ public sealed class HolderTests(OutageCluster nodes) : OutageTest(nodes)
         registry.Fault = null;
     });
 
-    /// <summary>Three nodes share one slow holder. A failed CDN is invisible to probes, so the first attempt may fail.</summary>
+    /// <summary>Three nodes share one slow holder. A failed CDN is invisible to probes, so only kubelet's retry is promised.</summary>
     [Theory]
     [InlineData(Step.Manifest, 1)]
     [InlineData(Step.Blob, 2)]

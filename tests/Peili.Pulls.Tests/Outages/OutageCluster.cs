@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
@@ -158,13 +157,9 @@ public sealed class OutageCluster : IAsyncLifetime
         foreach (var reference in references)
         {
             await EventuallyAsync(
-                async () => (await asker.Agent.ReadAsync($"/locate?ref={reference}", Cancelled)).GetProperty("holders").EnumerateArray()
-                    .Any(IsHolder),
+                async () => (await asker.Agent.ReadAsync($"/locate?ref={reference}", Cancelled)).IsAnnouncedBy(holder.Name),
                 () => $"{asker.Name} finds {reference} on {holder.Name}");
         }
-
-        bool IsHolder(JsonElement found) =>
-            found.GetProperty("node").GetString() == holder.Name && found.GetProperty("announced").GetBoolean();
     }
 
     /// <summary>Writes a registry's hosts.toml, and waits until the node's agent has added itself.</summary>

@@ -4,12 +4,12 @@ using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
 
-/// <summary>Measures the time that probes add to a healthy pull, for docs/performance.md. <c>make test-all</c> runs all rounds.</summary>
+/// <summary>Measures the time that probes add to a healthy pull, for docs/performance.md. Only <c>make test-all</c> runs it.</summary>
 public sealed class ProbeCostTests(OutageCluster nodes) : OutageTest(nodes)
 {
     private const int Rounds = 15;
 
-    public static TheoryData<int> Delays => TestScope.IsAll ? [0, 30] : [0];
+    public static TheoryData<int> Delays => [0, 30];
 
     /// <summary>The image has an index and one tiny layer, so that a holder saves nothing but requests.</summary>
     [Theory]
@@ -20,7 +20,7 @@ public sealed class ProbeCostTests(OutageCluster nodes) : OutageTest(nodes)
         var (node, control) = (Nodes.WithAgent(ContainerdRelease.V2_1), Nodes.Control(ContainerdRelease.V2_1));
         var registry = Nodes.Internet.Add(Behavior.DockerHub with { DelayMilliseconds = delayMilliseconds });
         List<(string Kind, double Milliseconds)> times = [];
-        for (var round = 0; round < (TestScope.IsAll ? Rounds : 1); round++)
+        for (var round = 0; round < Rounds; round++)
         {
             var image = registry.Push($"{FakeRegistry.PrivatePrefix}app", await Nodes.BuildAsync(withIndex: true));
             await OutageCluster.HoldAsync(Nodes.Holders[0], image, node);

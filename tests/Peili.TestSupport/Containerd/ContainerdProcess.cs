@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Peili.LocalCluster;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.Containerd.Tests.Support;
@@ -39,7 +40,6 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("peili-containerd-").FullName;
     private readonly string? _release;
     private Process? _guard;
-    private int _processId;
 
     private readonly bool _isAlone;
 
@@ -54,6 +54,8 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
 
     /// <summary>The certs.d of one that was started by <see cref="StartAloneAsync"/>: a link of the test's own.</summary>
     public string HostsDirectory => Path.Combine(_directory, "certs.d");
+
+    public int ProcessId { get; private set; }
 
     public string Socket => Path.Combine(_directory, "c.sock");
 
@@ -96,6 +98,7 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     public static async Task<ContainerdProcess> StartWithCriAsync(string release, bool isAlone = false)
     {
         SkipUnlessAvailable(release);
+        Assert.SkipWhen(isAlone && Cluster.WhyNot() is not null, Cluster.WhyNot() ?? "");
         var containerd = new ContainerdProcess(release, isAlone);
         await File.WriteAllTextAsync(
             Path.Combine(containerd._directory, "config.toml"),
@@ -162,20 +165,20 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     /// <summary>Stops every thread. The signal alone leaves a thread on another processor time to answer a call.</summary>
     public async Task FreezeAsync()
     {
-        Signal(_processId, Stop).ShouldBe(0);
+        Signal(ProcessId, Stop).ShouldBe(0);
         await Eventually.IsTrueAsync(
-            () => Directory.GetDirectories($"/proc/{_processId}/task").All(task => File.ReadAllText($"{task}/stat").Contains(") T ", StringComparison.Ordinal)),
+            () => Directory.GetDirectories($"/proc/{ProcessId}/task").All(task => File.ReadAllText($"{task}/stat").Contains(") T ", StringComparison.Ordinal)),
             "every thread stops");
     }
 
-    public void Thaw() => Signal(_processId, Continue).ShouldBe(0);
+    public void Thaw() => Signal(ProcessId, Continue).ShouldBe(0);
 
     public async Task RunAsync()
     {
         string[] daemon = [FindProgram("containerd", _release)!, "--config", Path.Combine(_directory, "config.toml")];
         _guard = Command.Start(
             "/bin/sh", ["-c", Guard, "guard", _directory, .. _isAlone ? s_alone : [], .. daemon], new() { InheritsError = true });
-        _processId = int.Parse((await _guard.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
+        ProcessId = int.Parse((await _guard.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         await Eventually.NoLongerThrowsAsync<ShouldAssertException>(() => CtrAsync("version"));
     }
 

@@ -1,21 +1,21 @@
 using System.Text.RegularExpressions;
 using Peili.LocalCluster;
-using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Upstream;
 
-namespace Peili.Chart.Tests;
+namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary><c>make deploy</c> on a real Kubernetes with a real registry, and then without it.</summary>
-[Tier(Tier.Nodes)]
-public sealed partial class DeployTests
+[Collection(typeof(InstallationCluster))]
+public sealed partial class DeployTests(EmptyRealCluster shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Deploy_pushes_or_copies_the_images_and_ends_with_ready_nodes()
     {
-        Assert.SkipWhen(KubernetesCluster.WhyNot() is not null, KubernetesCluster.WhyNot() ?? "");
-        await using var cluster = await KubernetesCluster.StartAsync(new KubernetesClusterOptions { Nodes = 1 }, Cancellation);
+        Assert.SkipUnless(Checkout.IsNative("peili-agent") && Checkout.IsNative("peili-operator"), "no native programs (make programs)");
+        var nodes = await shared.GetAsync();
+        var cluster = nodes.Kubernetes;
 
         // The script runs on the control plane's machine, which reaches both the API server and the registry.
         var machine = cluster.ControlPlaneMachine;
@@ -25,6 +25,7 @@ public sealed partial class DeployTests
 
         await DeployAsync($"{UpstreamRegistry.Host}/team", expected: $"{UpstreamRegistry.Host}/team");
         await DeployAsync("", expected: "install.peili.invalid");
+        await nodes.KubectlAsync("delete", "registrymirror", "default", "--timeout=300s");
 
         async Task DeployAsync(string registry, string expected)
         {

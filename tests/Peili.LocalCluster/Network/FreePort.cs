@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Peili.NodeAgent.Tests.Support;
+namespace Peili.LocalCluster.Network;
 
 /// <summary>A loopback address for a process that must be told its port. Below the ephemeral range, so that no connection takes it meanwhile.</summary>
 public static class FreePort
