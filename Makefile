@@ -2,10 +2,19 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy test test-all demo bench bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy check test test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
+
+# .NET and the caches need a home folder, which users such as nobody do not have.
+ifneq ($(shell test -w "$$HOME" && echo writable),writable)
+export HOME := $(CURDIR)/artifacts/home
+$(shell mkdir -p "$(HOME)")
+endif
+
+# The built programs find an SDK outside of the standard folders only by this variable.
+export DOTNET_ROOT ?= $(patsubst %/dotnet,%,$(realpath $(shell command -v dotnet || true)))
 
 # One compiler for all projects of a build, and not one a project; it ends by itself when it has nothing to do.
 export UseSharedCompilation := true
@@ -16,20 +25,20 @@ DOTNET_BUILD := DOTNET_GCgen0size=10000000 dotnet build Operator.sln --configura
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-setup: ## Install what build, tests, demo and benches need (Debian packages, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
+setup: ## Install what build, tests, demo and benches need (packages of Debian or Ubuntu, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
 	@scripts/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
-	@scripts/fetch-kubernetes
+	@scripts/build-kubernetes
+	@scripts/fetch-kubectl
 	@scripts/fetch-containerd
 	@scripts/fetch-clients
 
-tools: setup ## Build a Kubernetes where setup can fetch none, for want of micromamba, mamba or conda (ten minutes of two processors, once)
-	@scripts/build-kubernetes
+tools: setup ## The same as setup
 
 build: ## Build everything; artifacts/bin has the programs, which need .NET
 	@$(DOTNET_BUILD)
 
 programs: ## Compile the programs natively: artifacts/bin has one file each, which needs no .NET (ARCHITECTURE=arm64: artifacts/bin/arm64)
-	@$(DOTNET_BUILD:Operator.sln=Programs.slnf)
+	@$(DOTNET_BUILD:Operator.sln=Programs.slnf) -p:RunAnalyzers=false
 	@scripts/build-programs --native $(ARCHITECTURE)
 
 native: build ## Build everything, and compile the programs natively
@@ -61,31 +70,39 @@ arm64: ## Compile for arm64 on another processor, pack the images, and start eac
 	@scripts/start-arm64
 
 package: ## Put a release into dist/: manifests, Helm chart, images, archives of agent and kubectl plugin (REGISTRY=registry.example/team names the images)
-	@scripts/package --check
-	@$(MAKE) --no-print-directory programs
-	@scripts/package
+	@if scripts/in-container --needed; then exec scripts/in-container package; fi; \
+	scripts/package --check && $(MAKE) --no-print-directory programs && scripts/package
 
 deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
 	@scripts/deploy $(ARGS)
 
-# Programs that run for minutes do not earn back what the compiler spends on watching them, nor what it takes to map each page of code twice. Those in Go, such as
-# the API servers, may take more memory before they collect garbage.
-test: export DOTNET_TieredPGO := 0
-test: export DOTNET_EnableWriteXorExecute := 0
-test: export GOGC := 400
-test: ## Set up and run the tests; where that needs more than this machine has, run the rest and report what was left out
-	@[[ $$(uname) == Linux ]] || { echo "left out all tests: they need Linux"; exit 1; }
-	@$(MAKE) --no-print-directory --jobs=2 setup check-format build # one waits for the network while the other compiles
-	@scripts/run-tests
+check: ## Before a commit: build what changed, and run its unit tests, the docs tests and one real pull in an outage
+	@scripts/fetch-containerd 2.1
+	@scripts/fetch-kubectl
+	@$(MAKE) --no-print-directory --jobs=2 check-format build
+	@scripts/check
+
+# The set-up waits for the network while the build compiles.
+test: ## Set up, run the tests, and report what this machine could not test (ONLY=pulls selects suites, ARGS="-method *skopeo*" tests)
+	@if scripts/in-container --needed; then exec scripts/in-container test; fi; \
+	if [[ $$(uname) != Linux ]]; then echo "the tests need Linux, or a running Docker"; exit 1; fi; \
+	set -f && scripts/run-tests --list >/dev/null && \
+	$(MAKE) --no-print-directory --jobs=2 setup check-format build && scripts/run-tests $(ARGS)
 
 test-all: export PEILI_TEST_ALL := 1
 test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, and with more nodes
 
+audit: ## Fail if a dependency has a security advisory
+	@dotnet restore Operator.sln --force --verbosity quiet -p:NuGetAudit=true -p:NuGetAuditMode=all
+
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)
 
-bench: setup native ## Measure serving against nginx, relaying, misses, memory, and the operator on 5,000 nodes; writes artifacts/bench.json (ARGS=agent, ARGS=operator: one of them; ARGS=serve: serving and relaying; ARGS=metrics: what metrics cost the agent, alone; ARGS=pair: two agents against two nginx; ARGS=light: memory and start, beside 0.1.0; ARGS=miss: a pull that no peer can serve; ARGS=keep: a pull on a node that discards layers; ARGS=burst: memory with 200 requests; ARGS=workloads: the operator with 10,000 workloads)
+bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep or burst: only that)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
+
+bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS=workloads: only those)
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(or $(ARGS),operator)
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench herd $(ARGS)

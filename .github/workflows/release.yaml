@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  SourceRevisionId: ${{ github.sha }} # released programs print their commit with their version
+
 jobs:
   names:
     runs-on: ubuntu-24.04
@@ -140,7 +143,7 @@ jobs:
           folder=$(mktemp -d)
           tar -xzf "$archive" -C "$folder"
           cp -r "$RUNNER_TEMP/images" "$folder/"
-          tar -czf "$archive" -C "$folder" --owner=0 --group=0 .
+          (cd "$folder" && tar -cz --owner=0 --group=0 ./*) >"$archive" # without ".", whose mode tar would restore
         done
     - name: Publish the release
       run: |

@@ -16,7 +16,9 @@ public sealed class PackageTests : IDisposable
     [Fact]
     public async Task A_package_installs_from_an_empty_folder_with_the_registry_that_was_named()
     {
-        Assert.SkipUnless(File.Exists(Checkout.PathOf("artifacts", "bin", "kubectl-peili")), "artifacts/bin has no programs (make programs)");
+        string[] programs = ["peili-agent", "peili-operator", "kubectl-peili"];
+        Assert.SkipUnless(programs.All(Checkout.IsNative), "artifacts/bin has no native programs (make programs)");
+        Assert.SkipWhen(Kubectl.WhyNot is not null, Kubectl.WhyNot ?? "");
         Assert.SkipWhen(Helm.Three.WhyNot is not null, Helm.Three.WhyNot ?? "");
         var dist = Path.Combine(_folder, "dist");
         string[] variables = [$"DIST={dist}", "REGISTRY=registry.example:5000/team", "REPOSITORY_URL=https://git.example/team/peili"];
@@ -45,6 +47,14 @@ public sealed class PackageTests : IDisposable
         (await Command.RunAsync("kubectl", ["kustomize", dist], "", Cancellation)).OutputOrThrow("kubectl kustomize").ShouldContain("image: registry.example:5000/team/peili-operator:");
         (await Command.RunAsync("sh", ["-c", "cd \"$0\" && sha256sum --check --quiet SHA256SUMS && tar -xzf peili-agent-*.tar.gz && ./peili-agent version", dist], "", Cancellation))
             .OutputOrThrow("the agent's archive").ShouldNotBeEmpty();
+
+        // An entry for the archive's own folder would change the mode of the one that it is unpacked in.
+        var mode = File.GetUnixFileMode(_folder);
+        foreach (var program in Directory.GetFiles(dist, "*.tar.gz"))
+        {
+            (await Command.RunAsync("tar", ["-xpzf", program, "-C", _folder], "", Cancellation)).OutputOrThrow("tar");
+            File.GetUnixFileMode(_folder).ShouldBe(mode, program);
+        }
     }
 
     [Fact]
@@ -62,6 +72,8 @@ public sealed class PackageTests : IDisposable
     [InlineData("2.3", 1, "needs glibc 2.")]
     public async Task Release_check_refuses_a_program_that_needs_a_newer_glibc(string supported, int status, string error)
     {
+        Assert.SkipWhen(Tools.TryFind("readelf") is null, "readelf is not on this machine (make setup)");
+
         var result = await Command.RunAsync(
             "env", [$"GLIBC={supported}", Checkout.PathOf("scripts", "check-glibc"), "/bin/sh"], "", Cancellation);
 
@@ -84,6 +96,7 @@ public sealed class PackageTests : IDisposable
     public async Task Manifests_install_from_a_git_url()
     {
         Assert.SkipWhen(Kubectl.WhyNot is not null, Kubectl.WhyNot ?? "");
+        Assert.SkipWhen(Tools.TryFind("git") is null, "git is not on this machine (make setup)");
         const string commit = """
             cp -r --parents config crds/manifests "$0" && cd "$0" && git init --quiet --initial-branch=main && git add .
             git -c user.name=test -c user.email=test@peili.test -c commit.gpgsign=false commit --quiet --message=test

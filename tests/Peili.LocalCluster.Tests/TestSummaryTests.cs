@@ -8,17 +8,25 @@ public sealed class TestSummaryTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("peili-summary-").FullName;
 
-    [Theory]
-    [InlineData("Pass", 0, "passed only when repeated (real nodes): Suite.Pull", "2 passed, 0 failed, 0 skipped")]
-    [InlineData("Fail", 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
-    [InlineData("Skip", 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
-    [InlineData(null, 1, "failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped")]
-    public async Task A_failure_counts_unless_its_repeat_passed(string? repeat, int status, string named, string count)
+    [Fact]
+    public async Task A_failed_test_is_named_and_fails_the_run()
     {
         Write("a", Test("Suite.Other", "Pass"), Test("Suite.Pull", "Fail"));
-        Write("a.again", repeat is null ? [] : [Test("Suite.Pull", repeat)]);
 
-        (await SummarizeAsync(status))[^2..].ShouldBe([named, count]);
+        (await SummarizeAsync(1))[^2..].ShouldBe(["failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped"]);
+    }
+
+    [Fact]
+    public async Task Untested_promises_come_first_and_the_count_comes_last()
+    {
+        Write("a", Test("Peili.Toml.Tests.Any.Reads", "Pass"), Test("Peili.Pulls.Tests.ColdStartTests2_1.Once", "Skip", "no root"));
+
+        var lines = await SummarizeAsync(0);
+
+        lines[0].ShouldStartWith("NOT TESTED");
+        lines[1].ShouldBe("  a new image leaves the registry once (1 of 1 tests skipped)");
+        lines[2].ShouldBe("      no root");
+        lines[^1].ShouldBe("1 passed, 0 failed, 1 skipped");
     }
 
     [Fact]
@@ -29,7 +37,7 @@ public sealed class TestSummaryTests : IDisposable
 
         (await SummarizeAsync(1, ci: "true"))[^2..].ShouldBe(
             ["failed: Suite.Pull: CI allows no skip: no root", "1 passed, 1 failed, 1 skipped"]);
-        (await SummarizeAsync(0))[^2..].ShouldBe(["1 passed, 0 failed, 2 skipped", "left out 1 tests: no root (1)"]);
+        (await SummarizeAsync(0))[^1].ShouldBe("1 passed, 0 failed, 2 skipped");
     }
 
     [Fact]

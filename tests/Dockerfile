@@ -1,0 +1,14 @@
+# The machine of `make test` and `make package` on systems other than Debian and Ubuntu. scripts/in-container builds and runs it.
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
+ARG DEBIAN_IMAGE=debian:12
+
+FROM ${SDK_IMAGE} AS sdk
+
+FROM ${DEBIAN_IMAGE}
+COPY --from=sdk /usr/share/dotnet /usr/share/dotnet
+RUN ln -sf /usr/share/dotnet/dotnet /usr/bin/dotnet \
+    && apt-get update && apt-get install --yes --no-install-recommends ca-certificates git libicu72 make \
+    && git config --system safe.directory /src
+# containerd cannot keep snapshots on the container's overlay.
+VOLUME /tmp
+WORKDIR /src
