@@ -21,7 +21,7 @@ internal sealed class AgentDemonstration
         _cluster = cluster;
         _image = image;
         _screen = screen;
-        _ledger = new Ledger(cluster);
+        _ledger = new Ledger(new ClusterSite(cluster));
     }
 
     /// <summary>Runs it from the start to the end. Returns whether every promise was kept.</summary>
@@ -59,7 +59,7 @@ internal sealed class AgentDemonstration
         var (first, second, third) = (_cluster.Nodes[0], _cluster.Nodes[1], _cluster.Nodes[2]);
         DemoImages.Describe(_image, _screen);
         await PullAsync(first, _image.ByTag, cancellationToken);
-        await _cluster.WaitAnnouncedAsync(first, _image.Image, cancellationToken);
+        await _cluster.WaitAnnouncedAsync(first, _image.References, [second, third], cancellationToken);
 
         await _ledger.SwitchUpstreamOffAsync(cancellationToken);
         _screen.Step("upstream is switched off");
@@ -81,7 +81,7 @@ internal sealed class AgentDemonstration
     {
         _screen.Step($"{node.Name} pulls it {Pull.HowOf(reference)}");
         await _ledger.PullAsync(
-            node, _image, reference, () => node.Containerd.PullAsync(reference, PullTimeout, cancellationToken), cancellationToken);
+            node.Name, _image, reference, () => node.Containerd.PullAsync(reference, PullTimeout, cancellationToken), cancellationToken);
     }
 
     // "Server:", then "  Version:  1.6.20~ds1"

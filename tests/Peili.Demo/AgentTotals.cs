@@ -1,4 +1,4 @@
-using Peili.LocalCluster;
+using System.Text.Json;
 
 namespace Peili.Demo;
 
@@ -7,9 +7,9 @@ namespace Peili.Demo;
 /// <param name="ToPeers">What it handed to other agents.</param>
 internal sealed record AgentTotals(long FromPeers, long ToPeers)
 {
-    public static async Task<AgentTotals> ReadAsync(ClusterNode node, CancellationToken cancellationToken)
+    public static AgentTotals Parse(JsonElement status)
     {
-        var transfers = (await node.Agent.ReadAsync("/status", cancellationToken)).GetProperty("transfers");
+        var transfers = status.GetProperty("transfers");
         return new AgentTotals(transfers.GetProperty("peerBytes").GetInt64(), transfers.GetProperty("uploadedBytes").GetInt64());
     }
 }

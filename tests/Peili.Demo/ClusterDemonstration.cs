@@ -21,7 +21,7 @@ internal sealed class ClusterDemonstration
         _cluster = cluster;
         _screen = screen;
         _kubectl = new Kubectl(cluster, screen);
-        _ledger = new Ledger(cluster.Machines);
+        _ledger = new Ledger(new ClusterSite(cluster.Machines));
         _promises = new Promises(screen);
     }
 
@@ -111,10 +111,11 @@ internal sealed class ClusterDemonstration
     {
         _screen.Step($"a pod on {node.Name} needs {image.Repository}:{image.Tag}");
         var pod = new DemoPod(_kubectl, $"shop-{node.Name}", node.Name, image.ByTag);
-        await _ledger.PullAsync(node, image, image.ByTag, () => pod.StartAsync(cancellationToken), cancellationToken);
+        await _ledger.PullAsync(node.Name, image, image.ByTag, () => pod.StartAsync(cancellationToken), cancellationToken);
     }
 
     private Task PullAsync(ClusterNode node, PushedImage image, CancellationToken cancellationToken) =>
         _ledger.PullAsync(
-            node, image, image.ByDigest, () => node.Containerd.PullAsync(image.ByDigest, s_pullTimeout, cancellationToken), cancellationToken);
+            node.Name, image, image.ByDigest,
+            () => node.Containerd.PullAsync(image.ByDigest, s_pullTimeout, cancellationToken), cancellationToken);
 }

@@ -1,17 +1,19 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using Peili.Demo.Loopback;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Kubernetes;
 using Peili.Reporting;
 
 namespace Peili.Demo;
 
-/// <summary>The command line. Exit status 0: everything was as promised; 1: it was not, or cannot be shown here; 64: wrong options.</summary>
+/// <summary>The command line. Exit status 0: all was as promised; 1: it was not; 64: wrong options; 69: it cannot run here.</summary>
 internal static class DemoCommand
 {
     private const int Failure = 1;
     private const int Usage = 64;
+    private const int Unavailable = 69;
 
     private static readonly Option<ContainerdRelease> Containerd = new("--containerd")
     {
@@ -40,9 +42,11 @@ internal static class DemoCommand
         Keep,
     };
 
+    private static readonly Command OnLoopback = new("loopback", "The same as agent, without root or namespaces.") { Containerd, Keep };
+
     public static async Task<int> RunAsync(string[] arguments)
     {
-        var command = new RootCommand("Shows on this machine alone what the mirror does.") { Cluster, Agent };
+        var command = new RootCommand("Shows on this machine alone what the mirror does.") { Cluster, Agent, OnLoopback };
         var parsed = command.Parse(arguments);
         if (parsed.Action is HelpAction)
         {
@@ -58,13 +62,20 @@ internal static class DemoCommand
         if (parsed.CommandResult.Command == Cluster)
         {
             return KubernetesCluster.WhyNot() is { } missing
-                ? Refuse(missing, Failure)
+                ? Refuse(missing, Unavailable)
                 : await RunAsync(cancellationToken => ClusterDemonstration.RunAsync(keep, new Screen(), cancellationToken));
         }
 
         var release = parsed.GetValue(Containerd);
+        if (parsed.CommandResult.Command == OnLoopback)
+        {
+            return ContainerdInstallation.WhyNot(release) is { } missing
+                ? Refuse(missing, Unavailable)
+                : await RunAsync(cancellationToken => LoopbackDemonstration.RunAsync(release, keep, new Screen(), cancellationToken));
+        }
+
         return LocalCluster.Cluster.WhyNot(release) is { } reason
-            ? Refuse(reason, Failure)
+            ? Refuse(reason, Unavailable)
             : await RunAsync(cancellationToken => AgentDemonstration.RunAsync(release, keep, new Screen(), cancellationToken));
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using System.Text.RegularExpressions;
 using Peili.Docs.Tests.Support;
 using Peili.LocalCluster;
@@ -33,9 +32,9 @@ public sealed partial class QuickStartTests
         using var demo = StartDemo(blocks[0].Text);
         try
         {
-            var shown = await ReadUntilAsync(demo, "Enter or Ctrl-C", bound.Token);
+            var shown = await DemoProgram.ReadUntilRestAsync(demo, bound.Token);
             Transcript.CheckOutput(Path, page.Blocks.First(block => block is { Language: "text", Class: "output" }).Text, shown);
-            var folder = Folder().Match(shown).Groups["folder"].Value;
+            var folder = DemoProgram.FindFolder(shown);
             var version = Version().Match(shown).Groups["version"].Value;
 
             var transcript = new Transcript(
@@ -62,28 +61,8 @@ public sealed partial class QuickStartTests
     private static Process StartDemo(string command)
     {
         command.ShouldBe("make demo ARGS=\"--quick --keep\"");
-        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
-        var demo = Checkout.PathOf("artifacts/dotnet/bin/Peili.Demo", configuration, "Peili.Demo");
-        return Command.Start(demo, ["agent", "--keep"], new() { WorkingDirectory = Checkout.PathOf(), InheritsError = true });
+        return Command.Start(DemoProgram.Path, ["agent", "--keep"], new() { WorkingDirectory = Checkout.PathOf(), InheritsError = true });
     }
-
-    private static async Task<string> ReadUntilAsync(Process demo, string end, CancellationToken cancellationToken)
-    {
-        var shown = new StringBuilder();
-        while (await demo.StandardOutput.ReadLineAsync(cancellationToken) is { } line)
-        {
-            shown.AppendLine(line.TrimEnd());
-            if (line.Contains(end, StringComparison.Ordinal))
-            {
-                return shown.ToString();
-            }
-        }
-
-        throw new InvalidOperationException($"the demo ended:\n{shown}");
-    }
-
-    [GeneratedRegex(@"run(?:ning)?\s+below\s+(?<folder>\S+),", RegexOptions.None, MostMilliseconds)]
-    private static partial Regex Folder();
 
     [GeneratedRegex(@"containerd (?<version>\S+), agent ready in", RegexOptions.None, MostMilliseconds)]
     private static partial Regex Version();
