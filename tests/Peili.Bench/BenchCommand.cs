@@ -27,7 +27,7 @@ internal static class BenchCommand
     private const string Burst = "burst";
     private const string Serve = "serve";
 
-    /// <param name="part">agent or operator, or one of their measurements; null for all.</param>
+    /// <param name="part">agent or operator, or one of their measurements; null for agent.</param>
     public static async Task<int> RunAsync(string? part)
     {
         if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep or Burst or Serve))
@@ -68,7 +68,11 @@ internal static class BenchCommand
     {
         IReadOnlyList<Figure> figures = part switch
         {
-            Operator => [],
+            Operator =>
+            [
+                .. await OperatorMeasurement.RunAsync(screen, cancellationToken),
+                .. await WorkloadMeasurement.RunAsync(screen, cancellationToken),
+            ],
             Workloads => await WorkloadMeasurement.RunAsync(screen, cancellationToken),
             Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
             Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
@@ -85,11 +89,6 @@ internal static class BenchCommand
                 .. await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             ],
         };
-        if (part is null or Operator)
-        {
-            figures = [.. figures, .. await MeasureOperatorAsync(screen, cancellationToken)];
-        }
-
         return FigureTable.Report(screen, figures);
 
         async Task<IReadOnlyList<Figure>> OnWorkbenchAsync(Func<Workbench, Screen, CancellationToken, Task<IReadOnlyList<Figure>>> measure)
@@ -97,21 +96,6 @@ internal static class BenchCommand
             await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
             return await measure(bench, screen, cancellationToken);
         }
-    }
-
-    private static async Task<IReadOnlyList<Figure>> MeasureOperatorAsync(Screen screen, CancellationToken cancellationToken)
-    {
-        if (OperatorMeasurement.WhyNot is { } reason)
-        {
-            screen.Line($"the operator is not measured: {reason}");
-            return [];
-        }
-
-        return
-        [
-            .. await OperatorMeasurement.RunAsync(screen, cancellationToken),
-            .. await WorkloadMeasurement.RunAsync(screen, cancellationToken),
-        ];
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureAgentAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)

@@ -8,6 +8,16 @@ using Peili.Bench.Loading;
 using Peili.Bench.Rollout;
 using Peili.Bench.Soak;
 using Peili.Bench.Worst;
+using Peili.LocalCluster;
+using Peili.LocalCluster.Agents;
+
+// A managed program has other memory and speed than the one that users get. The load client measures no program by itself.
+string[] programs = [AgentOptions.DefaultProgram, "peili-operator", "kubectl-peili"];
+if (args is not [LoadClient.Command, ..] && Array.Find(programs, program => !Checkout.IsNative(program)) is { } managed)
+{
+    await Console.Error.WriteLineAsync($"bench: {managed} is not a native program (make programs)");
+    return 1;
+}
 
 return args switch
 {

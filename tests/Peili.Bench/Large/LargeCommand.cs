@@ -33,7 +33,11 @@ internal static class LargeCommand
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments)
     {
-        var (release, megabytes, link, only) = (ContainerdRelease.V1_6, 2000L, 200L, "");
+        var release = ContainerdRelease.V1_6;
+        var only = "";
+
+        // Zero selects the default of each measurement.
+        long megabytes = 0, link = 0;
         for (var at = 0; at < arguments.Count; at += 2)
         {
             var value = arguments.ElementAtOrDefault(at + 1);
@@ -61,7 +65,7 @@ internal static class LargeCommand
         using var interruption = new Interruption();
         try
         {
-            return await RunAsync(release, megabytes * Megabyte, link * Megabyte, only, new Screen(), interruption.Token);
+            return await RunAsync(release, megabytes, link, only, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -74,8 +78,10 @@ internal static class LargeCommand
     }
 
     private static async Task<int> RunAsync(
-        ContainerdRelease release, long size, long linkBits, string only, Screen screen, CancellationToken cancellationToken)
+        ContainerdRelease release, long megabytes, long link, string only, Screen screen, CancellationToken cancellationToken)
     {
+        var size = Mega(megabytes, otherwise: 2000);
+        var linkBits = Mega(link, otherwise: 200);
         List<Figure> figures = [];
         if (only is "" or Sources)
         {
@@ -100,7 +106,10 @@ internal static class LargeCommand
 
         if (only is "" or Staging)
         {
-            figures.AddRange(await StagingMeasurement.RunAsync(release, size, linkBits, screen, cancellationToken));
+            // Two processors cannot fill three faster links while containerd stores the bytes.
+            var stagingBits = Mega(link, otherwise: 100);
+            var stagingSize = Mega(megabytes, otherwise: 500);
+            figures.AddRange(await StagingMeasurement.RunAsync(release, stagingSize, stagingBits, screen, cancellationToken));
         }
 
         if (only is "" or Model)
@@ -182,6 +191,8 @@ internal static class LargeCommand
             new("large.herd.upstream_ratio", "bytes that upstream sent / the image", upstream, "x", Target.AtMost(1.05)),
         ];
     }
+
+    private static long Mega(long given, long otherwise) => (given > 0 ? given : otherwise) * Megabyte;
 
     private static int Refuse(string message, int status)
     {

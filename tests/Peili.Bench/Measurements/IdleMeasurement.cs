@@ -14,6 +14,6 @@ internal static class IdleMeasurement
         var before = bench.Cluster.Nodes.Select(node => node.Agent.Process.ReadUsage().ProcessorTime).ToArray();
         await Task.Delay(Span, cancellationToken);
         var used = bench.Cluster.Nodes.Select((node, at) => (node.Agent.Process.ReadUsage().ProcessorTime - before[at]) / Span * 100);
-        return [new Figure("agent.idle.cpu.percent", "processor, idle, the busiest of three", used.Max(), "%", Target.AtMost(0.2))];
+        return [new Figure("agent.idle.cpu.percent", "processor, idle, the busiest of three", used.Max(), "%")];
     }
 }

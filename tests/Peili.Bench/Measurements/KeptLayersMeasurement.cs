@@ -30,7 +30,10 @@ internal static class KeptLayersMeasurement
             times.Add(result.Succeeded ? result.Elapsed.TotalMilliseconds : throw new InvalidOperationException(result.Error));
         }
 
-        var added = on.Median() - off.Median();
-        return [new Figure("keep.pull.added.ms", "added to a pull by keeping its layers, median", added, "ms", Target.AtMost(50))];
+        return
+        [
+            new Figure("keep.pull.added.ms", "added to a pull by keeping its layers, median", on.Median() - off.Median(), "ms"),
+            new Figure("keep.pull.ratio", "that pull with kept layers / without", on.Median() / off.Median(), "x", Target.AtMost(1.3)),
+        ];
     }
 }

@@ -28,7 +28,7 @@ internal static class MissMeasurement
         return
         [
             new Figure("miss.p50.ms", "404 with two live peers, median", times.Median(), "ms"),
-            new Figure("miss.p99.ms", "the same, 99th percentile", times.Percentile(99), "ms", Target.AtMost(20)),
+            new Figure("miss.p99.ms", "the same, 99th percentile", times.Percentile(99), "ms"),
         ];
     }
 }

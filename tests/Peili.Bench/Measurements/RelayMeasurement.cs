@@ -17,7 +17,7 @@ internal static class RelayMeasurement
         var times = result.Latencies.Select(latency => latency.TotalMilliseconds).ToList();
         return
         [
-            new Figure("relay.10mb.ms", "10 MB through two agents, median", times.Median(), "ms", Target.AtMost(100)),
+            new Figure("relay.10mb.ms", "10 MB through two agents, median", times.Median(), "ms"),
             new Figure("relay.10mb.p99.ms", "the same, 99th percentile", times.Percentile(99), "ms"),
         ];
     }

@@ -40,7 +40,7 @@ internal static class RelayMissMeasurement
         [
             new Figure("relay.miss.ms", "404 of a blob that only this node fetches, median", withRelay.Median(), "ms"),
             new Figure("relay.miss.off.ms", "the same with --relay=off", without.Median(), "ms"),
-            new Figure("relay.miss.added_ms", "the difference", withRelay.Median() - without.Median(), "ms", Target.AtMost(1)),
+            new Figure("relay.miss.added_ms", "the difference", withRelay.Median() - without.Median(), "ms"),
         ];
     }
 

@@ -29,7 +29,10 @@ internal static class UncachedPullMeasurement
             times.Add(result.Succeeded ? result.Elapsed.TotalMilliseconds : throw new InvalidOperationException(result.Error));
         }
 
-        var added = with.Median() - without.Median();
-        return [new Figure("miss.pull.added.ms", "added to the pull of an image that no peer has, median", added, "ms", Target.AtMost(50))];
+        return
+        [
+            new Figure("miss.pull.added.ms", "added to the pull of an image that no peer has", with.Median() - without.Median(), "ms"),
+            new Figure("miss.pull.ratio", "that pull with an agent / without", with.Median() / without.Median(), "x", Target.AtMost(1.5)),
+        ];
     }
 }
