@@ -10,11 +10,28 @@ export DOTNET_NOLOGO := 1
 # .NET and the caches need a home folder, which users such as nobody do not have.
 ifneq ($(shell test -w "$$HOME" && echo writable),writable)
 export HOME := $(CURDIR)/artifacts/home
-$(shell mkdir -p "$(HOME)")
+ifneq ($(shell mkdir -p "$(HOME)" 2>/dev/null; test -w "$(HOME)" && echo writable),writable)
+$(error this user can write neither to a home folder nor to the checkout; make a copy that it owns)
+endif
 endif
 
 # The built programs find an SDK outside of the standard folders only by this variable.
-export DOTNET_ROOT ?= $(patsubst %/dotnet,%,$(realpath $(shell command -v dotnet || true)))
+ifndef DOTNET_ROOT
+export DOTNET_ROOT := $(shell dirname "$$(readlink -f "$$(command -v dotnet)" 2>/dev/null)")
+endif
+
+# The XDG specification ignores a relative path.
+ifeq ($(filter /%,$(firstword $(XDG_CACHE_HOME))),)
+unexport XDG_CACHE_HOME
+endif
+
+# A machine that cannot set itself up runs these targets in a container.
+ifneq ($(filter package test test-all,$(MAKECMDGOALS)),)
+IN_CONTAINER := $(shell CONTAINER=$(CONTAINER) scripts/in-container --needed && echo yes)
+endif
+
+REQUIRE_SDK := [[ $$(uname) == Linux ]] && dotnet --version >/dev/null 2>&1 || \
+	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, test and package also run with Docker alone" >&2; exit 69; }
 
 # One compiler for all projects of a build, and not one a project; it ends by itself when it has nothing to do.
 export UseSharedCompilation := true
@@ -26,6 +43,7 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 setup: ## Install what build, tests, demo and benches need (packages of Debian or Ubuntu, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
+	@$(REQUIRE_SDK)
 	@scripts/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
 	@scripts/build-kubernetes
 	@scripts/fetch-kubectl
@@ -70,13 +88,20 @@ arm64: ## Compile for arm64 on another processor, pack the images, and start eac
 	@scripts/start-arm64
 
 package: ## Put a release into dist/: manifests, Helm chart, images, archives of agent and kubectl plugin (REGISTRY=registry.example/team names the images)
-	@if scripts/in-container --needed; then exec scripts/in-container package; fi; \
-	scripts/package --check && $(MAKE) --no-print-directory programs && scripts/package
+ifdef IN_CONTAINER
+	@scripts/in-container package
+else
+	@$(REQUIRE_SDK)
+	@scripts/package --check
+	@$(MAKE) --no-print-directory programs
+	@scripts/package
+endif
 
 deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
 	@scripts/deploy $(ARGS)
 
 check: ## Before a commit: build what changed, and run its unit tests, the docs tests and one real pull in an outage
+	@$(REQUIRE_SDK)
 	@scripts/fetch-containerd 2.1
 	@scripts/fetch-kubectl
 	@$(MAKE) --no-print-directory --jobs=2 check-format build
@@ -84,10 +109,14 @@ check: ## Before a commit: build what changed, and run its unit tests, the docs 
 
 # The set-up waits for the network while the build compiles.
 test: ## Set up, run the tests, and report what this machine could not test (ONLY=pulls selects suites, ARGS="-method *skopeo*" tests)
-	@if scripts/in-container --needed; then exec scripts/in-container test; fi; \
-	if [[ $$(uname) != Linux ]]; then echo "the tests need Linux, or a running Docker"; exit 1; fi; \
-	set -f && scripts/run-tests --list >/dev/null && \
-	$(MAKE) --no-print-directory --jobs=2 setup check-format build && scripts/run-tests $(ARGS)
+ifdef IN_CONTAINER
+	@scripts/in-container test
+else
+	@$(REQUIRE_SDK)
+	@scripts/run-tests --list >/dev/null
+	@$(MAKE) --no-print-directory --jobs=2 setup check-format build
+	@set -f && scripts/run-tests $(ARGS)
+endif
 
 test-all: export PEILI_TEST_ALL := 1
 test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, and with more nodes

@@ -9,6 +9,9 @@ COPY --from=sdk /usr/share/dotnet /usr/share/dotnet
 RUN ln -sf /usr/share/dotnet/dotnet /usr/bin/dotnet \
     && apt-get update && apt-get install --yes --no-install-recommends ca-certificates git libicu72 make \
     && git config --system safe.directory /src
+ARG PACKAGE_GROUPS
+COPY scripts/install-packages /usr/local/bin/
+RUN install-packages $PACKAGE_GROUPS
 # containerd cannot keep snapshots on the container's overlay.
 VOLUME /tmp
 WORKDIR /src

@@ -12,7 +12,9 @@ public sealed class LoopbackDemoTests
     [Fact]
     public async Task Without_capabilities_an_image_arrives_from_a_peer_in_an_outage_and_a_kill_leaves_nothing()
     {
-        var whyNot = ContainerdInstallation.WhyNot(ContainerdRelease.V2_1);
+        var newest = Enum.GetValues<ContainerdRelease>().LastOrDefault(release => ContainerdInstallation.WhyNot(release) is null);
+        var version = $"{newest}".TrimStart('V').Replace('_', '.');
+        var whyNot = ContainerdInstallation.WhyNot(newest);
         Assert.SkipWhen(whyNot is not null, whyNot ?? "");
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(TimeSpan.FromMinutes(5));
@@ -20,7 +22,7 @@ public sealed class LoopbackDemoTests
         // Root keeps its access to files, because the checkout may be another user's.
         string[] prefix = Environment.IsPrivilegedProcess ? ["setpriv", "--bounding-set=-all,+dac_override", "--inh-caps=-all"] : [];
         using var demo = Command.Start(
-            "env", [.. prefix, DemoProgram.Path, "loopback", "--containerd", "2.1", "--keep"], new() { InheritsError = true });
+            "env", [.. prefix, DemoProgram.Path, "loopback", "--containerd", version, "--keep"], new() { InheritsError = true });
         string folder;
         try
         {

@@ -24,7 +24,7 @@ internal sealed class FaultScene(VirtualCluster cluster, TestImage image)
     public VirtualNode Other => cluster.Nodes[2];
 
     /// <summary>The pull that is measured. It begins when it is first needed.</summary>
-    public Task<PullResult> Pull => _pull ??= Puller.PullAsync(image);
+    public Task<PullResult> Pull => _pull ??= Puller.PullWithRetriesAsync(image);
 
     public async Task HoldAsync(VirtualNode node, double rate = VirtualNode.LinkRate)
     {

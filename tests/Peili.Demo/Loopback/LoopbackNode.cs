@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
@@ -15,6 +16,8 @@ namespace Peili.Demo.Loopback;
 /// <summary>A real containerd and its agent, run as any user. containerd has no CRI and unpacks nothing, because both need root.</summary>
 internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdInstallation containerd)
 {
+    private const int MaxSocketPathBytes = 104;
+
     private static readonly Poll s_poll = new(TimeSpan.FromSeconds(90), TimeSpan.FromMilliseconds(500));
     private static readonly HttpClient s_client = new(new SocketsHttpHandler { UseProxy = false });
 
@@ -33,6 +36,11 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
     /// <summary>Starts containerd, with a hosts file that names only the registry.</summary>
     public async Task StartContainerdAsync(IPEndPoint registry, CancellationToken cancellationToken)
     {
+        if (Encoding.UTF8.GetByteCount(Socket) > MaxSocketPathBytes)
+        {
+            throw new InvalidOperationException($"{Socket} is too long for a socket: set TMPDIR to a shorter folder");
+        }
+
         var hosts = Directory.CreateDirectory(Path.Combine(HostsDirectory, UpstreamRegistry.Host)).FullName;
         await File.WriteAllTextAsync(Path.Combine(hosts, "hosts.toml"), $"server = \"http://{registry}\"\n[host]\n", cancellationToken);
 
@@ -50,11 +58,15 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             {owner}
             """;
         await File.WriteAllTextAsync(PathOf("containerd.toml"), configuration, cancellationToken);
-        workspace.StartDaemon(
+        var exited = workspace.RunDaemonAsync(
             PathOf("containerd.log"),
             containerd.Program,
             ["--config", PathOf("containerd.toml"), "--root", PathOf("root"), "--state", PathOf("state"), "--address", Socket]);
-        await WaitAsync(async () => (await RunCtrAsync(["version"], cancellationToken)).ExitCode == 0, "containerd", cancellationToken);
+        await WaitAsync(
+            async () => Path.Exists(Socket) && (await RunCtrAsync(["version"], cancellationToken)).ExitCode == 0,
+            exited,
+            "containerd",
+            cancellationToken);
     }
 
     /// <summary>Starts the agent, which adds itself to the hosts file, and waits until it is ready.</summary>
@@ -75,9 +87,10 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             "--ops-address", $"{OperationsAddress}",
             "--seed", $"{seed}",
         ];
-        workspace.StartDaemon(PathOf("agent.log"), AgentOptions.DefaultProgram, arguments);
+        var exited = workspace.RunDaemonAsync(PathOf("agent.log"), AgentOptions.DefaultProgram, arguments);
         return WaitAsync(
             async () => (await ReadAsync("/status", cancellationToken)).GetProperty("notReady").ValueKind == JsonValueKind.Null,
+            exited,
             "agent",
             cancellationToken);
     }
@@ -110,8 +123,12 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
     private Task<CommandResult> RunCtrAsync(string[] arguments, CancellationToken cancellationToken) => Command.RunAsync(
         containerd.Ctr, ["--address", Socket, "--namespace", "k8s.io", "--timeout", "2m", .. arguments], "", cancellationToken);
 
-    private Task WaitAsync(Func<Task<bool>> isReady, string daemon, CancellationToken cancellationToken) => s_poll.UntilReadyAsync(
-        isReady, () => false, () => $"{name}: {daemon} did not start:\n{File.ReadAllText(PathOf($"{daemon}.log"))}", cancellationToken);
+    private Task WaitAsync(Func<Task<bool>> isReady, Task exited, string daemon, CancellationToken cancellationToken) =>
+        s_poll.UntilReadyAsync(
+            isReady,
+            () => exited.IsCompleted,
+            () => $"{name}: {daemon} did not start:\n{File.ReadAllText(PathOf($"{daemon}.log"))}",
+            cancellationToken);
 
     private string PathOf(string file) => Path.Combine(workspace.Folder, name, file);
 }

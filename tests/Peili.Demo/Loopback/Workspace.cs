@@ -10,10 +10,11 @@ internal sealed class Workspace : IAsyncDisposable
     private const string DaemonGuard =
         """
         trap '' INT TERM HUP
-        exec 9<"$1" >"$2" 2>&1
+        exec 9<"$1" 8>"$2" 2>&8
         flock -s 9
         shift 2
-        "$@" </dev/null &
+        "$@" </dev/null 7>&1 >&8 &
+        exec >&8
         read -r _
         kill -KILL $!
         wait
@@ -29,8 +30,13 @@ internal sealed class Workspace : IAsyncDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("peili-demo-").FullName;
 
-    public void StartDaemon(string logFile, string program, IEnumerable<string> arguments) =>
-        _guards.Add(Command.Start("sh", ["-c", DaemonGuard, "guard", Folder, logFile, program, .. arguments]));
+    /// <summary>Starts a daemon. The task ends when it exits, because only the daemon keeps the guard's output open.</summary>
+    public Task RunDaemonAsync(string logFile, string program, IEnumerable<string> arguments)
+    {
+        var guard = Command.Start("sh", ["-c", DaemonGuard, "guard", Folder, logFile, program, .. arguments]);
+        _guards.Add(guard);
+        return guard.StandardOutput.ReadToEndAsync();
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -77,8 +77,16 @@ internal sealed class VirtualNode : IDisposable
     /// <summary>Waits until the node has received half of a blob.</summary>
     public Task WaitForHalfAsync(Blob blob) => _cluster.WaitUntilAsync(() => Containerd.ReceivedOf(blob) >= blob.Length / 2);
 
-    /// <summary>Pulls an image as kubelet does, and fails the test after the third failed attempt.</summary>
+    /// <summary>Pulls an image. The first attempt must succeed.</summary>
     public async Task<PullResult> PullAsync(TestImage image)
+    {
+        var pull = await PullWithRetriesAsync(image);
+        pull.Errors.ShouldBeEmpty();
+        return pull;
+    }
+
+    /// <summary>Pulls an image as kubelet does, and fails the test after the third failed attempt.</summary>
+    public async Task<PullResult> PullWithRetriesAsync(TestImage image)
     {
         var start = _cluster.Clock.GetTimestamp();
         List<string> errors = [];
