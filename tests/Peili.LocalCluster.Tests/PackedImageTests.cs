@@ -20,7 +20,8 @@ public sealed class PackedImageTests : ClusterTest
         var archive = await PackAsync(Path.Combine(cluster.Directory, "first"));
 
         // The cache holds only the compressor's output, under the digest of its input. Compressing again takes most of a minute.
-        var again = await PackAsync(Path.Combine(cluster.Directory, "again"), layerCache: TestScope.IsAll ? cluster.Directory : "");
+        var again = await PackAsync(
+            Path.Combine(cluster.Directory, "again"), layerCache: TestScope.IsAll ? cluster.Directory : "", umask: "077");
         var containerd = cluster.Nodes[0].Containerd;
 
         new FileInfo(archive).Length.ShouldBeLessThan(MostBytes);
@@ -41,11 +42,12 @@ public sealed class PackedImageTests : ClusterTest
         $"{status} {run.Error}{run.Output}".ShouldStartWith("0 0.5.0");
         (await HashAsync(again)).ShouldBe(await HashAsync(archive));
         config["User"].ShouldNotBeNull().ToString().ShouldBe("0");
+        string[] commit = Path.Exists(Checkout.PathOf(".git")) ? ["revision"] : [];
         config["Labels"].ShouldNotBeNull().AsObject().Select(label => label.Key["org.opencontainers.image.".Length..])
-            .ShouldBe(["title", "description", "version", "licenses", "source"], ignoreOrder: true);
+            .ShouldBe(["title", "description", "version", "licenses", "source", .. commit], ignoreOrder: true);
     }
 
-    private static async Task<string> PackAsync(string directory, string layerCache = "")
+    private static async Task<string> PackAsync(string directory, string layerCache = "", string umask = "022")
     {
         var program = new FileInfo(Checkout.PathOf("artifacts", "bin", "peili-agent"));
         Assert.SkipUnless(program is { Exists: true, LinkTarget: null }, $"{program.FullName} is no native program (make programs)");
@@ -53,7 +55,8 @@ public sealed class PackedImageTests : ClusterTest
         {
             Environment = [new("LAYER_CACHE", layerCache), new("REPOSITORY_URL", "https://git.example/team/peili")],
         };
-        var packing = await Command.RunAsync(Checkout.PathOf("scripts", "build-images"), [directory], "", options, Cancellation);
+        string[] arguments = ["-c", $"umask {umask} && exec \"$0\" \"$1\"", Checkout.PathOf("scripts", "build-images"), directory];
+        var packing = await Command.RunAsync("sh", arguments, "", options, Cancellation);
         Assert.SkipWhen(packing.ExitCode == Unavailable, packing.Error.Trim());
         packing.ExitCode.ShouldBe(0, packing.Output + packing.Error);
         return Path.Combine(directory, "peili-agent.tar");
