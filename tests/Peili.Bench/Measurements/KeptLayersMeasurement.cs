@@ -33,7 +33,7 @@ internal static class KeptLayersMeasurement
         return
         [
             new Figure("keep.pull.added.ms", "added to a pull by keeping its layers, median", on.Median() - off.Median(), "ms"),
-            new Figure("keep.pull.ratio", "that pull with kept layers / without", on.Median() / off.Median(), "x", Target.AtMost(1.3)),
+            new Figure("keep.pull.ratio", "that pull with kept layers / without", on.Median() / off.Median(), "x", Target.AtMost(1.2)),
         ];
     }
 }

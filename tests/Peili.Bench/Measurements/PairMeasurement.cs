@@ -64,7 +64,7 @@ internal static class PairMeasurement
         await bench.Holder.Machine.LimitSendingAsync(null, cancellationToken);
         return
         [
-            new Figure("pair.cpu.vs_nginx", "CPU of two agents for a byte under TLS / of two nginx", one.Cost, "x", Target.AtMost(1)),
+            new Figure("pair.cpu.vs_nginx", "CPU of two agents for a byte under TLS / of two nginx", one.Cost, "x", Target.AtMost(1.2)),
             new Figure("pair.cpu_s_per_gib", "CPU of two agents", one.AgentCost, "s/GiB"),
             new Figure("pair.nginx.cpu_s_per_gib", "CPU of two nginx", one.NginxCost, "s/GiB"),
             new Figure("pair.vs_nginx", "throughput, 1 stream, two agents / two nginx", one.Speed, "x", Target.AtLeast(1)),

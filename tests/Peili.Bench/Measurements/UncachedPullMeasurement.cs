@@ -32,7 +32,7 @@ internal static class UncachedPullMeasurement
         return
         [
             new Figure("miss.pull.added.ms", "added to the pull of an image that no peer has", with.Median() - without.Median(), "ms"),
-            new Figure("miss.pull.ratio", "that pull with an agent / without", with.Median() / without.Median(), "x", Target.AtMost(1.5)),
+            new Figure("miss.pull.ratio", "that pull with an agent / without", with.Median() / without.Median(), "x", Target.AtMost(1.3)),
         ];
     }
 }
