@@ -17,6 +17,7 @@ namespace Peili.Bench.Measurements;
 internal static class PairMeasurement
 {
     private const int Rounds = 9;
+    private const int LongRounds = 5;
     private const int ManyConnections = 8;
     private const int MostAttempts = 30;
     private const long LinkBits = 1_000_000_000;
@@ -58,9 +59,9 @@ internal static class PairMeasurement
 
         await MeasureAsync("1 stream, not counted", 1, 1);
         var one = await MeasureAsync("1 stream", 1, Rounds);
-        var many = await MeasureAsync($"{ManyConnections} streams", ManyConnections, 1);
+        var many = await MeasureAsync($"{ManyConnections} streams", ManyConnections, LongRounds);
         await bench.Holder.Machine.LimitSendingAsync(LinkBits, cancellationToken);
-        var linked = await MeasureAsync("1 stream, over a link of 1 Gbit/s", 1, 1);
+        var linked = await MeasureAsync("1 stream, over a link of 1 Gbit/s", 1, LongRounds);
         await bench.Holder.Machine.LimitSendingAsync(null, cancellationToken);
         return
         [
