@@ -192,12 +192,13 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
             var image = await LayersAsync(2);
             var slow = Nodes.First.Containerd.PullAsync(image.ByTag, s_patience, Cancelled);
             await EventuallyAsync(() => Task.FromResult(image.Image.Layers.All(layer => WrittenOf(Nodes.First, layer) > 0)));
-            var others = await Task.WhenAll(Nodes.Cluster.Nodes.Skip(1).Select(node => node.Containerd.PullAsync(image.ByTag, s_patience, Cancelled)));
-            var wasDone = slow.IsCompleted;
-            others.ShouldAllBe(pull => pull.Succeeded);
-            var slowest = await slow;
-            slowest.Error.ShouldBeNull();
-            Report($"the origin takes {slowest.Elapsed.TotalSeconds:0.0} s, the others {others.Max(pull => pull.Elapsed.TotalSeconds):0.0} s at most; upstream sent {await UpstreamRatioAsync(image):0.00} x the image");
+
+            // Far below what the others have measured, however busy the machine was then.
+            await Nodes.First.Machine.LimitReceivingAsync(SlowBits / 6, Cancelled);
+            await Task.WhenAll(Nodes.Cluster.Nodes.Skip(1).Select(node => PullPatientlyAsync(node, image)));
+            var wasDone = image.Image.Layers.All(Nodes.First.Containerd.Content.Has);
+            await Nodes.First.Machine.LimitReceivingAsync(null, Cancelled);
+            (await slow).Error.ShouldBeNull();
             wasDone.ShouldBeFalse(Nodes.ReadAgentLogs());
             (await UpstreamRatioAsync(image)).ShouldBeLessThan(3.5, "not every node goes upstream itself");
         }

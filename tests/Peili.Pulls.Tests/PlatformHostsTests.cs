@@ -33,8 +33,9 @@ public abstract class PlatformHostsTests(MirroredCluster nodes, string refusal) 
         await PullAsync(Nodes.Second, old.ByTag);
         (await Nodes.Second.Containerd.ReadImageStatusAsync(old.ByTag, Cancelled)).ShouldNotBeNull().Digests.ShouldContain(digest => digest.EndsWith(moved.Root.Digest, StringComparison.Ordinal), Nodes.ReadAgentLogs());
 
+        // Not on the third node: an agent reuses a refusal for a second, which could reach into the outage below.
         front.IsPrivate = true;
-        (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain(refusal);
+        (await Nodes.First.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain(refusal);
         (await Nodes.Second.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // By digest only where another image of this registry is.
