@@ -5,7 +5,7 @@ namespace Peili.Releases.Tests;
 /// <summary>
 /// Hosts as `configure` of a release left them, with its backups: `before` is the host as it was, `arguments` are those of configure, `after` is what it made of the
 /// host. Whatever else a later version writes there, it puts the host back byte for byte.
-/// If the file `containerd` names a release, the command is `serve` beside that containerd: only `serve` writes the host `/upstream`.
+/// If the file `containerd` names a release, the command is `serve` beside that containerd: up to 0.4.0 it wrote the host `/upstream`.
 /// </summary>
 [Tier(Tier.Integration)]
 public sealed class HostsTests
@@ -80,8 +80,9 @@ public sealed class HostsTests
         await using var containerd = await ContainerdProcess.StartAsync(release: containerdRelease);
         await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + HostsDirectory, .. arguments]))
         {
-            File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml")
-                .ShouldContain($"http://{agent.Addresses.Registry}/upstream");
+            var written = File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml");
+            written.ShouldContain($"http://{agent.Addresses.Registry}");
+            written.ShouldNotContain("/upstream");
         }
 
         File.WriteAllText(recorded, File.ReadAllText(recorded)[host.Path.Length..]);

@@ -40,13 +40,9 @@ public sealed record HostEntry(string Url)
     /// <summary>How repositories are called there: patterns and what takes their place. Only the containerd of k3s and RKE2 knows it; others ignore it.</summary>
     public IReadOnlyDictionary<string, string> Rewrites { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Whether the host redirects every question to the first host behind the agent. It gets the settings of that one, with which containerd follows.</summary>
-    public bool IsReferral { get; init; }
-
     /// <summary>The host as it stands in a hosts.toml.</summary>
     internal RegistryHost ToHost() => new(Url)
     {
-        IsReferral = IsReferral,
         Capabilities = Capabilities,
         DialTimeout = DialTimeout,
         OverridePath = OverridePath,

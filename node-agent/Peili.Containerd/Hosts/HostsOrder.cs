@@ -1,5 +1,3 @@
-using Peili.Containerd.Configuration;
-
 namespace Peili.Containerd.Hosts;
 
 /// <summary>Decides which hosts a registry's file has, and in which order containerd tries them. The one place for that: <see cref="HostsWriter"/> writes whatever comes out.</summary>
@@ -10,25 +8,17 @@ internal static class HostsOrder
     /// <param name="ours">Our hosts. One that is in force already keeps its place and settings.</param>
     /// <param name="found">The hosts that containerd asks without us. The last is the one that <c>server</c> names.</param>
     /// <param name="upstream">Whether the registry itself may be asked.</param>
-    /// <param name="release">The containerd release.</param>
     /// <returns>The hosts in order. Each but the last becomes a table, so that their URLs must differ. The last is the one that <c>server</c> is to name, which may have the URL of a table.</returns>
     public static IReadOnlyList<RegistryHost> Arrange(
-        string registry, IReadOnlyList<RegistryHost> ours, IReadOnlyList<RegistryHost> found, bool upstream, ReleaseNumber release)
+        string registry, IReadOnlyList<RegistryHost> ours, IReadOnlyList<RegistryHost> found, bool upstream)
     {
         var server = found[^1];
         RegistryHost[] kept = [.. found.SkipLast(1).Where(host => upstream || !host.Is(registry))];
         RegistryHost[] added = [.. ours.Where(host => kept.All(other => other.Url != host.Url))];
-        return Refer([.. added, .. kept, upstream || !server.Is(registry)
+        return [.. added, .. kept, upstream || !server.Is(registry)
             ? server
-            : InsteadOfUpstream(ours.Concat(kept).FirstOrDefault() ?? server)], release);
+            : InsteadOfUpstream(ours.Concat(kept).FirstOrDefault() ?? server)];
     }
-
-    /// <summary>A redirect is followed with the settings of the host that gave it. Where these do not suffice, there is no such host.</summary>
-    private static IReadOnlyList<RegistryHost> Refer(IReadOnlyList<RegistryHost> hosts, ReleaseNumber release) =>
-        hosts.FirstOrDefault(host => host.IsReferral) is not { } referral ? hosts
-        : RegistryHost.FindReferred(hosts.Where(host => host.IsAskedBy(release)), GoUrl.Authority(referral.Url)!) is { } next
-            ? [.. hosts.Select(host => host.IsReferral ? host.WithSettingsOf(next) : host)]
-        : [.. hosts.Where(host => !host.IsReferral)];
 
     /// <summary>containerd asks the registry itself last unless <c>server</c> names another host. Asked a second time, the agent answers at once, because the secret is missing.</summary>
     private static RegistryHost InsteadOfUpstream(RegistryHost host) => host with

@@ -46,7 +46,7 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             (replaced || others is null) && !list.SkipsRegistry ? server : null,
             replaced)).ToArray();
         var wanted = hosts.Zip(settings.Releases, (list, release) =>
-            new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream, release))).ToList();
+            new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream))).ToList();
         var kept = (replaced ? [] : found.SelectMany(list => list.Declared.SkipLast(1)))
             .DistinctBy(host => host.Url, StringComparer.Ordinal).ToDictionary(host => host.Url, StringComparer.Ordinal);
         warnings.AddRange(others is null ? [] : found.Select(list => list.Ignored).OfType<string>().Distinct(StringComparer.Ordinal));

@@ -44,9 +44,6 @@ public sealed record RegistryHost(string Url)
     /// <summary>True for the last host of a file that has host tables and no <c>server</c> key. The containerd of k3s skips it.</summary>
     internal bool IsImplied { get; init; }
 
-    /// <inheritdoc cref="HostEntry.IsReferral"/>
-    internal bool IsReferral { get; init; }
-
     /// <summary>Whether containerd has settings of TLS for it. Then it is asked by https first, even if its URL begins with http.</summary>
     public bool IsSecured => SkipVerify is not null || Authorities.Count + Clients.Count > 0;
 

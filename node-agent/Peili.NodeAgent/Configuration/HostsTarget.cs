@@ -6,7 +6,7 @@ namespace Peili.NodeAgent.Configuration;
 /// <summary>What <c>serve</c> and <c>configure</c> write into certs.d, the same for both.</summary>
 internal static class HostsTarget
 {
-    /// <summary>The path of the host that redirects containerd to the registry.</summary>
+    /// <summary>The path of a second host of the agent, which the files of 0.2.0 to 0.4.0 have.</summary>
     public const string ReferralPath = "/upstream";
 
     /// <summary>A listener on loopback accepts at once, or is not there.</summary>
@@ -39,9 +39,8 @@ internal static class HostsTarget
     /// <param name="registryAddress">The registry listener.</param>
     /// <param name="secret">What it wants of its clients; null for nothing.</param>
     /// <param name="reading">How the node's containerd reads the files.</param>
-    /// <param name="refers">Whether containerd is to ask by <see cref="ReferralPath"/> first.</param>
     public static HostsSettings Settings(
-        HostsWishes wishes, IReadOnlyCollection<string> registries, IPEndPoint registryAddress, string? secret, HostsReading reading, bool refers = false) => new()
+        HostsWishes wishes, IReadOnlyCollection<string> registries, IPEndPoint registryAddress, string? secret, HostsReading reading) => new()
         {
             Releases = reading.Releases,
             FurtherFolders = reading.FurtherFolders,
@@ -49,7 +48,6 @@ internal static class HostsTarget
             Registries = registries.Count > 0 || !wishes.Agent && wishes.Mirrors.Count == 0 ? registries : [HostsDirectory.Default],
             Hosts =
         [
-            .. refers ? [new HostEntry($"{Authority(registryAddress)}{ReferralPath}") { DialTimeout = DialTimeout, IsReferral = true }] : (HostEntry[])[],
             .. wishes.Agent ? [Agent(registryAddress, secret)] : (HostEntry[])[],
             .. wishes.Mirrors.Select(mirror => mirror.ToEntry()),
             .. wishes.Registries?.HostsFor(registries) ?? [],

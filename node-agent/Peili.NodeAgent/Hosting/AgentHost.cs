@@ -22,7 +22,6 @@ using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Registry.Lists;
-using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Staging;
@@ -93,29 +92,8 @@ internal static class AgentHost
         services.AddSingleton(new RegistryAccess(
             options.RegistryAuthentication == RegistryAuthentication.Header ? RegistrySecretFile.ReadOrCreate(options.StatePath) : null));
         services.AddSingleton(provider => new ContainerdProxy(options, HostRoot.Own, ContainerdProxy.OfThisProcess(), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton<RegistryClient>();
         services.AddSingleton<IngestLookup>(provider => provider.GetRequiredService<GrowingBlobs>().Find);
-        services.AddSingleton<ContainerdProbe>();
-        services.AddSingleton<IHostProbe, HostProbe>();
-        services.AddSingleton<UpstreamRoutes>();
-        services.AddSingleton<KnownRegistries>();
-        services.AddSingleton<HostSequence>();
-        services.AddSingleton<FailedLogins>();
-        services.AddSingleton<SilentMirrors>();
-        services.AddSingleton<RegistryHealth>();
-        services.AddSingleton<RegistryOnlyImages>();
-        services.AddSingleton(new ResolutionPolicy(options.ResolveTags, options.PrivateImages));
-        services.AddSingleton<AllHolders>();
-        services.AddSingleton<Holdings>();
-        services.AddSingleton<ProbePermits>();
-        services.AddSingleton<CredentialChallenge>();
-        services.AddSingleton<ManifestCheck>();
-        services.AddSingleton<Resolver>();
-        services.AddSingleton<Referrals>();
-        services.AddSingleton<ReferralEndpoint>();
-        services.AddSingleton<NameResolution>();
-        services.AddSingleton<RegistryTags>();
-        services.AddSingleton<KeptImages>();
+        services.AddResolution(options);
         services.AddSingleton<NamedPulls>();
         services.AddSingleton<AdoptedTags>();
         services.AddSingleton<LocalTags>();
@@ -125,16 +103,6 @@ internal static class AgentHost
         services.AddSingleton<ProbeLog>();
         services.AddSingleton<RegistryEndpoint>();
         services.AddSingleton<PeerEndpoint>();
-
-        services.AddSingleton<CredentialHashes>();
-        services.AddSingleton<GrantFiles>();
-        services.AddSingleton<GrantStore>();
-        services.AddSingleton<GrantExchange>();
-        services.AddSingleton<GrantReader>();
-        services.AddSingleton<GrantRecorder>();
-        services.AddSingleton<GrantWriter>();
-        services.AddSingleton<GrantStatistics>();
-        services.AddSingleton<OldAgentGuard>();
 
         services.AddSingleton<AgentMeters>();
         services.AddSingleton<RequestCounters>();

@@ -7,12 +7,11 @@ using Peili.Flavors;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.NodeSetup;
 
 /// <summary>Keeps our host in certs.d while the agent runs: some systems wipe the folder, and new registries get folders of their own.</summary>
-internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess access, Referrals referrals, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
+internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess access, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
 {
     /// <summary>Cheap when nothing changed: the times of a few files are compared.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
@@ -44,7 +43,6 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     /// <summary>What the last look was at, if all was as it should be.</summary>
     private ObservedHost? _settled;
     private ReleaseNumber? _release;
-    private bool _refers;
     private long _lookedAt;
     private HostsRevision? _revision;
     private bool _isSuspended;
@@ -263,13 +261,14 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             // A containerd that restarts is still of the last known release.
             var release = ReleaseNumber.TryParse(watcher.State.Version?.Version, out var number) ? number : _release;
-            var refers = referrals.IsOn;
-            if (_settled?.HasChanged() == false && release == _release && refers == _refers && time.GetElapsedTime(_lookedAt) < Longest)
+            if (_settled?.HasChanged() == false && release == _release && time.GetElapsedTime(_lookedAt) < Longest)
             {
                 return _state;
             }
 
-            (_settled, _release, _refers, _lookedAt) = (null, release, refers, time.GetTimestamp());
+            _settled = null;
+            _release = release;
+            _lookedAt = time.GetTimestamp();
             OwnBackups();
             if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
             {
@@ -283,7 +282,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             var host = new ObservedHost();
             var reading = Read(host, release).On(options.Flavor);
-            var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading, refers);
+            var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
             var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
             if (options.Inspect)
             {

@@ -118,7 +118,7 @@ public sealed class K3sHostsTests
     }
 
     [Fact]
-    public void Neither_redirect_nor_registries_yaml_enables_a_disabled_endpoint()
+    public void Registries_yaml_does_not_enable_a_disabled_endpoint()
     {
         using var certs = new CertsDirectory();
         certs.Write("docker.io/hosts.toml", WithoutEndpoint);
@@ -126,7 +126,7 @@ public sealed class K3sHostsTests
         certs.Configure(new HostsSettings
         {
             Registries = ["docker.io"],
-            Hosts = [new HostEntry("http://127.0.0.1:29950/upstream") { IsReferral = true }, CertsDirectory.Entry],
+            Hosts = [CertsDirectory.Entry],
             Servers = new Dictionary<string, HostEntry> { ["docker.io"] = new(Hub) },
             ReplaceExisting = true,
             Releases = [s_k3s[1]],

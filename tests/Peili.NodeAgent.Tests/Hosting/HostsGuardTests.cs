@@ -167,7 +167,6 @@ public sealed class HostsGuardTests : IDisposable
 
     private FaultyHostsReader Read(ContainerdProcess containerd, Func<string> read) => new(containerd, _directory.PathOf("c.sock"), read);
 
-    /// <summary>With the default settings, containerd 2 gets the host <c>/upstream</c>.</summary>
     private Task<TestAgent> StartAsync(ContainerdProcess containerd, Func<AgentOptions, AgentOptions>? change = null) =>
         TestAgent.StartAsync(containerd, [], options => (change ?? (same => same))(options with
         {
