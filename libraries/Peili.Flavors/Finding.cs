@@ -106,4 +106,7 @@ public enum Finding
 
     /// <summary>containerd is older than 1.6.22 or 1.7.3, so kubelet may delete this node's copies of loaded images.</summary>
     PinningUnsupported,
+
+    /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>
+    RegistryProbed,
 }

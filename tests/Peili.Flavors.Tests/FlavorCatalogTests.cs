@@ -25,7 +25,10 @@ public sealed class FlavorCatalogTests
     public void Every_finding_has_a_step_on_every_flavor_but_for_what_only_some_flavors_do()
     {
         Finding[] withoutStep =
-            [Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported];
+        [
+            Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported,
+            Finding.RegistryProbed,
+        ];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {
             Catalog.Flavors.ShouldAllBe(flavor => flavor.StepFor(finding) != null, $"{finding}");

@@ -8,9 +8,6 @@ internal static class HealthQuestions
 {
     /// <summary>Probes a registry without credentials, and returns true if it answers.</summary>
     public static async Task<bool> IsUpAsync(
-        this RegistryHealth health, string registry, RegistryPath? path, bool isSuspect, CancellationToken cancellationToken)
-    {
-        var reuse = isSuspect ? ProbeReuse.UnlessContradicted : ProbeReuse.SameRequest;
-        return await health.ProbeAsync(new ProbeRequest(registry, path), reuse, ProbeWait.Full, cancellationToken) is { IsOutage: false };
-    }
+        this RegistryHealth health, string registry, RegistryPath? path, CancellationToken cancellationToken) =>
+        await health.ProbeAsync(new ProbeRequest(registry, path), ProbeReuse.None, ProbeWait.Full, cancellationToken) is { IsOutage: false };
 }

@@ -68,7 +68,7 @@ public sealed class UseTests(Scenes scenes, Browser browser)
         var closed = $"{FreePort.Find()}";
 
         await node.Services.GetRequiredService<RegistryHealth>()
-            .ProbeAsync(new ProbeRequest(closed, null), ProbeReuse.SameRequest, ProbeWait.Full, TestContext.Current.CancellationToken);
+            .ProbeAsync(new ProbeRequest(closed, null), ProbeReuse.None, ProbeWait.Full, TestContext.Current.CancellationToken);
 
         await visit.SeesAsync("#verdict", $"{closed} since");
         await visit.SeesAsync("#verdict", "Unreachable");

@@ -10,8 +10,7 @@ namespace Peili.Pulls.Tests;
 /// The platforms themselves are not run.
 /// </summary>
 /// <param name="nodes">Nodes whose agents want no secret.</param>
-/// <param name="refusal">What a pull without credentials reports.</param>
-public abstract class PlatformHostsTests(MirroredCluster nodes, string refusal) : ClusterTest(nodes)
+public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(nodes)
 {
     private static int s_lastPort = 5200;
 
@@ -33,9 +32,8 @@ public abstract class PlatformHostsTests(MirroredCluster nodes, string refusal) 
         await PullAsync(Nodes.Second, old.ByTag);
         (await Nodes.Second.Containerd.ReadImageStatusAsync(old.ByTag, Cancelled)).ShouldNotBeNull().Digests.ShouldContain(digest => digest.EndsWith(moved.Root.Digest, StringComparison.Ordinal), Nodes.ReadAgentLogs());
 
-        // Not on the third node: an agent reuses a refusal for a second, which could reach into the outage below.
         front.IsPrivate = true;
-        (await Nodes.First.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain(refusal);
+        (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain("pull access denied");
         (await Nodes.Second.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // By digest only where another image of this registry is.
@@ -63,9 +61,9 @@ public sealed class PlatformNodes1_7() : PlatformNodes(ContainerdRelease.V1_7);
 /// <inheritdoc/>
 public sealed class PlatformNodes2_1() : PlatformNodes(ContainerdRelease.V2_1);
 
-public sealed class PlatformHostsTests1_6(PlatformNodes1_6 nodes) : PlatformHostsTests(nodes, "pull access denied"), IClassFixture<PlatformNodes1_6>;
+public sealed class PlatformHostsTests1_6(PlatformNodes1_6 nodes) : PlatformHostsTests(nodes), IClassFixture<PlatformNodes1_6>;
 
-public sealed class PlatformHostsTests1_7(PlatformNodes1_7 nodes) : PlatformHostsTests(nodes, "pull access denied"), IClassFixture<PlatformNodes1_7>;
+public sealed class PlatformHostsTests1_7(PlatformNodes1_7 nodes) : PlatformHostsTests(nodes), IClassFixture<PlatformNodes1_7>;
 
-public sealed class PlatformHostsTests2_1(PlatformNodes2_1 nodes) : PlatformHostsTests(nodes, "not found"), IClassFixture<PlatformNodes2_1>;
+public sealed class PlatformHostsTests2_1(PlatformNodes2_1 nodes) : PlatformHostsTests(nodes), IClassFixture<PlatformNodes2_1>;
 #pragma warning restore MA0048

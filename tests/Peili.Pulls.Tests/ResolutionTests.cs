@@ -158,8 +158,8 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
             var without = await PullRefusedAsync(Nodes.Third, front, reference);
             var with = await PullRefusedAsync(Nodes.Second, front, reference);
 
-            // containerd asks through the agent's redirect and by itself. A probe comes first, and again after a slow redirect.
-            with.Length.ShouldBeLessThanOrEqualTo(4 * without.Length, string.Join('\n', with.AsEnumerable()));
+            // A probe comes before each of containerd's own requests.
+            with.Length.ShouldBeLessThanOrEqualTo(3 * without.Length, string.Join('\n', with.AsEnumerable()));
         }
     }
 
@@ -254,12 +254,14 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
 
     private static AgentOptions Impatient(ClusterNode node) => node.Agent.Options with { ExtraArguments = ["--silence-timeout", "3s"] };
 
-    /// <summary>An error without what differs between two equal pulls, and without where containerd 2 was on its way when a secret was refused: at the registry itself, or sent there.</summary>
-    private static string? Normalize(string? error) => error is null ? null
-        : Volatile().Replace(error, string.Empty).Replace("failed to authorize redirect", "failed to authorize", StringComparison.Ordinal);
+    /// <summary>An error without what differs between two equal pulls.</summary>
+    private static string? Normalize(string? error) => error is null ? null : Volatile().Replace(error, string.Empty);
 
-    [GeneratedRegex("""failed to do request: Head "[^"]*": (?=failed to authorize)|:\d+->|current time \S+|\bnode\d\b""", RegexOptions.None, MostMilliseconds)]
+    [GeneratedRegex(@":\d+->|current time \S+|\bnode\d\b", RegexOptions.None, MostMilliseconds)]
     private static partial Regex Volatile();
+
+    [GeneratedRegex(@"pull access denied|401 Unauthorized|: not found|x509: [\w ]+|lookup \S+", RegexOptions.None, MostMilliseconds)]
+    private static partial Regex Cause();
 
     private async Task ShouldFailAsWithoutAgentAsync((string Reference, NetworkCredential? Credentials)[] pulls)
     {
@@ -271,10 +273,12 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
 
             with.Error.ShouldNotBeNull(reference);
 
-            // A redirect would cost another failed login, so containerd 2 gets the refusal from the agent.
-            if (credentials?.Password == "wrong" && Nodes.Second.Containerd.Release == ContainerdRelease.V2_1)
+            // containerd 2 reports the agent's words for a failed connection or login, so only the cause is the same.
+            if (Nodes.Second.Containerd.Release == ContainerdRelease.V2_1)
             {
-                with.Error.ShouldMatch("401 Unauthorized|pull access denied.*refused these credentials");
+                var cause = Cause().Match(without.Error.ShouldNotBeNull());
+                cause.Success.ShouldBeTrue(without.Error);
+                with.Error.ShouldContain(cause.Value, customMessage: $"{with.Error}\nwithout an agent: {without.Error}");
                 continue;
             }
 
@@ -290,12 +294,12 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         return [.. front.Requests.Skip(before).Where(request => request.Path != "/v2/" && request.Client.Equals(node.Machine.Address))];
     }
 
-    /// <summary>The pull's own request, its two probes, and perhaps one for a grant.</summary>
+    /// <summary>The request for the name, a probe unless the agent sent that itself, the platform's manifest, and perhaps a grant.</summary>
     private static void ShouldBeHeadAndProbes(RegistryFront front, int before, ClusterNode node)
     {
         var asked = front.Requests.Skip(before)
             .Where(request => request.Client.Equals(node.Machine.Address) && request.Status != 401 && request.Path != "/v2/").ToArray();
-        asked.Length.ShouldBeInRange(2, 4, string.Join('\n', asked.AsEnumerable()));
+        asked.Length.ShouldBeInRange(1, 4, string.Join('\n', asked.AsEnumerable()));
         asked.ShouldAllBe(request => request.Method == "HEAD");
     }
 

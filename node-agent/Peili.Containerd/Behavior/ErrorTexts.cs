@@ -7,6 +7,10 @@ public static class ErrorTexts
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/resolver.go#L322"/>
     public const string AccessDenied = "pull access denied";
 
+    /// <summary>The login has failed, so a status in the error is that of the token server.</summary>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go"/>
+    public const string LoginFailed = "failed to authorize";
+
     /// <summary>The token server's JSON has no token.</summary>
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/auth/fetch.go#L38"/>
     public const string TokenMissing = "did not include a token";

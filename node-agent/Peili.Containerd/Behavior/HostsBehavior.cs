@@ -39,11 +39,6 @@ public static class HostsBehavior
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.2.0/core/remotes/docker/config/hosts.go#L461"/>
         public bool HasReferrersCapability => release >= new ReleaseNumber(2, 2, 0);
 
-        /// <summary>The error for an HTTP status names the URL after redirects, not the configured host.</summary>
-        /// <remarks>1.6.25 and later have a backport, which the agent does not rely on.</remarks>
-        /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.0/remotes/docker/resolver.go#L306"/>
-        public bool ReportsRedirectTarget => release >= new ReleaseNumber(1, 7, 0);
-
         /// <summary>Any host's 404 is reported in place of another host's connection, TLS or token error.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.0.0/core/remotes/docker/resolver.go#L326"/>
         public bool NotFoundHidesErrors => release.Major >= 2;

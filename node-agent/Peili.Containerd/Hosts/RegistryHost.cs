@@ -69,15 +69,6 @@ public sealed record RegistryHost(string Url)
     /// <param name="registry">The registry's name; <see cref="HostsDirectory.Default"/> for any.</param>
     public bool Is(string registry) => Url.Length == 0 || GoUrl.Authority(Url) is { } authority && AddressesOf(registry).Contains(authority, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The host that an agent sends containerd on to: the first that is asked for tags and is not the agent. Null if containerd would arrive there without its credentials.</summary>
-    /// <param name="hosts">The hosts of a registry, in order.</param>
-    /// <param name="agent">Host and port of the agent.</param>
-    public static RegistryHost? FindReferred(IEnumerable<RegistryHost> hosts, string agent) =>
-        hosts.FirstOrDefault(host => host.Resolves && (host.Url.Length == 0 || GoUrl.Authority(host.Url) != agent)) is { } found
-            && !found.Headers.Keys.Any(IsCredential)
-            ? found
-            : null;
-
     /// <summary>Returns true for a header that containerd drops when it follows a redirect to another host.</summary>
     public static bool IsCredential(string header) => s_credentials.Contains(header, StringComparer.OrdinalIgnoreCase);
 

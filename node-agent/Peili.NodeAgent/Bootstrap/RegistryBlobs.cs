@@ -1,13 +1,16 @@
 using System.Net;
+using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Peili.Containerd;
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Bootstrap;
 
 /// <summary>Downloads a layer into containerd from the hosts of its registry, as for a pod without a pull secret.</summary>
-internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes routes, ContainerdProxy proxy, TimeProvider time)
+internal sealed class RegistryBlobs(
+    ContainerdClient containerd, UpstreamRoutes routes, RegistryHandlerFactory createHandler, TimeProvider time)
 {
     private const int MaxRequests = 6;
 
@@ -25,7 +28,7 @@ internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes 
             using var opening = CancellationTokenSource.CreateLinkedTokenSource(stall.Token, cancellationToken);
             try
             {
-                using var connection = new RegistryConnection(host.Settings, proxy);
+                using var connection = new RegistryConnection(host.Settings, createHandler, time);
                 using var response = await GetAsync(connection, new Uri(host.UrlOf(blob.Path, image.Registry!)), opening.Token);
                 stall.CancelAfter(Timeout.InfiniteTimeSpan);
                 if (response.StatusCode == HttpStatusCode.OK)
@@ -52,7 +55,7 @@ internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes 
     private static async Task<HttpResponseMessage> GetAsync(RegistryConnection connection, Uri first, CancellationToken cancellationToken)
     {
         var url = first;
-        string? token = null;
+        AuthenticationHeaderValue? token = null;
         string? tokenHost = null;
         for (var count = 0; count < MaxRequests; count++)
         {
@@ -79,8 +82,8 @@ internal sealed class RegistryBlobs(ContainerdClient containerd, UpstreamRoutes 
                 throw new IOException($"its tokens come from {challenge.Realm.Host}, and agents fetch none from another domain");
             }
 
-            using var issued = await connection.RequestTokenAsync(challenge, cancellationToken);
-            token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
+            using var issued = await TokenRequest.SendAsync(connection, challenge, PullCredentials.Anonymous, cancellationToken);
+            token = await TokenRequest.ReadAsync(issued, cancellationToken);
             tokenHost = url.Authority;
         }
 

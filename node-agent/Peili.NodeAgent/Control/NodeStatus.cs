@@ -39,6 +39,7 @@ internal sealed class NodeStatus(
     KeptLayers layers,
     LayerKeeper keeper,
     RegistryHealth health,
+    DirectRequests direct,
     GrantStatistics grants,
     TimeProvider time,
     BootstrapLayers? bootstrap = null,
@@ -80,6 +81,11 @@ internal sealed class NodeStatus(
         if (status.Grants?.NodeCredentials is [_, ..] registries)
         {
             status.Check?.Findings.Add(NodeCredentialsFinding.Of(registries));
+        }
+
+        if (direct.ProbedHosts is [_, ..] probed)
+        {
+            status.Check?.Findings.Add(ProbedHostsFinding.Of(probed));
         }
 
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;

@@ -14,10 +14,11 @@ namespace Peili.NodeAgent.Grants;
 /// </summary>
 internal sealed partial class GrantExchange(
     GrantStore store, PeerOpener peers, AllHolders all, PeerClient client, TimeProvider time, ILogger<GrantExchange> logger)
+    : IGrantExchange
 {
     public const string Path = "/peili/v1/Grants";
 
-    /// <summary>Of a list, in bytes. A full one has about 7,000.</summary>
+    /// <summary>Of a list, in bytes. A full one has about 14,000.</summary>
     public const int MaxLength = 16 * 1024;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);

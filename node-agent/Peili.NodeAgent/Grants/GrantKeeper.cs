@@ -119,7 +119,7 @@ internal sealed partial class GrantKeeper(
             failing.Add(registry);
         }
 
-        return answer?.IsOutage != true;
+        return !answer.IsOutage;
     }
 
     /// <summary>Returns the mirrored images by digest: tags move, and some hosts serve digests only.</summary>

@@ -6,7 +6,8 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Grants;
 
 /// <summary>Finds out whether credentials have a grant, from this node's list and those of other holders.</summary>
-internal sealed class GrantReader(AgentOptions options, GrantStore store, GrantExchange exchange, CredentialHashes hashes)
+internal sealed class GrantReader(
+    AgentOptions options, GrantStore store, IGrantExchange exchange, CredentialHashes hashes, TimeProvider time)
 {
     /// <summary>Returns what the grants say of a request's credentials.</summary>
     public async Task<Access> CheckAsync(ProbeRequest request, CancellationToken cancellationToken)
@@ -33,6 +34,20 @@ internal sealed class GrantReader(AgentOptions options, GrantStore store, GrantE
         return await JudgeAsync(list, request, cancellationToken);
     }
 
+    /// <inheritdoc cref="RepositoryHosts"/>
+    public async Task<IReadOnlySet<string>> FindHostsAsync(string repository, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        return list.FindHosts(time.GetUtcNow());
+    }
+
+    /// <summary>Returns true if the registry has refused a password for a repository so recently that it may have locked an account.</summary>
+    public async Task<bool> HasRecentRefusalAsync(string repository, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        return time.GetUtcNow().ToUnixTimeMilliseconds() - list.RefusedAt < Logins.LockoutTime.TotalMilliseconds;
+    }
+
     private async Task<Access> JudgeAsync(GrantList list, ProbeRequest request, CancellationToken cancellationToken)
     {
         if (list.IsPublic())
@@ -45,6 +60,7 @@ internal sealed class GrantReader(AgentOptions options, GrantStore store, GrantE
             return Access.Unknown;
         }
 
-        return list.FindValid(await hashes.ComputeAsync(request, cancellationToken)) is null ? Access.Denied : Access.Granted;
+        var key = await hashes.ComputeAsync(request, list, cancellationToken);
+        return list.FindValid(key.Id) is null ? Access.Denied : Access.Granted;
     }
 }

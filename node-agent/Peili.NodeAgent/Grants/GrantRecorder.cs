@@ -1,49 +1,52 @@
-using Google.Protobuf;
 using Peili.AgentApi;
-using Peili.Containerd.Cri;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Grants;
 
 /// <summary>
-/// Turns a registry's answers into grants, and tells the other holders. Its probes do not count for the registry's health.
+/// Turns a registry's answers into grants, and tells the other holders. Its own requests do not count for the registry's health.
 /// </summary>
 internal sealed partial class GrantRecorder(
+    AgentOptions options,
     GrantStore store,
-    GrantExchange exchange,
+    IGrantExchange exchange,
     CredentialHashes hashes,
     HostSequence hosts,
-    FailedLogins logins,
+    Logins logins,
     GrantStatistics statistics,
     TimeProvider time,
     ILogger<GrantRecorder> logger) : IDisposable
 {
     private const int MaxRecentChecks = 1024;
 
-    /// <summary>A repository that has become private is noticed by the first pull after this time.</summary>
+    /// <summary>The minimum interval of a node's anonymous checks of one repository.</summary>
     private static readonly TimeSpan s_publicRecheck = TimeSpan.FromMinutes(10);
-
-    /// <summary>A younger grant is not renewed, because a change goes to all holders.</summary>
-    private static readonly TimeSpan s_renewal = TimeSpan.FromHours(12);
 
     private readonly ExpiringMap<string, bool> _recentChecks = new(MaxRecentChecks, s_publicRecheck, time);
 
-    /// <summary>Makes or renews the grant of a pull that has probably succeeded.</summary>
+    private DateTimeOffset Now => time.GetUtcNow();
+
+    /// <summary>Makes or renews the grant of a pull that has succeeded.</summary>
     /// <param name="request">The pull's request.</param>
-    /// <param name="answer">The answer to its probe; null if there was none.</param>
+    /// <param name="answer">The registry's answer; null if only containerd has seen it.</param>
     /// <param name="cancellationToken">Fires when the agent stops.</param>
     public async Task AcceptAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
     {
-        var anonymous = _recentChecks.Contains(request.Repository) ? null : await CheckPublicAsync(request, cancellationToken);
-        if (anonymous is { Outcome: HostOutcome.Missing })
+        if (answer is { IsProof: true, IsAnonymous: true })
         {
-            answer ??= await ProbeAsync(request, cancellationToken);
-            if (answer.IsProof)
-            {
-                // The registry hides the image from anonymous clients.
-                await RemoveAsync(request with { Credentials = PullCredentials.Anonymous }, cancellationToken);
-            }
+            await RecordPublicAsync(request.Repository, answer, cancellationToken);
+            return;
+        }
+
+        await UpdateAsync(request.Repository, list => list.WithHost(answer?.ServedBy, Now), cancellationToken);
+        var anonymous = await CheckPublicIfDueAsync(request, cancellationToken);
+        var isHidden = anonymous is { Outcome: HostOutcome.Missing } && store.Get(request.Repository).IsPublic();
+        if (isHidden && (answer ??= await AskAsync(request, cancellationToken)).IsProof)
+        {
+            await RemoveAsync(request.WithoutCredentials(), cancellationToken);
         }
 
         if (store.Get(request.Repository).IsPublic())
@@ -51,119 +54,145 @@ internal sealed partial class GrantRecorder(
             return;
         }
 
-        if (!request.Credentials.HasSecret)
+        if (request.Credentials.HasSecret)
         {
-            if (anonymous is { IsDenied: true } && (answer ?? await ProbeAsync(request, cancellationToken)).Outcome == HostOutcome.Found)
-            {
-                statistics.SuggestNodeCredentials(request.Registry);
-            }
-
-            return;
+            await GrantAsync(request, answer, cancellationToken);
         }
-
-        var id = await hashes.ComputeAsync(request, cancellationToken);
-        if (IsYoungerThan(store.Get(request.Repository).FindValid(id), s_renewal))
+        else if (anonymous is { IsDenied: true } && (answer ?? await AskAsync(request, cancellationToken)) is { Outcome: HostOutcome.Found } found)
         {
-            return;
-        }
-
-        var proof = answer is { IsProof: true } ? answer : await ProbeAsync(request, cancellationToken);
-        if (proof.IsProof)
-        {
-            await GrantAsync(request.Repository, id, cancellationToken);
-        }
-        else if (proof is { IsDenied: true, IsRemembered: false })
-        {
-            await RemoveAsync(request, cancellationToken);
-        }
-    }
-
-    /// <summary>Probes a pull that may have failed at the registry, if a grant says that it should not.</summary>
-    public async Task ReviewAsync(ProbeRequest request, CancellationToken cancellationToken)
-    {
-        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
-        await ReviewPublicAsync(list, request, cancellationToken);
-        if (request.Credentials.HasSecret && list.HasCredentials()
-            && list.FindValid(await hashes.ComputeAsync(request, cancellationToken)) is not null
-            && await ProbeAsync(request, cancellationToken) is { IsDenied: true, IsRemembered: false })
-        {
-            await RemoveAsync(request, cancellationToken);
+            statistics.SuggestNodeCredentials(request.Registry);
+            await UpdateAsync(request.Repository, list => list.WithHost(found.ServedBy, Now), cancellationToken);
         }
     }
 
     /// <summary>Removes the grant of credentials that the registry has refused. The repository may have become private too.</summary>
     public async Task RevokeAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var list = await RemoveAsync(request, cancellationToken);
-        await ReviewPublicAsync(list, request, cancellationToken);
+        if (request.Credentials.HasSecret)
+        {
+            await UpdateAsync(request.Repository, list => list.WithRefusal(Now), cancellationToken);
+        }
+
+        var remaining = await RemoveAsync(request, cancellationToken);
+        var anonymous = request.WithoutCredentials();
+        if (remaining.IsPublic() && (await AskAsync(anonymous, cancellationToken)).RevokesGrant)
+        {
+            await RemoveAsync(anonymous, cancellationToken);
+        }
     }
 
     /// <summary>Renews the grant by which a pull got an image that the registry has deleted.</summary>
     public async Task RenewAsync(ProbeRequest request, Access access, CancellationToken cancellationToken)
     {
-        var id = access == Access.Public ? GrantLists.PublicId : await hashes.ComputeAsync(request, cancellationToken);
-        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
-        if (list.FindValid(id) is not null)
-        {
-            await GrantAsync(request.Repository, id, cancellationToken);
-        }
+        var known = await ReadAsync(request.Repository, cancellationToken);
+        var key = access == Access.Public ? GrantKey.Public : await hashes.ComputeAsync(request, known, cancellationToken);
+        await UpdateAsync(request.Repository, list => list.FindValid(key.Id) is null ? list : list.WithUse(key, Now), cancellationToken);
     }
 
-    /// <summary>
-    /// Asks without any credentials, not even the node's. Returns null if another node has just found the repository public.
-    /// </summary>
-    public async Task<HostAnswer?> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken)
+    /// <summary>Asks without any credentials, not even the node's.</summary>
+    public async Task<HostAnswer> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
-        store.Merge(list, isAwaited: true);
-        if (IsYoungerThan(list.FindValid(GrantLists.PublicId), s_publicRecheck))
-        {
-            return null;
-        }
-
-        var anonymous = request with { Credentials = PullCredentials.Anonymous };
-        var answer = await ProbeAsync(anonymous, cancellationToken);
-        if (answer.IsOutage)
-        {
-            return answer;
-        }
-
-        store.Merge(list.Checked(time.GetUtcNow()), isAwaited: true);
+        var anonymous = request.WithoutCredentials();
+        var answer = await AskAsync(anonymous, cancellationToken);
         if (answer.IsProof)
         {
-            await GrantAsync(request.Repository, GrantLists.PublicId, cancellationToken);
+            await RecordPublicAsync(request.Repository, answer, cancellationToken);
         }
-        else if (answer.IsDenied)
+        else if (!answer.IsOutage)
+        {
+            await UpdateAsync(request.Repository, list => list.Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
+        }
+
+        if (answer.RevokesGrant)
         {
             await RemoveAsync(anonymous, cancellationToken);
         }
 
-        _recentChecks.Set(request.Repository, true);
+        // Pulls with a secret must not run into the limit for anonymous clients again and again.
+        if (!answer.IsOutage || answer.Outcome == HostOutcome.RateLimited)
+        {
+            _recentChecks.Set(request.Repository, true);
+        }
+
         return answer;
     }
 
     public void Dispose() => _recentChecks.Dispose();
 
-    private async Task ReviewPublicAsync(GrantList list, ProbeRequest request, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> CheckPublicIfDueAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var anonymous = request with { Credentials = PullCredentials.Anonymous };
-        if (list.IsPublic() && (await ProbeAsync(anonymous, cancellationToken)).IsDenied)
+        if (_recentChecks.Contains(request.Repository) || !IsPublicCheckDue(store.Get(request.Repository), request))
         {
-            await RemoveAsync(anonymous, cancellationToken);
+            return null;
+        }
+
+        var list = await ReadAsync(request.Repository, cancellationToken);
+        return IsPublicCheckDue(list, request) ? await CheckPublicAsync(request, cancellationToken) : null;
+    }
+
+    private bool IsPublicCheckDue(GrantList list, ProbeRequest request)
+    {
+        if (list.NeedsCheck(Now))
+        {
+            return true;
+        }
+
+        if (list.FindValid(GrantLists.PublicId) is not { } grant)
+        {
+            // The pull has succeeded, so either the repository is public, or containerd has credentials of its own.
+            return !request.Credentials.HasSecret;
+        }
+
+        // Only with Verified does the grant of a repository that has become private give its images away.
+        var age = Now - DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(grant.ChangedAt, 0, Now.ToUnixTimeMilliseconds()));
+        return options.PrivateImages == PrivateImages.Verified && age >= s_publicRecheck;
+    }
+
+    private Task RecordPublicAsync(string repository, HostAnswer answer, CancellationToken cancellationToken) => UpdateAsync(
+        repository, list => list.WithUse(GrantKey.Public, Now).Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
+
+    private async Task GrantAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
+    {
+        var known = store.Get(request.Repository);
+        if (!known.HasCredentials())
+        {
+            // Another holder's grant spares this node a slow hash.
+            known = await ReadAsync(request.Repository, cancellationToken);
+        }
+
+        var key = await hashes.ComputeAsync(request, known, cancellationToken);
+        var hasProof = answer is { IsProof: true };
+        if (!hasProof && !known.NeedsProof(key, Now))
+        {
+            return;
+        }
+
+        var proof = hasProof ? answer! : await AskAsync(request, cancellationToken);
+        if (proof.IsProof)
+        {
+            await UpdateAsync(request.Repository, list => list.WithUse(key, Now).WithHost(proof.ServedBy, Now), cancellationToken);
+        }
+        else if (proof.RevokesGrant)
+        {
+            await RemoveAsync(request, cancellationToken);
+        }
+        else
+        {
+            await UpdateAsync(request.Repository, list => list.WithHost(proof.ServedBy, Now), cancellationToken);
         }
     }
 
     /// <summary>Removes the grant of a request's credentials, if they have one. Returns the list as it is then.</summary>
     private async Task<GrantList> RemoveAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
+        var list = await ReadAsync(request.Repository, cancellationToken);
         if (request.Credentials.HasSecret && !list.HasCredentials())
         {
             return list;
         }
 
-        var id = await hashes.ComputeAsync(request, cancellationToken);
-        if (list.FindValid(id) is null)
+        var key = await hashes.ComputeAsync(request, list, cancellationToken);
+        if (list.FindValid(key.Id) is null)
         {
             return list;
         }
@@ -171,37 +200,44 @@ internal sealed partial class GrantRecorder(
         // The refusal may concern one image alone, so the next pull that succeeds checks again.
         _recentChecks.Remove(request.Repository);
         LogRevoked(request.Repository, request.Credentials.HasSecret ? "credentials that it accepted before" : "anonymous pulls");
-        return await exchange.ExchangeAsync(list.With(id, isRevoked: true, time.GetUtcNow()), Reach.All, cancellationToken);
+        return await exchange.ExchangeAsync(list.With(key.Id, isRevoked: true, Now), Reach.All, cancellationToken);
     }
 
-    private async Task GrantAsync(string repository, ByteString id, CancellationToken cancellationToken)
+    /// <summary>Applies a change on all holders. One that this node's list already has costs no request.</summary>
+    private async Task UpdateAsync(string repository, Func<GrantList, GrantList> change, CancellationToken cancellationToken)
     {
-        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
-        if (IsYoungerThan(list.FindValid(id), s_renewal))
+        var own = store.Get(repository);
+        if (change(own).Equals(own))
         {
-            store.Merge(list, isAwaited: true);
             return;
         }
 
-        list = list.With(id, isRevoked: false, time.GetUtcNow());
-        store.Merge(list, isAwaited: true);
-        await exchange.ExchangeAsync(list, Reach.All, cancellationToken);
+        var list = await ReadAsync(repository, cancellationToken);
+        var changed = change(list);
+        if (!changed.Equals(list))
+        {
+            store.Merge(changed, isAwaited: true);
+            await exchange.ExchangeAsync(changed, Reach.All, cancellationToken);
+        }
     }
 
-    private async Task<HostAnswer> ProbeAsync(ProbeRequest request, CancellationToken cancellationToken)
+    private async Task<GrantList> ReadAsync(string repository, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        store.Merge(list, isAwaited: true);
+        return list;
+    }
+
+    private async Task<HostAnswer> AskAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
         if (logins.FindRefusal(request) is { } refusal)
         {
             return refusal;
         }
 
-        var answer = await hosts.AskAsync(request with { Purpose = ProbePurpose.Grant }, () => { }, cancellationToken);
-        logins.Record(request, answer);
-        return answer;
+        var forGrant = request with { Purpose = ProbePurpose.Grant, NeedsDescriptor = false, Logins = null };
+        return logins.Record(request, await hosts.AskAsync(forGrant, () => { }, cancellationToken));
     }
-
-    private bool IsYoungerThan(Grant? grant, TimeSpan age) =>
-        grant is not null && time.GetUtcNow().ToUnixTimeMilliseconds() - grant.ChangedAt < age.TotalMilliseconds;
 
     [LoggerMessage(EventId = 522, Level = LogLevel.Information, Message = "{Repository} now refuses {Who}. Their grant is removed")]
     private partial void LogRevoked(string repository, string who);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Upstream;
 
@@ -10,68 +9,24 @@ internal sealed partial class GrantWriter(
     AgentOptions options,
     GrantRecorder recorder,
     GrantReader reader,
-    GrantStore store,
     GrantStatistics statistics,
     KnownRegistries known,
-    FailedLogins logins,
-    TimeProvider time,
     ILogger<GrantWriter> logger) : IDisposable
 {
     /// <summary>Of each kind. Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
     private const int MaxJobs = 128;
 
-    /// <summary>The number of simultaneous pulls above which their probes are postponed.</summary>
-    private const int BurstSize = 8;
-
-    /// <summary>Well within the time for which the agent holds a pull's credentials.</summary>
-    private static readonly TimeSpan s_maxPostponement = TimeSpan.FromSeconds(45);
-
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>The time in which a pull that succeeds usually downloads a manifest.</summary>
-    private static readonly TimeSpan s_downloadTime = TimeSpan.FromSeconds(1);
-
-    /// <summary>The time in which containerd comes back from a registry that refuses a pull.</summary>
-    private static readonly TimeSpan s_refusalTime = TimeSpan.FromSeconds(2);
-
     private readonly ConcurrentDictionary<(JobKind Kind, string Repository, Guid Credentials), bool> _jobs = new();
-    private readonly ExpiringMap<string, long> _downloads = new(MaxJobs, TimeSpan.FromMinutes(1), time);
     private readonly CancellationTokenSource _stopping = new();
 
     private enum JobKind
     {
-        Await,
-        Review,
         Accept,
         Revoke,
         Count,
     }
 
-    /// <summary>
-    /// Called for a pull that goes to the registry without a probe. It is probed once it seems to succeed, or if it seems to fail although
-    /// it has a grant.
-    /// </summary>
-    public void OnPull(ProbeRequest request)
-    {
-        var start = time.GetTimestamp();
-        Start(JobKind.Await, request, async cancellationToken =>
-        {
-            if (await WaitForSuccessAsync(request, start, cancellationToken))
-            {
-                await recorder.AcceptAsync(request, answer: null, cancellationToken);
-            }
-        });
-        Start(JobKind.Review, request, async cancellationToken =>
-        {
-            await Task.Delay(s_downloadTime, time, cancellationToken);
-            if (!HasDownloaded(request, start) || logins.IsInDoubt(request))
-            {
-                await recorder.ReviewAsync(request, cancellationToken);
-            }
-        });
-    }
-
-    /// <summary>Called when a pull succeeds with a secret that was in doubt.</summary>
+    /// <summary>Called for a pull that has got past the registry, although the agent has no answer that says so.</summary>
     public void OnSuccess(ProbeRequest request)
     {
         if (known.Contains(request.Registry))
@@ -80,17 +35,14 @@ internal sealed partial class GrantWriter(
         }
     }
 
-    /// <summary>Called when containerd downloads a manifest, so that some pull of the repository has been resolved.</summary>
-    public void OnDownload(string repository) => _downloads.Set(repository, time.GetTimestamp());
-
-    /// <summary>Called with the registry's answer to the probe of a pull.</summary>
+    /// <summary>Called with the registry's answer to a pull's request.</summary>
     public void OnAnswer(ProbeRequest request, HostAnswer answer)
     {
         if (answer.Outcome == HostOutcome.Found)
         {
             Start(JobKind.Accept, request, cancellationToken => recorder.AcceptAsync(request, answer, cancellationToken));
         }
-        else if (answer.IsDenied)
+        else if (answer.RevokesGrant)
         {
             Start(JobKind.Revoke, request, cancellationToken => recorder.RevokeAsync(request, cancellationToken));
         }
@@ -112,44 +64,9 @@ internal sealed partial class GrantWriter(
         }
     });
 
-    public void Dispose()
-    {
-        _stopping.Cancel();
-        _downloads.Dispose();
-    }
-
-    /// <summary>A download shows that a pull goes on. A pull of an image that is already here shows nothing unless it fails.</summary>
-    private async Task<bool> WaitForSuccessAsync(ProbeRequest request, long start, CancellationToken cancellationToken)
-    {
-        while (time.GetElapsedTime(start) < ProbeTiming.CredentialsLifetime)
-        {
-            await Task.Delay(s_pollInterval, time, cancellationToken);
-            if (logins.IsInDoubt(request))
-            {
-                return false;
-            }
-
-            var seemsDone = time.GetElapsedTime(start) >= s_refusalTime && store.Holds(request.Repository);
-            var isUnderWay = HasDownloaded(request, start) && known.Contains(request.Registry);
-            if (seemsDone || (isUnderWay && !IsPostponed(request, start)))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    /// <summary>
-    /// Each probe is one more pull for containerd. In a burst it waits for its image, whose other holders often have the grant by then.
-    /// </summary>
-    private bool IsPostponed(ProbeRequest request, long start) =>
-        !store.Holds(request.Repository) && time.GetElapsedTime(start) < s_maxPostponement && CountJobs(JobKind.Await) > BurstSize;
+    public void Dispose() => _stopping.Cancel();
 
     private int CountJobs(JobKind kind) => _jobs.Keys.Count(job => job.Kind == kind);
-
-    private bool HasDownloaded(ProbeRequest request, long since) =>
-        _downloads.TryGet(request.Repository, out var downloadedAt) && downloadedAt >= since;
 
     private void Start(JobKind kind, ProbeRequest request, Func<CancellationToken, Task> job)
     {

@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Bootstrap;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Control;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Loading;
@@ -15,7 +16,7 @@ namespace Peili.NodeAgent.Hosting;
 
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
-    RegistryEndpoint registry, ReferralEndpoint referrals, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
+    RegistryEndpoint registry, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
     GrantExchange grants, CredentialChallenge challenge, LoadEndpoint loading, PeerEndpoint peers,
     MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
@@ -36,7 +37,7 @@ internal sealed partial class RequestDispatcher(
                 Listener.Registry when http.Request.Path == CredentialChallenge.Path => challenge.IssueAsync(http),
                 Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
                 Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
-                Listener.Registry when http.Request.Path.StartsWithSegments(Referrals.Path, StringComparison.Ordinal, out var path) => referrals.HandleAsync(http, path.Value ?? string.Empty),
+                Listener.Registry when http.Request.Path.StartsWithSegments(HostsTarget.ReferralPath, StringComparison.Ordinal) => PassAsync(http),
                 Listener.Peer => peers.HandleAsync(http),
                 _ => registry.HandleAsync(http),
             });
@@ -47,6 +48,14 @@ internal sealed partial class RequestDispatcher(
             LogUnexpected(exception, http.Request.Method, RegistryError.Quote(http.Request.Path.Value));
             throw;
         }
+    }
+
+    /// <summary>Sends containerd from the first host of an old hosts file on to the second, which is the agent itself.</summary>
+    private static Task PassAsync(HttpContext http)
+    {
+        http.Response.StatusCode = StatusCodes.Status404NotFound;
+        http.Response.ContentLength = 0;
+        return Task.CompletedTask;
     }
 
     [LoggerMessage(EventId = 130, Level = LogLevel.Error, Message = "{Method} {Path} failed unexpectedly")]

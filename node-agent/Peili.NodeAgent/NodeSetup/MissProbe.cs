@@ -4,7 +4,6 @@ using Grpc.Core;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.NodeSetup;
 
@@ -25,7 +24,7 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
     /// <summary>Whether a request on the registry listener belongs to the probe.</summary>
     public static bool Has(PathString path) => path.Value is { } value
         && (value.StartsWith(PathPrefix, StringComparison.Ordinal)
-            || value.StartsWith(Referrals.Path + PathPrefix, StringComparison.Ordinal));
+            || value.StartsWith(HostsTarget.ReferralPath + PathPrefix, StringComparison.Ordinal));
 
     /// <summary>
     /// Answers such a request with a miss. A redirect or a request of the agent would reach the listener in containerd's place.

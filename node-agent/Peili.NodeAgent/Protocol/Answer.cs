@@ -8,6 +8,11 @@ namespace Peili.NodeAgent.Protocol;
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct Answer(RequestOutcome Outcome, RegistryError? Error = null)
 {
+    /// <summary>The client is asked for its credentials, and repeats the request. Only that repetition counts.</summary>
+    public static Answer Challenge => new(RequestOutcome.Refused) { IsChallenge = true };
+
+    public bool IsChallenge { get; private init; }
+
     /// <summary>404: it is not here.</summary>
     public static Answer Missing(RegistryPath path, string reason) => new(RequestOutcome.Miss, RegistryError.Unknown(path, reason));
 

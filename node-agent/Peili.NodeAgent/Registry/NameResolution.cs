@@ -1,5 +1,5 @@
+using Peili.Containerd;
 using Peili.Containerd.Cri;
-using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;
@@ -7,121 +7,129 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Registry;
 
 /// <summary>
-/// The question that containerd begins a pull with: what does a name mean? Its answer also says that this pull may have the image. It is asked by HEAD, or by
-/// GET where a tag's HEAD says too little, and left to the registry as long as that answers.
+/// The HTTP side of the <see cref="Resolver"/> and the <see cref="ManifestCheck"/>: it recognizes their requests, obtains the pull's
+/// credentials, and writes their decisions. containerd resolves a name by HEAD, or by GET where a tag's HEAD says too little.
 /// </summary>
 internal sealed class NameResolution(
     ResolutionPolicy policy,
     CredentialChallenge challenge,
     Resolver resolver,
     ManifestCheck manifests,
-    GrantWriter grants,
-    FailedLogins logins,
-    KeptImages kept,
+    ContainerdAnswers containerd,
     LoadedNames loaded,
-    Referrals referrals,
     RegistryHealth health,
     AdoptedTags adopted)
 {
-    /// <summary>
-    /// A request as it is meant: a loaded name means its digest, and among the blobs containerd looks for a manifest that no host gave it.
-    /// </summary>
-    public MirrorRequest Read(MirrorRequest request)
+    /// <summary>Returns a request as it is meant: among the blobs, containerd looks for a manifest that no host gave it.</summary>
+    public MirrorRequest Read(MirrorRequest request) => IsSecondQuestion(request)
+        ? request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } }
+        : request;
+
+    /// <summary>Decides whether the nodes serve a request.</summary>
+    /// <param name="request">A request of a client that has a next host, after <see cref="Read"/>.</param>
+    public async Task<NameDecision> DecideAsync(MirrorRequest request)
     {
-        if (request.Listener == Listener.Registry && loaded.Resolve(request.Content) is { } digest)
+        var content = request.Content;
+        var isManifest = content.Path.Kind == ContentKind.Manifest;
+        if (content.Digest is null || (isManifest && request.IsHead))
         {
-            return request with { Content = request.Content.At(digest) };
+            return await ResolveAsync(request);
         }
 
-        return !IsSecondQuestion(request) ? request
-            : request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } };
-    }
-
-    /// <summary>Returns true if a 404 would hide the registry's error, or make the operator report an image as deleted.</summary>
-    public bool WouldHideError(MirrorRequest request) => referrals.NotFoundHidesErrors && !loaded.HasNoRegistry(request.Content)
-        && (WasReferred(request)
-            || (IsQuestion(request) && kept.IsWatched(request.Content) && RegistryAccess.IsContainerd(request.Http.Request)));
-
-    /// <summary>Why containerd has to ask the registry; null when the cluster answers, or when the registry has no say.</summary>
-    /// <remarks>Also null if the response has been set to a challenge: see <see cref="CredentialChallenge.IsSet"/>.</remarks>
-    /// <param name="request">The request, after <see cref="Read"/>.</param>
-    public async Task<Answer?> LeaveAsync(MirrorRequest request)
-    {
-        var question = request.Content;
-        if (request.Listener == Listener.Registry && loaded.HasNoRegistry(question))
-        {
-            var isUnknown = !loaded.Contains(question) && (question.Digest is null || IsQuestion(request));
-            return isUnknown ? Answer.Missing(question.Path, "no image of this name is loaded") : null;
-        }
-
-        if (!IsQuestion(request))
-        {
-            var isDownload = policy.IsShared && request is { Listener: Listener.Registry, IsNamed: false }
-                && ManifestCheck.IsDownload(request.Http.Request, question);
-            return isDownload ? await LeaveDownloadAsync(request) : null;
-        }
-
-        var credentials = question.Registry is null ? PullCredentials.None : challenge.ReadOrChallenge(request.Http);
-        if (credentials is null)
-        {
-            return null;
-        }
-
-        var stage = WasReferred(request) || IsSecondQuestion(request) ? PullStage.AfterReferral : PullStage.Direct;
-        switch ((await resolver.ResolveAsync(question, credentials, stage, request.Http.RequestAborted)).Outcome)
-        {
-            case ResolutionOutcome.Nodes:
-                return null;
-            case ResolutionOutcome.NotHeld:
-                return Left(question, "no node of this cluster holds it");
-            default:
-                adopted.Release(question.QualifiedName);
-                return Left(
-                    question, $"what it means, and who may have it, is left to {question.Registry} (--resolve-tags, --private-images)");
-        }
+        var isChecked = policy.IsShared && isManifest && content.Registry is not null
+            && RegistryAccess.IsContainerd(request.Http.Request) && !loaded.HasNoRegistry(content);
+        return new NameDecision(request, isChecked ? await CheckDownloadAsync(request) : null);
     }
 
     /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
     public bool IsTagInOutage(MirrorRequest request) =>
-        request is { Listener: Listener.Registry, Content: { Digest: null, Registry: { } registry } }
-            && (policy.IsShared || health.Read(registry).IsDown);
+        request.Content is { Digest: null, Registry: { } registry } && (policy.IsShared || health.Read(registry).IsDown);
 
-    private async Task<Answer?> LeaveDownloadAsync(MirrorRequest request)
+    private static Answer Left(ContentRequest content, string reason) =>
+        new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(content.Path, reason));
+
+    /// <summary>containerd names the media type that it expects first. The resolution has already asked for the index.</summary>
+    private static bool IsForIndex(HttpRequest request) =>
+        request.Headers.Accept.ToString().Split(',')[0].Trim() is MediaTypes.OciIndex or MediaTypes.DockerManifestList;
+
+    private async Task<NameDecision> ResolveAsync(MirrorRequest request)
     {
-        var content = request.Content;
-        if (logins.Concerns(content.QualifiedRepository))
+        var http = request.Http;
+        var hasRegistry = request.Content.Registry is not null && !loaded.HasNoRegistry(request.Content);
+        var credentials = hasRegistry ? challenge.ReadOrChallenge(http) : PullCredentials.None;
+        if (credentials is null)
         {
-            if (challenge.ReadOrChallenge(request.Http) is not { } credentials)
-            {
-                return null;
-            }
-
-            var download = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials };
-            if (logins.Forget(download))
-            {
-                grants.OnSuccess(download);
-            }
+            return new NameDecision(request, Answer.Challenge);
         }
 
-        grants.OnDownload(content.QualifiedRepository);
-        if (manifests.IsReported(content))
+        // Without the pull's credentials, the agent's request is not the one that the registry has to allow.
+        var resolution = new Resolution(request.Content, credentials)
         {
-            return Left(content, $"{content.Registry} is to see each pull (--report-pulls)");
-        }
-
-        var refusal = await manifests.FindRefusalAsync(request.Http, content, PullStage.Direct);
-        return refusal is null ? null : Left(content, $"{content.Registry} refuses it: {refusal.Message}");
+            TakesAnswer = request.IsHead && challenge.CanChallenge(http),
+            NeedsReason = hasRegistry && containerd.NotFoundHidesErrors(http.Request),
+        };
+        await resolver.ResolveAsync(resolution, http.RequestAborted);
+        return new NameDecision(request with { Content = resolution.Content }, Respond(request, resolution));
     }
 
-    private static Answer Left(ContentRequest question, string reason) => new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(question.Path, reason));
+    private Answer? Respond(MirrorRequest request, Resolution resolution)
+    {
+        var content = request.Content;
+        switch (resolution.Outcome)
+        {
+            case ResolutionOutcome.Nodes:
+                return null;
+            case ResolutionOutcome.NotLoaded:
+                return Answer.Missing(content.Path, "no image of this name is loaded");
+        }
 
-    /// <summary>Whether this is a question that the registry was asked before the agent.</summary>
-    private bool WasReferred(MirrorRequest request) => IsQuestion(request) && referrals.Find(request.Content) is not null;
+        if (resolution.Answer is not { IsOutage: true })
+        {
+            adopted.Release(content.QualifiedName);
+        }
 
-    /// <summary>A layer is no question: who asks for one by HEAD learns what GET would give.</summary>
-    private bool IsQuestion(MirrorRequest request) => policy.IsShared && request is { Listener: Listener.Registry, IsNamed: false }
-        && (request.Content.Digest is null || (request.IsHead && (request.Content.Path.Kind == ContentKind.Manifest || IsSecondQuestion(request))));
+        if (resolution.Answer?.Descriptor is { } manifest)
+        {
+            RegistryResponses.Begin(request, manifest.Digest, manifest.MediaType, manifest.Size);
+            return new Answer(RequestOutcome.LeftToUpstream);
+        }
 
-    private bool IsSecondQuestion(MirrorRequest request) => policy.IsShared && request is { Listener: Listener.Registry, IsHead: true }
+        if (resolution.NeedsReason && request.IsHead && resolution.Answer != HostSequence.NoUpstream)
+        {
+            ContainerdAnswers.Leave(request.Http, resolution, mayDeny: resolution.TakesAnswer && !IsSecondQuestion(request));
+            return new Answer(RequestOutcome.LeftToUpstream);
+        }
+
+        return resolution.Outcome == ResolutionOutcome.NotHeld
+            ? Left(content, "no node of this cluster holds it")
+            : Left(content, $"what it means, and who may have it, is left to {content.Registry} (--resolve-tags, --private-images)");
+    }
+
+    private async Task<Answer?> CheckDownloadAsync(MirrorRequest request)
+    {
+        var content = request.Content;
+        var http = request.Http;
+        manifests.OnDownload(content);
+        var isReported = manifests.IsReported(content);
+        var needsCheck = !isReported && !IsForIndex(http.Request) && await manifests.IsNeededAsync(content, http.RequestAborted);
+        if (needsCheck || manifests.FollowsRefusal(content))
+        {
+            if (challenge.ReadOrChallenge(http) is not { } credentials)
+            {
+                return Answer.Challenge;
+            }
+
+            manifests.OnAccepted(content, credentials);
+            if (needsCheck && await manifests.FindRefusalAsync(content, credentials, http.RequestAborted) is { } refusal)
+            {
+                ContainerdAnswers.Fail(http, StatusCodes.Status403Forbidden, $"{content.Registry} refuses it: {refusal.Message}");
+                return new Answer(RequestOutcome.LeftToUpstream);
+            }
+        }
+
+        return isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null;
+    }
+
+    private bool IsSecondQuestion(MirrorRequest request) => policy.IsShared && request.IsHead
         && request.Http.Request.Path.Value!.Contains("/blobs/", StringComparison.Ordinal) && RegistryAccess.IsContainerd(request.Http.Request);
 }

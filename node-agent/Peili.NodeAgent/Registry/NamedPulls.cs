@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
@@ -10,7 +11,7 @@ namespace Peili.NodeAgent.Registry;
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
 internal sealed class NamedPulls(
-    ResolutionPolicy policy, Resolver resolver, Holdings holdings, RegistryAccess access, RegistryTags registries)
+    ResolutionPolicy policy, Resolver resolver, RegistryAccess access, RegistryTags registries)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,
@@ -24,47 +25,46 @@ internal sealed class NamedPulls(
 
     /// <summary>Resolves a tag as the registry does, or leaves it to the cluster while the registry is down.</summary>
     /// <param name="request">A request with <see cref="MirrorRequest.IsNamed"/>.</param>
-    /// <returns>The request for the content that is meant, or the refusal.</returns>
-    public async Task<(MirrorRequest Request, Answer? Refusal)> ResolveAsync(MirrorRequest request)
+    public async Task<NameDecision> ResolveAsync(MirrorRequest request)
     {
         var question = request.Content;
         if (question is not { Digest: null, Registry: { } registry })
         {
             // A digest is the same under every name.
-            return (request with { Content = question with { Registry = null } }, null);
+            return new NameDecision(request with { Content = question with { Registry = null } });
         }
 
         var aborted = request.Http.RequestAborted;
-        if (await holdings.FindAsync(question, isLastChance: false, aborted) == Holding.None)
-        {
-            return (request, Answer.Missing(question.Path, "no node of this cluster holds it"));
-        }
-
-        if (!policy.IsShared)
-        {
-            return (request, null);
-        }
-
-        // A probe does not see the digest, so the agent asks by itself, unless that would mean waiting for an outage.
-        var resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.Direct, aborted);
+        var resolution = await ResolveAsync(question, aborted);
         var answer = resolution.Answer;
-        if (resolution.Outcome != ResolutionOutcome.Nodes && answer is not { IsOutage: true })
+        if (resolution.Outcome == ResolutionOutcome.Registry && answer is null or { IsOutage: false, Descriptor: null })
         {
+            // A probe does not see the digest, and may have used the node's credentials.
             answer = await registries.ResolveAsync(registry, question.Path, aborted);
             if (answer.IsOutage)
             {
-                resolution = await resolver.ResolveAsync(question, PullCredentials.None, PullStage.AfterReferral, aborted);
+                resolution = await ResolveAsync(question, aborted);
             }
         }
 
-        if (resolution.Outcome == ResolutionOutcome.Nodes)
+        return resolution.Outcome switch
         {
-            return (request, null);
-        }
+            ResolutionOutcome.Nodes when resolution.Content.Digest is { } loaded => At(request, loaded),
+            ResolutionOutcome.Nodes => new NameDecision(request),
+            ResolutionOutcome.Registry when answer!.Digest is { } digest => At(request, digest),
+            ResolutionOutcome.Registry => new NameDecision(request, Refuse(question, answer!)),
+            _ => new NameDecision(request, Answer.Missing(question.Path, "no node of this cluster holds it")),
+        };
+    }
 
-        return answer!.Digest is { } digest
-            ? (request with { Content = question.At(digest) with { Registry = null } }, null)
-            : (request, Refuse(question, answer));
+    private static NameDecision At(MirrorRequest request, Digest digest) =>
+        new(request with { Content = request.Content.At(digest) with { Registry = null } });
+
+    private async Task<Resolution> ResolveAsync(ContentRequest question, CancellationToken cancellationToken)
+    {
+        var resolution = new Resolution(question, PullCredentials.None) { TakesAnswer = true, NeedsHolder = true };
+        await resolver.ResolveAsync(resolution, cancellationToken);
+        return resolution;
     }
 
     private static Answer Refuse(ContentRequest question, HostAnswer answer)

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry.Lists;
-using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Registry;
 
@@ -28,21 +27,19 @@ internal abstract partial class PullEndpoint(
         }
 
         var outcome = RequestOutcome.Failure;
+        var isChallenge = false;
         try
         {
-            (outcome, error) = error is null ? await AnswerAsync(request!) : new Answer(RequestOutcome.Refused, error);
-            if (error is not null)
+            var answer = error is null ? await AnswerAsync(request!) : new Answer(RequestOutcome.Refused, error);
+            outcome = answer.Outcome;
+            isChallenge = answer.IsChallenge;
+            if (answer.Error is not null)
             {
-                Log(http.Request, error);
-                if (error.Status == HttpStatusCode.NotFound && request is not null && WouldHideError(request))
+                Log(http.Request, answer.Error);
+                if (request is null || !TryReplaceError(request, answer))
                 {
-                    // containerd already has the registry's own error, and reports it unless another host answers. Abort resets the
-                    // connection: containerd 2.4 would repeat a request whose connection is closed normally.
-                    http.Abort();
-                    return;
+                    await RegistryResponses.WriteErrorAsync(http, answer.Error);
                 }
-
-                await RegistryResponses.WriteErrorAsync(http, error);
             }
         }
         catch (Exception) when (http.RequestAborted.IsCancellationRequested)
@@ -52,8 +49,7 @@ internal abstract partial class PullEndpoint(
         }
         finally
         {
-            // containerd repeats a challenged request, and that one counts.
-            if (request is null || !CredentialChallenge.IsSet(http))
+            if (!isChallenge)
             {
                 requests.Count(listener, request?.Kind ?? RequestKind.Other, outcome);
             }
@@ -71,8 +67,10 @@ internal abstract partial class PullEndpoint(
     /// <param name="registry">The valid name of a registry from the query; null if the query has none.</param>
     protected virtual ContentRequest Name(RegistryPath path, string? registry) => new(path, registry);
 
-    /// <summary>Returns true if the connection has to be reset in place of a 404.</summary>
-    protected virtual bool WouldHideError(MirrorRequest request) => false;
+    protected bool IsMirrored(ContentRequest content) => policy.Check(content) is null;
+
+    /// <summary>Sets another response in place of an answer's error. Returns false to have the error written.</summary>
+    protected virtual bool TryReplaceError(MirrorRequest request, Answer answer) => false;
 
     /// <summary>What a request is for; null for the API's base and for lists.</summary>
     private RegistryError? Read(HttpContext http, out MirrorRequest? request)

@@ -3,7 +3,6 @@ using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.NodeSetup;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Registry.Lists;
-using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
@@ -20,6 +19,7 @@ internal sealed class RegistryEndpoint(
     ProbeLog probes,
     NameResolution names,
     NamedPulls named,
+    ContainerdAnswers containerd,
     TagSelection tags,
     PullRetries retries,
     RefusalCheck refusals,
@@ -65,15 +65,30 @@ internal sealed class RegistryEndpoint(
         return new ContentRequest(path, registry);
     }
 
-    protected override bool WouldHideError(MirrorRequest request) => names.WouldHideError(request);
+    protected override bool TryReplaceError(MirrorRequest request, Answer answer)
+    {
+        if (answer.Outcome == RequestOutcome.Miss)
+        {
+            return containerd.TryExplainMiss(request);
+        }
+
+        // The agent does not ask the registry about an image that it does not mirror.
+        if (request is { IsHead: true, IsNamed: false, Content.Registry: { } registry }
+            && !IsMirrored(request.Content) && containerd.NotFoundHidesErrors(request.Http.Request))
+        {
+            ContainerdAnswers.Defer(request.Http, $"this image is not mirrored, and {registry} has refused the pull, or did not respond");
+            return true;
+        }
+
+        return false;
+    }
 
     /// <remarks>
     /// <code>
-    /// 1. Resolve the name of a client that is not containerd. It has no next host that could.
-    /// 2. Decide whether the registry has to answer. A challenge ends the request here, because containerd repeats it.
-    /// 3. Follow the pull. That comes before the 404 of step 2, because a pull from the registry is a pull too.
-    /// 4. In an outage, choose among the digests that a tag has on the nodes.
-    /// 5. Send this node's copy, or else another node's: see BlobRelay.SendAsync.
+    /// 1. Resolve the name, or check the download of a manifest. A challenge ends the request here, because containerd repeats it.
+    /// 2. Follow the pull. That comes before the answer of step 1, because a pull from the registry is a pull too.
+    /// 3. In an outage, choose among the digests that a tag has on the nodes.
+    /// 4. Send this node's copy, or else another node's: see BlobRelay.SendAsync.
     /// </code>
     /// </remarks>
     protected override async Task<Answer> AnswerAsync(MirrorRequest request)
@@ -84,25 +99,17 @@ internal sealed class RegistryEndpoint(
             return misnamed;
         }
 
-        if (request.IsNamed)
+        var decision = request.IsNamed ? await named.ResolveAsync(request) : await names.DecideAsync(request);
+        request = decision.Request;
+        if (decision.Answer is { } ending && (ending.IsChallenge || request.IsNamed))
         {
-            (request, var refusal) = await named.ResolveAsync(request);
-            if (refusal is { } refused)
-            {
-                return refused;
-            }
-        }
-
-        var left = await names.LeaveAsync(request);
-        if (CredentialChallenge.IsSet(request.Http))
-        {
-            return new Answer(RequestOutcome.Refused);
+            return ending;
         }
 
         await FollowPullAsync(request);
-        if (left is not null)
+        if (decision.Answer is { } answer)
         {
-            return left.Value;
+            return answer;
         }
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);

@@ -60,9 +60,6 @@ internal sealed class CredentialChallenge(AgentOptions options, TimeProvider tim
         return null;
     }
 
-    /// <summary>Returns true if the response is a challenge.</summary>
-    public static bool IsSet(HttpContext http) => http.Response.StatusCode == StatusCodes.Status401Unauthorized;
-
     /// <summary>Refuses a request that has met the challenge. containerd reports the reason as a registry's denial, and goes on.</summary>
     public static void Deny(HttpContext http, string reason) => Challenge(http, RegistryResponses.ToHeaderText(reason).Replace('"', '\''));
 
@@ -127,7 +124,7 @@ internal sealed class CredentialChallenge(AgentOptions options, TimeProvider tim
     /// <summary>
     /// The credentials travel in the clear, so they must not leave the node. A client with the password has no room for a token.
     /// </summary>
-    private bool CanChallenge(HttpContext http) => options.UsesGrants
+    public bool CanChallenge(HttpContext http) => options.UsesGrants
         && RegistryAccess.IsContainerd(http.Request)
         && !http.Request.Headers.Authorization.ToString().StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)
         && http.Connection.RemoteIpAddress is { } client

@@ -14,6 +14,9 @@ internal sealed record Evidence(RegistryVerdict Verdict, bool IsTag, Access Acce
     /// <summary>True if an ImageSet keeps the image although its registry has deleted it.</summary>
     public bool IsKept { get; init; }
 
+    /// <summary>True if the outage is a rate limit that wrong passwords may have caused.</summary>
+    public bool MayBeLockout { get; init; }
+
     /// <summary>True if an ImageSet is about to learn the registry's own answer for the image.</summary>
     public bool IsRegistryOnly { get; init; }
 }

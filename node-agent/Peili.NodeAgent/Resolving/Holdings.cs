@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Resolving;
 /// Finds out whether the cluster holds an image under the name that a pull uses. The directory has a tag under its whole name, but a
 /// digest under none, so its holders are asked.
 /// </summary>
-internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders all)
+internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders all) : IHoldings
 {
     /// <summary>The time that a busy holder gets when the pull depends on its answer.</summary>
     private static readonly TimeSpan s_longTimeout = TimeSpan.FromSeconds(10);

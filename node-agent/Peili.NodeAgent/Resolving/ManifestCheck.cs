@@ -1,6 +1,6 @@
-using Peili.Containerd;
-using Peili.NodeAgent.Common;
+using Peili.Containerd.Cri;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
@@ -8,103 +8,72 @@ namespace Peili.NodeAgent.Resolving;
 
 /// <summary>
 /// Lets a healthy registry apply its policies to the download of a manifest. Harbor resolves the name of a vulnerable image, and refuses
-/// only the manifest of the platform. So that manifest is probed, by a HEAD request, which Docker Hub does not count.
+/// only the manifest of the platform. So that manifest costs one HEAD request, which Docker Hub does not count.
 /// </summary>
 internal sealed class ManifestCheck(
     AgentOptions options,
-    Holdings holdings,
+    IHoldings holdings,
     KnownRegistries known,
-    ProbePermits permits,
-    CredentialChallenge challenge,
     RegistryHealth health,
-    TimeProvider time) : IDisposable
+    Logins logins,
+    GrantWriter grants,
+    RecentResolutions recent)
 {
-    private const int MaxEntries = 256;
-
-    private readonly ExpiringMap<string, bool> _resolvedByNodes = new(MaxEntries, ProbeTiming.CredentialsLifetime, time);
-
-    /// <summary>
-    /// The downloads that passed the check at the referral. containerd may queue for a slot before it asks the agent itself.
-    /// An entry counts once.
-    /// </summary>
-    private readonly ExpiringMap<(string Manifest, Guid Credentials), bool> _passed = new(MaxEntries, ProbeTiming.Expiry, time);
-
-    /// <summary>Returns true for containerd's download of a manifest.</summary>
-    public static bool IsDownload(HttpRequest request, ContentRequest content) =>
-        content is { Digest: not null, Registry: not null, Path.Kind: ContentKind.Manifest }
-        && HttpMethods.IsGet(request.Method) && RegistryAccess.IsContainerd(request);
-
-    /// <summary>Records who has resolved the last pull of a repository.</summary>
-    public void OnResolution(ContentRequest question, bool byNodes)
-    {
-        if (byNodes)
-        {
-            _resolvedByNodes.Set(question.QualifiedRepository, true);
-        }
-        else
-        {
-            _resolvedByNodes.Remove(question.QualifiedRepository);
-        }
-    }
+    /// <summary>Records that containerd downloads a manifest, so that some pull of the repository has been resolved.</summary>
+    public void OnDownload(ContentRequest content) => recent.Find(content)?.RecordDownload();
 
     /// <summary>Returns true if the registry is to see this download, so that it counts as a pull there.</summary>
     public bool IsReported(ContentRequest content) =>
         ImageName.IsInAny(options.Upstream.ReportPulls, content.QualifiedRepository)
-        && !_resolvedByNodes.Contains(content.QualifiedRepository) && !health.Read(content.Registry!).IsDownForAll;
+        && recent.Find(content)?.Outcome != ResolutionOutcome.Nodes && !health.Read(content.Registry!).IsDownForAll;
 
-    /// <summary>
-    /// Returns the registry's refusal of a download; null if there is none, or if the challenge has been set as the response.
-    /// </summary>
-    public async Task<HostAnswer?> FindRefusalAsync(HttpContext http, ContentRequest content, PullStage stage)
+    /// <summary>Returns true if the last resolution has relied on an earlier refusal. A download shows that it may be outdated.</summary>
+    public bool FollowsRefusal(ContentRequest content) => recent.Find(content)?.Answer is { IsRemembered: true };
+
+    /// <summary>Restores the grant of credentials that were refused, and have now got past the registry.</summary>
+    public void OnAccepted(ContentRequest content, PullCredentials credentials)
     {
-        var registry = content.Registry!;
-        if (!options.UsesGrants || IsForIndex(http.Request) || health.Read(registry).IsDownForAll)
+        var request = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials };
+        if (logins.Forget(request))
         {
-            return null;
+            grants.OnSuccess(request);
+        }
+    }
+
+    /// <summary>Returns true if the nodes would serve a download that the registry has to allow.</summary>
+    public async Task<bool> IsNeededAsync(ContentRequest content, CancellationToken cancellationToken)
+    {
+        if (!options.UsesGrants || health.Read(content.Registry!).IsDownForAll)
+        {
+            return false;
         }
 
-        // A known registry may be probed for any name, so a silent holder need not delay the pull.
-        var isPermitted = stage != PullStage.Referral && known.Contains(registry);
-        var isHeld = isPermitted
-            ? await holdings.ExistsAsync(content, http.RequestAborted)
-            : await holdings.FindAsync(content, isLastChance: false, http.RequestAborted) == Holding.Named;
-        if (!isHeld || challenge.ReadOrChallenge(http) is not { } credentials)
+        // A known registry may be asked for any name, so a silent holder need not delay the pull.
+        return known.Contains(content.Registry!)
+            ? await holdings.ExistsAsync(content, cancellationToken)
+            : await holdings.FindAsync(content, isLastChance: false, cancellationToken) == Holding.Named;
+    }
+
+    /// <summary>Returns the registry's refusal of a download; null if there is none.</summary>
+    public async Task<HostAnswer?> FindRefusalAsync(ContentRequest content, PullCredentials credentials, CancellationToken cancellationToken)
+    {
+        var request = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials, Purpose = ProbePurpose.Download };
+        if (recent.Find(content) is { Answer: { Outcome: HostOutcome.Found } found } resolution
+            && resolution.Credentials.Fingerprint == credentials.Fingerprint)
         {
-            return null;
+            // An image without an index has only the manifest that was just resolved.
+            if ((resolution.Content.Digest ?? found.Digest) == content.Digest)
+            {
+                return null;
+            }
+
+            request = request with { Logins = resolution.Request.Logins };
         }
 
-        var download = (content.QualifiedName, credentials.Fingerprint);
-        var hasPassed = _passed.Remove(download);
-        if (hasPassed && stage != PullStage.Referral)
-        {
-            return null;
-        }
-
-        if (!isPermitted && !permits.TryAcquire(registry, Holding.Named, stage))
-        {
-            return null;
-        }
-
-        var request = new ProbeRequest(registry, content.Path) { Credentials = credentials, Purpose = ProbePurpose.Download };
-        var answer = await health.ProbeAsync(request, ProbeReuse.SameRequest, ProbeWait.UntilSilent, http.RequestAborted);
-        if (stage == PullStage.Referral && answer is { Outcome: HostOutcome.Found })
-        {
-            _passed.Set(download, true);
-        }
-
+        var answer = await health.ProbeAsync(request, ProbeReuse.None, ProbeWait.UntilSilent, cancellationToken);
         var isRefusal = answer is { Outcome: HostOutcome.Refused, Status: not (null or 405), IsTentative: false };
 
         // The pull has been resolved. So a 401 to no credentials only shows that containerd keeps them from the agent.
         return isRefusal && (credentials.HasSecret || answer!.Status != 401) ? answer : null;
     }
-
-    public void Dispose()
-    {
-        _resolvedByNodes.Dispose();
-        _passed.Dispose();
-    }
-
-    /// <summary>containerd names the media type that it expects first. The resolution has already asked for the index.</summary>
-    private static bool IsForIndex(HttpRequest request) =>
-        request.Headers.Accept.ToString().Split(',')[0].Trim() is MediaTypes.OciIndex or MediaTypes.DockerManifestList;
 }

@@ -1,8 +1,45 @@
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Resolving;
 
-/// <summary>Who resolves a name for one pull.</summary>
-/// <param name="Outcome">The decision.</param>
-/// <param name="Answer">The registry's answer to the pull's request; null if the agent has none.</param>
-internal sealed record Resolution(ResolutionOutcome Outcome, HostAnswer? Answer = null);
+/// <summary>The resolution of a name for one pull: its question, what the <see cref="Resolver"/> has found, and the decision.</summary>
+/// <param name="question">The manifest, by tag or by digest.</param>
+/// <param name="credentials">The pull's credentials.</param>
+internal sealed class Resolution(ContentRequest question, PullCredentials credentials)
+{
+    private readonly TaskCompletionSource _download = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LoginSession _logins = new();
+
+    /// <summary>The manifest. For a loaded tag it has the digest once that is resolved.</summary>
+    public ContentRequest Content { get; set; } = question;
+
+    public PullCredentials Credentials => credentials;
+
+    /// <summary>True if the client takes the registry's answer from the agent, in place of a request of its own.</summary>
+    public bool TakesAnswer { get; init; }
+
+    /// <summary>True if the client has no next host, so that only an image on the nodes is of use to it.</summary>
+    public bool NeedsHolder { get; init; }
+
+    /// <summary>True if the client can report the registry's error only if the agent passes it on.</summary>
+    public bool NeedsReason { get; init; }
+
+    /// <summary>Null until the holders were looked up.</summary>
+    public Holding? Holding { get; set; }
+
+    /// <summary>The registry's answer; null if it was not asked, or not waited for.</summary>
+    public HostAnswer? Answer { get; set; }
+
+    public ResolutionOutcome Outcome { get; set; }
+
+    /// <summary>Completes when a manifest of the repository is downloaded, which shows that the pull goes on.</summary>
+    public Task Download => _download.Task;
+
+    /// <summary>The pull's request to the registry.</summary>
+    public ProbeRequest Request =>
+        new(Content.Registry!, Content.Path) { Credentials = credentials, NeedsDescriptor = TakesAnswer, Logins = _logins };
+
+    public void RecordDownload() => _download.TrySetResult();
+}

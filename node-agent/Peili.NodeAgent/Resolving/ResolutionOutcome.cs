@@ -12,6 +12,6 @@ internal enum ResolutionOutcome
     /// <summary>No node holds the image under that name.</summary>
     NotHeld,
 
-    /// <summary>The request has no right to a probe. containerd's next one, which carries the registry secret, has.</summary>
-    Deferred,
+    /// <summary>The name has no registry, and no image of that name is loaded.</summary>
+    NotLoaded,
 }

@@ -41,7 +41,7 @@ internal sealed record ResolutionPolicy(TagResolution ResolveTags, PrivateImages
         return evidence.Verdict switch
         {
             RegistryVerdict.Slow => isPublic && !evidence.IsTag,
-            RegistryVerdict.Outage => isGranted || !needsGrant,
+            RegistryVerdict.Outage => isGranted || (!needsGrant && !evidence.MayBeLockout),
 
             // Many registries answer 404 to an account that may not see a repository.
             RegistryVerdict.Missing => evidence.IsKept && (isGranted || (!needsGrant && evidence.Access == Access.Unknown)),

@@ -1,167 +1,164 @@
-using Peili.Containerd.Cri;
-using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Grants;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Resolving;
 
-/// <summary>Collects the evidence for one pull, and has the <see cref="ResolutionPolicy"/> decide. Every listener asks here.</summary>
+/// <summary>Decides who resolves the name of one pull. Every listener asks here.</summary>
 internal sealed class Resolver(
-    AgentOptions options,
-    ResolutionPolicy policy,
-    Holdings holdings,
-    ProbePermits permits,
+    LoadedNames loaded,
+    KnownRegistries known,
+    HostSequence hosts,
     RegistryHealth health,
-    FailedLogins logins,
-    ManifestCheck manifests,
-    GrantReader grants,
-    GrantWriter writer,
-    KeptImages kept,
-    RegistryOnlyImages registryOnly)
+    Logins logins,
+    IHoldings holdings,
+    NodeAdmission admission,
+    GrantWriter grants,
+    DeferredRequests deferred,
+    RecentResolutions recent)
 {
-    /// <summary>Returns what is known of an image in an outage, for credentials with the given access.</summary>
-    public Evidence InOutage(ContentRequest question, Access access) => new(RegistryVerdict.Outage, question.Digest is null, access)
-    {
-        IsListed = question.Registry is not null && ImageName.IsInAny(options.PublicImages, question.QualifiedRepository),
-        IsKept = kept.Contains(question),
-        IsRegistryOnly = registryOnly.Contains(question),
-    };
-
-    /// <summary>Decides who resolves a name.</summary>
-    /// <param name="question">The manifest, by tag or by digest.</param>
-    /// <param name="credentials">The pull's credentials.</param>
-    /// <param name="stage">Where the request is.</param>
+    /// <summary>Fills in a resolution. It passes each step once, and ends at the first decision.</summary>
+    /// <remarks>
+    /// <code>
+    /// 1. A loaded name, or one that no registry decides about ---------------------------------> Nodes, NotHeld
+    /// 2. If asking is expensive or not allowed for every name, look for holders first
+    ///       none, and the client needs no reason ----------------------------------------------> NotHeld
+    /// 3. Ask the registry: by the agent's own request, or else by containerd's probe
+    ///       an answer -------------------------------------------------------------------------> Registry
+    /// 4. The registry fails or is silent: look for holders
+    ///       none ------------------------------------------------------------------------------> NotHeld
+    ///       it is only silent so far, and the image is a public digest ------------------------> Nodes
+    /// 5. Wait for the end of step 3, and apply the ResolutionPolicy ---------------------------> Nodes, Registry
+    /// </code>
+    /// </remarks>
+    /// <param name="resolution">The pull's question.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
-    public async Task<Resolution> ResolveAsync(
-        ContentRequest question, PullCredentials credentials, PullStage stage, CancellationToken cancellationToken)
+    public async Task ResolveAsync(Resolution resolution, CancellationToken cancellationToken)
     {
-        var resolution = await CollectAsync(question, credentials, stage, cancellationToken);
-        manifests.OnResolution(question, byNodes: resolution.Outcome == ResolutionOutcome.Nodes);
-        if (resolution is { Answer: null, Outcome: ResolutionOutcome.Registry or ResolutionOutcome.NotHeld }
-            && question.Registry is { } registry)
-        {
-            OnUnprobed(new ProbeRequest(registry, question.Path) { Credentials = credentials }, stage, resolution.Outcome);
-        }
-
-        return resolution;
+        resolution.Outcome = await ResolveWithoutRegistryAsync(resolution, cancellationToken)
+            ?? await ResolveWithoutAskingAsync(resolution, cancellationToken)
+            ?? await ResolveByAskingAsync(resolution, cancellationToken);
+        recent.Add(resolution);
     }
 
-    private static RegistryVerdict VerdictOf(HostAnswer answer) => answer switch
+    private async Task<ResolutionOutcome?> ResolveWithoutRegistryAsync(Resolution resolution, CancellationToken cancellationToken)
     {
-        { IsOutage: true } => RegistryVerdict.Outage,
-        { Outcome: HostOutcome.Missing } => RegistryVerdict.Missing,
-        _ => RegistryVerdict.Answers,
-    };
-
-    /// <summary>Learns what it can from a pull that the registry decides without a probe.</summary>
-    private void OnUnprobed(ProbeRequest request, PullStage stage, ResolutionOutcome outcome)
-    {
-        writer.OnPull(request);
-        if (stage != PullStage.AfterReferral)
+        var content = resolution.Content;
+        if (loaded.Resolve(content) is { } digest)
         {
-            return;
+            resolution.Content = content.At(digest);
+            return ResolutionOutcome.Nodes;
         }
 
-        logins.Suspect(request);
-        if (outcome == ResolutionOutcome.NotHeld)
+        if (loaded.HasNoRegistry(content))
         {
-            // The status is to show an outage. Without the credentials, the probe costs no failed login.
-            health.ProbeInBackground(request with { Credentials = PullCredentials.None });
+            var isAllowed = loaded.Contains(content) || (content.Digest is not null && !admission.AsksRegistries);
+            return isAllowed ? ResolutionOutcome.Nodes : ResolutionOutcome.NotLoaded;
         }
+
+        if (!admission.AsksRegistries)
+        {
+            return ResolutionOutcome.Nodes;
+        }
+
+        if (content.Registry is not null)
+        {
+            return null;
+        }
+
+        // Such a client has the registry secret and a digest, and names no registry that could decide.
+        var isHeld = admission.IsPossible(content, RegistryVerdict.Outage) && await FindHoldingAsync(resolution, cancellationToken) != Holding.None;
+        return isHeld ? ResolutionOutcome.Nodes : ResolutionOutcome.NotHeld;
     }
 
-    private async Task<Resolution> CollectAsync(
-        ContentRequest question, PullCredentials credentials, PullStage stage, CancellationToken cancellationToken)
+    private async Task<ResolutionOutcome?> ResolveWithoutAskingAsync(Resolution resolution, CancellationToken cancellationToken)
     {
-        var evidence = InOutage(question, Access.Public);
-        if (!policy.NodesResolve(evidence))
+        // No process on the node may make the agent or containerd connect where it likes.
+        var request = resolution.Request;
+        if (resolution.NeedsHolder || !known.Contains(request.Registry))
         {
-            return new Resolution(ResolutionOutcome.Registry);
+            return await FindHoldingAsync(resolution, cancellationToken) == Holding.Named ? null : ResolutionOutcome.NotHeld;
         }
 
-        var holding = await holdings.FindAsync(question, isLastChance: stage != PullStage.Referral, cancellationToken);
-        if (question.Registry is not { } registry)
+        if ((resolution.TakesAnswer && hosts.IsDirect(request)) || await MayNodesResolveAsync(resolution, cancellationToken))
         {
-            // Such a client has the registry secret and a digest, and names no registry that could decide.
-            return new Resolution(holding == Holding.None ? ResolutionOutcome.NotHeld : ResolutionOutcome.Nodes);
+            return null;
         }
 
-        var request = new ProbeRequest(registry, question.Path) { Credentials = credentials };
-        if (holding == Holding.Unanswered && await IsOutageAsync(request, stage, cancellationToken))
+        // A probe would only delay this pull, unless it is going to fail.
+        var mayFail = !logins.IsAccepted(request) || health.Read(request.Registry).IsDown || admission.IsWatched(resolution.Content);
+        if (resolution.NeedsReason && mayFail)
         {
-            holding = await holdings.FindInOutageAsync(question, cancellationToken);
+            return null;
         }
 
-        if (holding < policy.RequiredHolding)
-        {
-            return new Resolution(ResolutionOutcome.NotHeld);
-        }
+        deferred.Add(resolution);
+        return LeaveToRegistry(resolution);
+    }
 
-        if (!permits.TryAcquire(registry, holding, stage))
+    private async Task<ResolutionOutcome> ResolveByAskingAsync(Resolution resolution, CancellationToken cancellationToken)
+    {
+        var silence = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var asking = AskAsync(resolution.Request, () => silence.TrySetResult());
+        await Task.WhenAny(asking, silence.Task).WaitAsync(cancellationToken);
+        if (asking.IsCompleted)
         {
-            return new Resolution(stage == PullStage.Referral ? ResolutionOutcome.Deferred : ResolutionOutcome.Registry);
-        }
-
-        // After a redirect containerd comes back if the registry has just failed. After the agent's own 404 it does not.
-        var reuse = stage == PullStage.Referral ? ProbeReuse.SameRequest : ProbeReuse.UnlessContradicted;
-        var answer = await health.ProbeAsync(request, reuse, evidence.IsTag ? ProbeWait.Full : ProbeWait.UntilSilent, cancellationToken);
-        if (answer is null)
-        {
-            if (await NodesResolveAsync(request, evidence with { Verdict = RegistryVerdict.Slow }, cancellationToken))
+            resolution.Answer = await asking;
+            if (!admission.IsPossible(resolution.Content, NodeAdmission.VerdictOf(resolution.Answer)))
             {
-                return new Resolution(ResolutionOutcome.Nodes);
+                return ResolutionOutcome.Registry;
             }
-
-            answer = await health.ProbeAsync(request, ProbeReuse.SameRequest, ProbeWait.Full, cancellationToken);
         }
 
-        return answer is null
-            ? new Resolution(ResolutionOutcome.Registry)
-            : await DecideAsync(question, request, answer, stage, cancellationToken);
+        if (!await MayNodesResolveAsync(resolution, cancellationToken))
+        {
+            return LeaveToRegistry(resolution);
+        }
+
+        if (!asking.IsCompleted && await admission.AdmitsAsync(resolution, RegistryVerdict.Slow, cancellationToken))
+        {
+            return ResolutionOutcome.Nodes;
+        }
+
+        resolution.Answer = await asking.WaitAsync(cancellationToken);
+        var verdict = NodeAdmission.VerdictOf(resolution.Answer);
+
+        // A silent holder is worth waiting for only if the registry cannot serve the pull.
+        if (verdict == RegistryVerdict.Outage && resolution.Holding == Holding.Unanswered)
+        {
+            resolution.Holding = await holdings.FindInOutageAsync(resolution.Content, cancellationToken);
+        }
+
+        return await admission.AdmitsAsync(resolution, verdict, cancellationToken) ? ResolutionOutcome.Nodes : ResolutionOutcome.Registry;
     }
 
-    /// <summary>A silent holder is worth waiting for only if the registry cannot serve the pull.</summary>
-    private async Task<bool> IsOutageAsync(ProbeRequest request, PullStage stage, CancellationToken cancellationToken) =>
-        permits.TryAcquire(request.Registry, Holding.Unanswered, stage)
-        && await health.ProbeAsync(request, ProbeReuse.UnlessContradicted, ProbeWait.Full, cancellationToken) is { IsOutage: true };
-
-    private async Task<Resolution> DecideAsync(
-        ContentRequest question, ProbeRequest request, HostAnswer answer, PullStage stage, CancellationToken cancellationToken)
+    /// <summary>The answer makes or removes the grant, also if the pull no longer waits.</summary>
+    private async Task<HostAnswer?> AskAsync(ProbeRequest request, Action onSilent)
     {
-        var evidence = InOutage(question, Access.Unknown) with { Verdict = VerdictOf(answer) };
-        if (evidence.Verdict == RegistryVerdict.Missing)
+        var answer = await health.AskAsync(request, onSilent);
+        if (answer is not null)
         {
-            kept.ReportNotFound(question);
+            grants.OnAnswer(request, answer);
+            admission.OnAnswer(request, answer);
         }
 
-        if (!answer.IsRemembered)
-        {
-            writer.OnAnswer(request, answer);
-        }
-
-        if (!await NodesResolveAsync(request, evidence, cancellationToken))
-        {
-            return new Resolution(ResolutionOutcome.Registry, answer);
-        }
-
-        if (stage != PullStage.Referral && !evidence.IsListed)
-        {
-            writer.OnServed(request, renews: evidence.Verdict == RegistryVerdict.Missing);
-        }
-
-        return new Resolution(ResolutionOutcome.Nodes, answer);
+        return answer;
     }
 
-    /// <summary>Reading the grants costs requests to peers and a slow hash, so it is done only if they can change the decision.</summary>
-    private async Task<bool> NodesResolveAsync(ProbeRequest request, Evidence evidence, CancellationToken cancellationToken)
+    /// <summary>Returns true if the settings and the holders would let the nodes resolve the name in an outage.</summary>
+    private async Task<bool> MayNodesResolveAsync(Resolution resolution, CancellationToken cancellationToken)
     {
-        var atWorst = policy.NodesResolve(evidence with { Access = Access.Denied });
-        if (atWorst == policy.NodesResolve(evidence with { Access = Access.Public }))
+        if (!admission.IsPossible(resolution.Content, RegistryVerdict.Outage))
         {
-            return atWorst;
+            return false;
         }
 
-        return policy.NodesResolve(evidence with { Access = await grants.CheckAsync(request, cancellationToken) });
+        var holding = await FindHoldingAsync(resolution, cancellationToken);
+        return holding == Holding.Unanswered || admission.Suffices(holding);
     }
+
+    private ResolutionOutcome LeaveToRegistry(Resolution resolution) =>
+        resolution.Holding is null || admission.Suffices(resolution.Holding) ? ResolutionOutcome.Registry : ResolutionOutcome.NotHeld;
+
+    private async Task<Holding> FindHoldingAsync(Resolution resolution, CancellationToken cancellationToken) =>
+        resolution.Holding ??= await holdings.FindAsync(resolution.Content, isLastChance: true, cancellationToken);
 }

@@ -20,7 +20,7 @@ internal sealed partial class ContainerdProbe(
     Protocol.RegistryAccess access,
     ContainerdClient containerd,
     IngestLookup findIngest,
-    ILogger<ContainerdProbe> logger) : IDisposable
+    ILogger<ContainerdProbe> logger) : IContainerdProbe, IDisposable
 {
     /// <summary>"peili-probe" in hexadecimal.</summary>
     private const string MarkerPrefix = "sha256:7065696c692d70726f6265";
@@ -65,10 +65,7 @@ internal sealed partial class ContainerdProbe(
         return Task.CompletedTask;
     }
 
-    /// <summary>Returns the host's answer; null if containerd gives no evidence, for example without its CRI plugin.</summary>
-    /// <param name="request">The host and the content to ask for.</param>
-    /// <param name="onSent">Called when containerd leaves for the host.</param>
-    /// <param name="cancellationToken">Cancels the pull.</param>
+    /// <inheritdoc/>
     public async Task<HostAnswer?> AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
         if (options.ContainerdNamespace != CriNamespace || options.Inspect)
@@ -138,7 +135,7 @@ internal sealed partial class ContainerdProbe(
         {
             cancellationToken.ThrowIfCancellationRequested();
             var error = credentials.Redact(status.Detail);
-            answer = pull.WasRedirected ? PullErrors.Classify(error, marker, pull.Url) : null;
+            answer = pull.WasRedirected ? pull.Judge(PullErrors.Classify(error, marker, pull.Url)) : null;
             LogError(pull.Url, error);
         }
 

@@ -1,34 +1,30 @@
-using Peili.NodeAgent.Configuration;
-
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>Asks a host through containerd. The agent's own request counts only where containerd's evidence is not conclusive.</summary>
-internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd, RegistryClient own, TimeProvider time) : IHostProbe
+/// <summary>Finds out how a host responds to containerd: by the agent's own request, and by containerd's probe if that settles nothing.</summary>
+internal sealed class HostProbe(DirectRequests direct, ProbeRunner probes, TimeProvider time)
 {
-    /// <inheritdoc/>
+    /// <inheritdoc cref="DirectRequests.IsPossible"/>
+    public bool IsDirect(HostRequest request) => direct.IsPossible(request);
+
+    /// <summary>Returns true if the host has just responded to the agent. A late answer then means a busy node or a long way.</summary>
+    public bool IsResponding(HostRequest request) => direct.SinceProgress(request) < ProbeTiming.Prompt;
+
+    /// <summary>Asks one host.</summary>
+    /// <param name="request">The host and the content to ask for.</param>
+    /// <param name="onSilent">Called if the host does not respond to containerd either, for <see cref="ProbeTiming.Suspicion"/>.</param>
+    /// <param name="cancellationToken">Ends the requests.</param>
     public async Task<HostAnswer> AskAsync(HostRequest request, Action onSilent, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(ProbeTiming.Timeout, time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var attempts = new ProbeAttempts(time);
-        var first = AskFirstAsync(request, attempts.Add, ending.Token);
+        if (!direct.IsPossible(request))
+        {
+            direct.RecordSkip(request);
+            return await probes.AskAsync(request, TimeSpan.Zero, onSilent, cancellationToken);
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            // The clock starts when the request leaves, so that a busy containerd is not taken for a silent host.
-            await Task.WhenAny(first, attempts.Started, Task.Delay(UpstreamOptions.MaxSilenceTimeout, time, ending.Token));
-            if (!first.IsCompleted
-                && (!attempts.Started.IsCompleted || await IsSilentAsync(request, first, attempts, onSilent, ending.Token)))
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                return TimedOut(request, attempts.Started.IsCompleted ? attempts.SinceFirst : UpstreamOptions.MaxSilenceTimeout);
-            }
-
-            var (answer, isContainerds) = await first;
-            return isContainerds ? await RefineAsync(request, answer, ending.Token) : answer;
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return TimedOut(request, ProbeTiming.Timeout);
+            return await AskDirectlyAsync(request, onSilent, ending.Token);
         }
         finally
         {
@@ -36,150 +32,53 @@ internal sealed class HostProbe(AgentOptions options, ContainerdProbe containerd
         }
     }
 
-    private static HostAnswer TimedOut(HostRequest request, TimeSpan timeout) =>
-        new(HostOutcome.Timeout, $"{request.Host.Url}: no answer within {timeout.TotalSeconds:0} s");
-
-    private async Task<(HostAnswer Answer, bool IsContainerds)> AskFirstAsync(
-        HostRequest request, Action onSent, CancellationToken cancellationToken)
+    private async Task<HostAnswer> AskDirectlyAsync(HostRequest request, Action onSilent, CancellationToken cancellationToken)
     {
-        var evidence = await containerd.AskAsync(request, onSent, cancellationToken);
-
-        // containerd falls back from HTTPS to HTTP, but not after a redirect.
-        if (evidence is { Outcome: HostOutcome.TlsFailure or HostOutcome.Unreachable } && request.Host.AsSecured() != request.Host
-            && await containerd.AskAsync(request with { IsPlainHttp = true }, onSent, cancellationToken) is { Status: not 400 } plain)
+        var startedAt = time.GetTimestamp();
+        var own = direct.AskAsync(request, cancellationToken);
+        while (!own.IsCompleted && PatienceLeft(request, time.GetElapsedTime(startedAt)) is { TotalMilliseconds: >= 1 } left)
         {
-            evidence = plain;
-        }
-
-        if (evidence is not null)
-        {
-            return (evidence, true);
-        }
-
-        onSent();
-        return (await own.ProbeAsync(request, cancellationToken), false);
-    }
-
-    /// <summary>Adds what containerd's evidence leaves open. The host has responded, so it no longer counts as silent.</summary>
-    private async Task<HostAnswer> RefineAsync(HostRequest request, HostAnswer evidence, CancellationToken cancellationToken)
-    {
-        // These four outcomes depend on certificates or credentials. The agent's own request has all of them.
-        if (evidence.IsTentative
-            && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
-        {
-            var second = await TryOwnAsync(request, cancellationToken);
-            if (second is { Status: not null } or { Outcome: HostOutcome.TlsFailure })
-            {
-                return second;
-            }
-
-            return evidence.IsOutage ? evidence with { Outcome = HostOutcome.Refused } : evidence;
-        }
-
-        if (request.Path is null)
-        {
-            // Some registries answer the base of their API with a page.
-            return evidence.Outcome == HostOutcome.NotARegistry ? evidence with { Outcome = HostOutcome.Found } : evidence;
-        }
-
-        if (!evidence.MayBePage)
-        {
-            return evidence;
-        }
-
-        // A refusal must not cost a second failed login.
-        var again = await TryOwnAsync(evidence.Outcome == HostOutcome.Refused ? request.Anonymous : request, cancellationToken);
-        return again is { Outcome: HostOutcome.NotARegistry } ? again : evidence;
-    }
-
-    /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
-    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(ProbeTiming.Suspicion, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        try
-        {
-            return await own.ProbeAsync(request, either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Waits for the answer, and returns true if the silence timeout ends first.</summary>
-    /// <remarks>
-    /// containerd repeats a request after a refusal, and newer releases also after a timeout. So a repetition restarts the clock only if
-    /// the host responds to the base of its API. Such a host is not silent, and gets containerd's own limit for each request.
-    /// </remarks>
-    private async Task<bool> IsSilentAsync(
-        HostRequest request, Task answer, ProbeAttempts attempts, Action onSilent, CancellationToken cancellationToken)
-    {
-        // containerd 2.3 waits 30 s for the agent too, so the verdict must come a little earlier.
-        var longest = UpstreamOptions.MaxSilenceTimeout - ProbeTiming.Prompt;
-        var timeout = options.Upstream.SilenceTimeout < longest ? options.Upstream.SilenceTimeout : longest;
-        if (await AnswersWithinAsync(ProbeTiming.Prompt - attempts.SinceFirst))
-        {
-            return false;
-        }
-
-        var isAlive = IsAliveAsync(request.Base, cancellationToken);
-        var suspicion = timeout < ProbeTiming.Suspicion ? timeout : ProbeTiming.Suspicion;
-        if (!await AnswersWithinAsync(suspicion - attempts.SinceFirst) && !await HasRespondedAsync())
-        {
-            onSilent();
-        }
-
-        while (!answer.IsCompleted)
-        {
-            var left = await HasRespondedAsync() ? longest - attempts.SinceLast : timeout - attempts.SinceFirst;
-            if (left <= TimeSpan.Zero)
-            {
-                return true;
-            }
-
-            await AnswersWithinAsync(left);
-        }
-
-        return false;
-
-        async Task<bool> HasRespondedAsync() => isAlive.IsCompletedSuccessfully && await isAlive;
-
-        async Task<bool> AnswersWithinAsync(TimeSpan delay)
-        {
-            if (delay > TimeSpan.Zero)
-            {
-                await Task.WhenAny(answer, Task.Delay(delay, time, cancellationToken));
-            }
-
+            await Task.WhenAny(own, Task.Delay(left, time, cancellationToken));
             cancellationToken.ThrowIfCancellationRequested();
-            return answer.IsCompleted;
         }
+
+        if (own.IsCompleted && (await own).Answer is { } prompt)
+        {
+            return prompt;
+        }
+
+        var probe = probes.AskAsync(request, time.GetElapsedTime(startedAt), onSilent, cancellationToken);
+        await Task.WhenAny(own, probe);
+        if (own.IsCompleted && (await own).Answer is { } late)
+        {
+            return late;
+        }
+
+        var answer = await probe;
+        var hasProgressed = direct.SinceProgress(request) < time.GetElapsedTime(startedAt);
+        if (own.IsCompleted)
+        {
+            direct.RecordProbe(request, (await own).Reason, answer);
+        }
+        else if (!hasProgressed)
+        {
+            direct.RecordProbe(request, ProbeReason.Unreachable, answer);
+        }
+
+        return answer;
     }
 
-    /// <summary>
-    /// The agent's own request has a head start. Probes are also late when containerd is busy, and another pull would add to its load.
-    /// </summary>
-    private async Task<bool> IsAliveAsync(HostRequest request, CancellationToken cancellationToken)
+    /// <summary>A late answer starts no probe while the host responds to any request, because a probe would add to the node's load.</summary>
+    private TimeSpan PatienceLeft(HostRequest request, TimeSpan elapsed)
     {
-        var direct = OwnAsync();
-        await Task.WhenAny(direct, Task.Delay(ProbeTiming.Prompt / 2, time, cancellationToken));
-        cancellationToken.ThrowIfCancellationRequested();
-        if (direct.IsCompletedSuccessfully && await direct is { IsOutage: false })
+        // The agent may have no way to the host at all, as on a node without the cluster's DNS.
+        if (direct.SinceProgress(request) is not { } sinceProgress)
         {
-            return true;
+            return ProbeTiming.Prompt - elapsed;
         }
 
-        await foreach (var sign in Task.WhenEach(direct, containerd.AskAsync(request, () => { }, cancellationToken)))
-        {
-            if (sign.IsCompletedSuccessfully && await sign is { IsOutage: false })
-            {
-                return true;
-            }
-        }
-
-        return false;
-
-        async Task<HostAnswer?> OwnAsync() => await own.ProbeAsync(request, cancellationToken);
+        var untilQuiet = ProbeTiming.Quiet - (sinceProgress < elapsed ? sinceProgress : elapsed);
+        var untilLimit = ProbeTiming.MaxDirectWait - elapsed;
+        return untilQuiet < untilLimit ? untilQuiet : untilLimit;
     }
 }

@@ -13,11 +13,20 @@ internal sealed record HostRequest(UpstreamHost Host, string Registry, RegistryP
 
     public ProbePurpose Purpose { get; init; }
 
+    /// <summary>True if a pull takes the manifest's descriptor from the answer.</summary>
+    public bool NeedsDescriptor { get; init; }
+
+    /// <summary>The logins of the pull; null to log in anew.</summary>
+    public LoginSession? Logins { get; init; }
+
+    /// <summary>True if containerd asks no host after this one.</summary>
+    public bool IsLastHost { get; init; }
+
     /// <summary>True for containerd's second attempt at a host whose URL begins with http, after HTTPS has failed.</summary>
     public bool IsPlainHttp { get; init; }
 
     /// <summary>The same request without credentials, which cannot cost a failed login.</summary>
-    public HostRequest Anonymous => this with { Credentials = PullCredentials.Anonymous };
+    public HostRequest Anonymous => this with { Credentials = PullCredentials.Anonymous, NeedsDescriptor = false, Logins = null };
 
     /// <summary>The request for the base of the API, which shows whether the host responds at all.</summary>
     public HostRequest Base => Anonymous with { Path = null, Purpose = ProbePurpose.Download };

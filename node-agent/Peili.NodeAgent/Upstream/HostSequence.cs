@@ -1,42 +1,68 @@
+using Peili.NodeAgent.Common;
+
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>Asks the hosts of a registry in containerd's order, and returns the answer that decides a pull.</summary>
-internal sealed class HostSequence(UpstreamRoutes routes, IHostProbe probe, TimeProvider time)
+internal sealed class HostSequence(
+    UpstreamRoutes routes, HostProbe probe, WorkingHosts working, RepositoryHosts findHosts, TimeProvider time) : IDisposable
 {
+    private const int MaxDeadHosts = 64;
+
+    /// <summary>The timeouts of hosts that have never worked, so that only the first pull waits for a firewall that drops packets.</summary>
+    private readonly ExpiringMap<string, HostAnswer> _dead = new(MaxDeadHosts, TimeSpan.FromHours(1), time);
+
     /// <summary>The answer if hosts.toml leads to no host.</summary>
     public static HostAnswer NoUpstream { get; } = new(HostOutcome.Unreachable, "containerd asks no host but the agent");
 
-    /// <summary>Asks each host after the one before it has failed, or has not responded promptly.</summary>
+    /// <summary>Returns true if the agent's own request can replace containerd's at each host that has ever worked.</summary>
+    public bool IsDirect(ProbeRequest request)
+    {
+        var hosts = RequestsOf(request);
+        return hosts.Count > 0 && hosts.Where((host, index) => index == 0 || working.Contains(host.Host.Url)).All(probe.IsDirect);
+    }
+
+    /// <summary>Asks each host after the one before it has failed, or has been silent for <see cref="ProbeTiming.Prompt"/>.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="onSilent">Called if the last host responds to nothing for <see cref="ProbeTiming.Suspicion"/>.</param>
-    /// <param name="cancellationToken">Ends the probe.</param>
+    /// <param name="onSilent">Called if each host that could still decide has been silent for <see cref="ProbeTiming.Suspicion"/>.</param>
+    /// <param name="cancellationToken">Ends the requests.</param>
     public async Task<HostAnswer> AskAsync(ProbeRequest request, Action onSilent, CancellationToken cancellationToken)
     {
-        var hosts = HostsOf(request);
+        var hosts = RequestsOf(request);
         if (hosts.Count == 0)
         {
             return NoUpstream;
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var hedgeDelay = request.Purpose == ProbePurpose.Grant ? Timeout.InfiniteTimeSpan : ProbeTiming.Prompt;
-        var answers = new HostAnswer?[hosts.Count];
-        var pending = new List<Task>();
-        var next = 0;
+        List<Attempt> attempts = [Begin(hosts[0], ending.Token)];
         try
         {
             while (true)
             {
-                if (next < hosts.Count)
+                var hasNext = attempts.Count < hosts.Count;
+                var mayHedge = hasNext && request.Purpose != ProbePurpose.Grant;
+                var hedge = Task.Delay(mayHedge ? ProbeTiming.Prompt : Timeout.InfiniteTimeSpan, time, ending.Token);
+                await Task.WhenAny(attempts.SelectMany(attempt => attempt.Events).Append(hedge));
+                cancellationToken.ThrowIfCancellationRequested();
+                foreach (var attempt in attempts)
                 {
-                    pending.Add(AskHostAsync(next++));
+                    await attempt.UpdateAsync();
                 }
 
-                var delay = next < hosts.Count ? hedgeDelay : Timeout.InfiniteTimeSpan;
-                var ended = await Task.WhenAny([.. pending, Task.Delay(delay, time, ending.Token)]);
-                await ended;
-                pending.Remove(ended);
-                if (Decide(answers, isForBase: request.Path is null) is { } answer)
+                if (FindSuccess(attempts, isForBase: request.Path is null) is { } found)
+                {
+                    return found;
+                }
+
+                var current = attempts[^1];
+                if (hasNext)
+                {
+                    if (current.Answer is not null || (hedge.IsCompleted && !probe.IsResponding(current.Request)))
+                    {
+                        attempts.Add(Begin(hosts[attempts.Count], ending.Token));
+                    }
+                }
+                else if (await DecideAsync(request, attempts, onSilent, cancellationToken) is { } answer)
                 {
                     return answer;
                 }
@@ -46,49 +72,135 @@ internal sealed class HostSequence(UpstreamRoutes routes, IHostProbe probe, Time
         {
             await ending.CancelAsync();
         }
-
-        async Task AskHostAsync(int index)
-        {
-            var host = hosts[index];
-            var toHost = new HostRequest(host, request.Registry, request.Path)
-            {
-                Credentials = request.Credentials,
-                Purpose = request.Purpose,
-            };
-            var answer = await probe.AskAsync(toHost, index == hosts.Count - 1 ? onSilent : () => { }, ending.Token);
-            answers[index] = answer with { IsFromFirstHost = index == 0, IsProof = answer.IsProof && host.CanProveAccess };
-        }
     }
 
-    /// <summary>
-    /// Any host that has the content decides. Otherwise the last one does, which is the registry: containerd passes a mirror that lacks
-    /// an image or rejects its account. Returns null while that is open.
-    /// </summary>
-    private static HostAnswer? Decide(HostAnswer?[] answers, bool isForBase)
-    {
-        if (Array.Find(answers, answer => answer?.Outcome == HostOutcome.Found || (isForBase && answer?.IsOutage == false)) is { } found)
-        {
-            return found;
-        }
+    public void Dispose() => _dead.Dispose();
 
-        if (answers[^1] is not { } last || (last.IsOutage && answers.Contains(null)))
+    private Attempt Begin(HostRequest request, CancellationToken cancellationToken) =>
+        new(request, onSilent => probe.AskAsync(request, onSilent, cancellationToken));
+
+    /// <summary>Any host that has the content decides. Its descriptor counts only if containerd would pass all hosts before it.</summary>
+    private HostAnswer? FindSuccess(List<Attempt> attempts, bool isForBase)
+    {
+        var index = attempts.FindIndex(attempt =>
+            attempt.Answer?.Outcome == HostOutcome.Found || (isForBase && attempt.Answer?.IsOutage == false));
+        if (index < 0)
         {
             return null;
         }
 
-        if (!last.IsOutage)
+        var host = attempts[index].Request.Host;
+        var answer = attempts[index].Answer!;
+        var isManifest = answer.IsProof && !isForBase;
+        if (isManifest)
         {
-            return last;
+            working.Add(host.Url);
         }
 
-        var failures = answers.OfType<HostAnswer>().Where(answer => answer.IsOutage).Select(answer => answer.Message);
-        return Array.Find(answers, answer => answer!.IsBlockedByPolicy) ?? last with { Message = string.Join("; ", failures) };
+        var isInOrder = attempts.Take(index).All(earlier => earlier.Answer is { IsTentative: false, Outcome: not HostOutcome.NotARegistry });
+        return answer with
+        {
+            ServedBy = isManifest ? host.Url : null,
+            IsProof = answer.IsProof && host.CanProveAccess,
+            Descriptor = isInOrder ? answer.Descriptor : null,
+        };
+    }
+
+    /// <summary>Returns the deciding answer after all hosts were asked and none has the content; null while that is open.</summary>
+    private async Task<HostAnswer?> DecideAsync(
+        ProbeRequest request, List<Attempt> attempts, Action onSilent, CancellationToken cancellationToken)
+    {
+        var last = attempts[^1];
+        var hasLastAnswered = last.Answer is { IsOutage: false };
+        if (!hasLastAnswered && attempts.Exists(attempt => attempt is { Answer: null, IsSilent: false }))
+        {
+            return null;
+        }
+
+        // The history costs requests to peers, and matters only if some hosts answer and others do not.
+        var answered = attempts.Count(attempt => attempt.Answer is { IsOutage: false });
+        var isMixed = answered > 0 && answered < attempts.Count && request.Path is not null;
+        var served = isMixed ? await findHosts(request.Repository, cancellationToken) : new HashSet<string>();
+        var verdict = HostVerdict.Decide([.. attempts.Select(attempt => HistoryOf(attempt, served, isMixed))]);
+        if (verdict is null)
+        {
+            onSilent();
+        }
+
+        return verdict;
+    }
+
+    private HostHistory HistoryOf(Attempt attempt, IReadOnlySet<string> served, bool isMixed)
+    {
+        var url = attempt.Request.Host.Url;
+        var history = new HostHistory(attempt.Answer, working.Contains(url), served.Contains(url));
+        if (history.HasWorked || !isMixed)
+        {
+            return history;
+        }
+
+        if (attempt.Answer is { Outcome: HostOutcome.Timeout } timeout)
+        {
+            _dead.Set(url, timeout);
+        }
+
+        return attempt is { Answer: null, IsSilent: true } && _dead.TryGet(url, out var earlier) ? history with { Answer = earlier } : history;
     }
 
     /// <summary>A URL that hosts.toml has twice is asked once: with its first entry's credentials, in the place of its last.</summary>
-    private List<UpstreamHost> HostsOf(ProbeRequest request) =>
-    [
-        .. routes.Of(request.Registry, request.IsForTag).Index().GroupBy(entry => entry.Item.Url)
-            .OrderBy(same => same.Last().Index).Select(same => same.First().Item),
-    ];
+    private List<HostRequest> RequestsOf(ProbeRequest request)
+    {
+        var hosts = routes.Of(request.Registry, request.IsForTag).Index().GroupBy(entry => entry.Item.Url)
+            .OrderBy(same => same.Last().Index).Select(same => same.First().Item).ToList();
+        return
+        [
+            .. hosts.Select((host, index) => new HostRequest(host, request.Registry, request.Path)
+            {
+                Credentials = request.Credentials,
+                Purpose = request.Purpose,
+                NeedsDescriptor = request.NeedsDescriptor,
+                Logins = request.Logins,
+                IsLastHost = index == hosts.Count - 1,
+            }),
+        ];
+    }
+
+    /// <summary>The request to one host. Its state changes only in <see cref="UpdateAsync"/>, so that no event is missed.</summary>
+    private sealed class Attempt
+    {
+        private readonly TaskCompletionSource _silence = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly Task<HostAnswer> _asking;
+
+        public Attempt(HostRequest request, Func<Action, Task<HostAnswer>> ask)
+        {
+            Request = request;
+            _asking = ask(() => _silence.TrySetResult());
+        }
+
+        public HostRequest Request { get; }
+
+        public HostAnswer? Answer { get; private set; }
+
+        public bool IsSilent { get; private set; }
+
+        /// <summary>The tasks whose end would change the state.</summary>
+        public IEnumerable<Task> Events
+        {
+            get
+            {
+                if (Answer is not null)
+                {
+                    return [];
+                }
+
+                return IsSilent ? [_asking] : [_asking, _silence.Task];
+            }
+        }
+
+        public async Task UpdateAsync()
+        {
+            IsSilent = _silence.Task.IsCompleted;
+            Answer = _asking.IsCompleted ? await _asking : null;
+        }
+    }
 }

@@ -12,6 +12,15 @@ internal sealed record ProbeRequest(string Registry, RegistryPath? Path)
 
     public ProbePurpose Purpose { get; init; }
 
+    /// <summary>True if a pull takes the manifest's descriptor from the answer.</summary>
+    public bool NeedsDescriptor { get; init; }
+
+    /// <summary>The logins of the pull; null to log in anew.</summary>
+    public LoginSession? Logins { get; init; }
+
+    /// <summary>The same request without any credentials, not even the node's.</summary>
+    public ProbeRequest WithoutCredentials() => new(Registry, Path) { Credentials = PullCredentials.Anonymous, Purpose = Purpose };
+
     /// <summary>The registry and the repository, as image names have them.</summary>
     public string Repository => $"{Registry}/{Path?.Repository}";
 

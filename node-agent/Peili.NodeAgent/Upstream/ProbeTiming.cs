@@ -15,10 +15,16 @@ internal static class ProbeTiming
     /// <summary>The time in which a healthy host responds. Pulls in a known outage wait this long.</summary>
     public static readonly TimeSpan Prompt = TimeSpan.FromSeconds(1);
 
+    /// <summary>Silence towards all of the agent's own requests, after which containerd probes a host that the agent has reached before.</summary>
+    public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
+
+    /// <summary>The time after which containerd probes in any case. It leaves the probe half of containerd's own patience.</summary>
+    public static readonly TimeSpan MaxDirectWait = TimeSpan.FromSeconds(15);
+
     /// <summary>Interval at which a probe looks for its ingest: about one round trip to a registry.</summary>
     public static readonly TimeSpan IngestPoll = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Lifetime of a result for the same request. One pull asks several times.</summary>
+    /// <summary>Lifetime of a result for the layers of an image. It resolves no name.</summary>
     public static readonly TimeSpan ResultLifetime = TimeSpan.FromSeconds(1);
 
     /// <summary>The time for which the agent holds a pull's credentials: from its resolution to the download of its manifests.</summary>

@@ -57,6 +57,7 @@ internal static partial class PullErrors
             {
                 Outcome = answer.Outcome == HostOutcome.Missing ? HostOutcome.Refused : answer.Outcome,
                 MayBePage = answer.Status is 403 or 404,
+                IsFromLogin = words.Contains(ErrorTexts.LoginFailed, StringComparison.Ordinal),
             };
         }
 
@@ -80,7 +81,7 @@ internal static partial class PullErrors
 
         if (Array.Exists(s_denials, phrase => words.Contains(phrase, StringComparison.Ordinal)))
         {
-            return HostAnswer.OfStatus(401, message);
+            return HostAnswer.OfStatus(401, message) with { IsFromLogin = true };
         }
 
         return s_phrases.Where(row => words.Contains(row.Phrase, StringComparison.Ordinal))

@@ -1,25 +1,16 @@
-using System.Globalization;
-using System.Net;
-using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using Peili.Containerd;
-using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// The agent's own HEAD request to an upstream host, as containerd sends it for a pod with the same credentials: with the
-/// certificates and headers of hosts.toml, through containerd's proxies, following redirects and fetching a token.
+/// The agent's request where containerd cannot ask: for other clients, without a CRI, and for what a probe leaves open. Each request has
+/// its own connections. <see cref="DirectRequests"/> has the request of an ordinary pull.
 /// </summary>
-/// <remarks>Not for the data path: each request has its own connections.</remarks>
-/// <param name="proxy">containerd's proxies; null for none.</param>
-internal sealed class RegistryClient(ContainerdProxy? proxy = null)
+internal sealed class RegistryClient(RegistryHandlerFactory createHandler, TimeProvider time)
 {
-    private const int MaxRequests = 6;
-
     /// <summary>Returns true for the media type of a web page.</summary>
     public static bool IsHtml(string? mediaType) => mediaType?.Contains("html", StringComparison.OrdinalIgnoreCase) == true;
 
@@ -54,7 +45,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         RegistryConnection connection;
         try
         {
-            connection = new RegistryConnection(settings, proxy);
+            connection = new RegistryConnection(settings, createHandler, time);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
         {
@@ -65,17 +56,16 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         {
             try
             {
-                var (answer, from) = await FollowAsync(connection, new Uri(url), request.Credentials, mayIssueTokens, cancellationToken);
-
-                // A CDN may reject the HEAD request for a blob with a page, and serve the GET.
-                var isPage = answer.MayBePage && request.Path?.Kind == ContentKind.Manifest
-                    && (answer.Outcome == HostOutcome.Found || await IsFilteredAsync(connection, from, cancellationToken));
-                return (isPage ? answer with { Outcome = HostOutcome.NotARegistry, Message = $"{answer.Message}, a page" } : answer, false);
+                return (await ExchangeAsync(connection, request, new Uri(url), mayIssueTokens, cancellationToken), false);
             }
             catch (UriFormatException exception)
             {
                 // Not an outage: containerd reports what is wrong with the URL.
                 return (new HostAnswer(HostOutcome.Refused, $"{url}: {exception.Message}"), false);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                return (new HostAnswer(HostOutcome.Timeout, $"{url}: the connection timed out"), false);
             }
             catch (Exception exception) when (exception is HttpRequestException or IOException or InvalidOperationException)
             {
@@ -84,88 +74,26 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
         }
     }
 
-    /// <summary>Returns the last response, and the URL that it came from.</summary>
-    private static async Task<(HostAnswer Answer, Uri From)> FollowAsync(
-        RegistryConnection connection,
-        Uri url,
-        PullCredentials credentials,
-        Func<Uri, Uri, bool> mayIssueTokens,
-        CancellationToken cancellationToken)
+    private static async Task<HostAnswer> ExchangeAsync(
+        RegistryConnection connection, HostRequest request, Uri url, Func<Uri, Uri, bool> mayIssueTokens, CancellationToken cancellationToken)
     {
-        var first = url;
-        AuthenticationHeaderValue? authorization = null;
-        var tokenHost = url.Authority;
-        for (var count = 0; count < MaxRequests; count++)
+        // The agent's way to the host may not be containerd's, so this answer replaces none of containerd's requests.
+        var exchange = new RegistryExchange(connection, request with { NeedsDescriptor = false, Logins = null }, url)
         {
-            using var request = new HttpRequestMessage(HttpMethod.Head, url);
+            MayIssueTokens = mayIssueTokens,
+            FallsBackToAnonymous = true,
+        };
+        var answer = await exchange.RunAsync(cancellationToken);
 
-            // Without the types, registries report that they lack what they would have to convert.
-            request.Headers.TryAddWithoutValidation("Accept", [.. MediaTypes.All, "*/*"]);
-            connection.AddHeaders(request, url.Authority == first.Authority, token: null);
-            if (authorization is not null && url.Authority == tokenHost)
-            {
-                request.Headers.Authorization = authorization;
-            }
-
-            using var response = await connection.SendAsync(request, cancellationToken);
-            if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } location
-                && RegistryTrust.MayRedirect(url, new Uri(url, location)))
-            {
-                url = new Uri(url, location);
-                continue;
-            }
-
-            if (response.StatusCode != HttpStatusCode.Unauthorized || authorization is not null)
-            {
-                return (Read(url, response), url);
-            }
-
-            // A host that a redirect has led to gets no credentials.
-            var presented = url.Authority == first.Authority ? credentials : PullCredentials.Anonymous;
-            var challenge = BearerChallenge.Find(response.Headers.WwwAuthenticate);
-            tokenHost = url.Authority;
-            if (challenge is null && presented.UserName.Length > 0)
-            {
-                authorization = new AuthenticationHeaderValue("Basic", presented.ToBasic());
-                continue;
-            }
-
-            if (challenge is null || !mayIssueTokens(url, challenge.Realm))
-            {
-                return (Read(url, response), url);
-            }
-
-            using var issued = await connection.RequestTokenAsync(challenge, presented, cancellationToken);
-            var token = issued.IsSuccessStatusCode ? await RegistryConnection.ReadTokenAsync(issued, cancellationToken) : null;
-            if (token is null)
-            {
-                // Without a token the registry's 401 stands, unless the token server has failed.
-                var failure = Read(challenge.Realm, issued);
-                var isPage = failure.MayBePage && IsHtml(issued.Content.Headers.ContentType?.MediaType);
-                return failure.IsOutage || (isPage && failure.Outcome == HostOutcome.Found)
-                    ? (failure, challenge.Realm)
-                    : (Read(url, response) with { MayBePage = isPage }, challenge.Realm);
-            }
-
-            authorization = new AuthenticationHeaderValue("Bearer", token);
+        // A CDN may reject the HEAD request for a blob with a page, and serve the GET.
+        if (answer.MayBePage && request.Path?.Kind == ContentKind.Manifest
+            && (answer.Outcome == HostOutcome.Found || await IsFilteredAsync(connection, exchange.LastUrl, cancellationToken)))
+        {
+            return answer with { Outcome = HostOutcome.NotARegistry, Message = $"{answer.Message}, a page" };
         }
 
-        return (new HostAnswer(HostOutcome.NotARegistry, $"{first} redirects without end") { Status = 307 }, url);
-    }
-
-    private static HostAnswer Read(Uri url, HttpResponseMessage response)
-    {
-        var status = (int)response.StatusCode;
-        var answer = HostAnswer.OfStatus(status, Describe(url, status));
-        var type = response.Content.Headers.ContentType?.MediaType;
-        if (response.IsSuccessStatusCode && response.Headers.TryGetValues("Docker-Content-Digest", out var values)
-            && Digest.TryParse(values.First(), out var digest))
-        {
-            return answer with { Digest = digest, IsProof = true };
-        }
-
-        var isText = response.IsSuccessStatusCode && type?.StartsWith("text/", StringComparison.OrdinalIgnoreCase) == true;
-        return answer with { MayBePage = isText || (IsHtml(type) && status is 403 or 404) };
+        var hasWithheldHeaders = request.Host.HasCredentials && !connection.MayCarrySecrets(url);
+        return answer with { IsTentative = exchange.IsLoginIncomplete || hasWithheldHeaders };
     }
 
     /// <summary>A proxy in front of a registry may refuse one image with a page. A filter rejects the base of the API too.</summary>
@@ -173,7 +101,7 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Head, new Uri(from, "/v2/"));
         using var response = await connection.SendAsync(request, cancellationToken);
-        return Read(from, response) is { MayBePage: true, Outcome: not HostOutcome.Found };
+        return RegistryExchange.Classify(from, response) is { MayBePage: true, Outcome: not HostOutcome.Found };
     }
 
     private static HostOutcome OutcomeOf(Exception exception)
@@ -192,7 +120,4 @@ internal sealed class RegistryClient(ContainerdProxy? proxy = null)
             ? HostOutcome.TlsFailure
             : HostOutcome.Unreachable;
     }
-
-    private static string Describe(Uri url, int status) =>
-        string.Create(CultureInfo.InvariantCulture, $"{url.GetLeftPart(UriPartial.Path)} answered {status}");
 }

@@ -4,11 +4,11 @@ using Peili.NodeAgent.Protocol;
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// Tracks whether upstream registries work for this node's containerd. A healthy registry is probed only when a pull depends on it.
+/// Tracks whether upstream registries work for this node's containerd. A healthy registry is asked only for pulls.
 /// A failed one is probed in the background until it recovers.
 /// </summary>
 internal sealed partial class RegistryHealth(
-    KnownRegistries known, HostSequence hosts, FailedLogins logins, TimeProvider time, ILogger<RegistryHealth> logger)
+    KnownRegistries known, HostSequence hosts, Logins logins, TimeProvider time, ILogger<RegistryHealth> logger)
     : IRegistryHealth, IDisposable
 {
     private const int MaxRegistries = 256;
@@ -61,7 +61,20 @@ internal sealed partial class RegistryHealth(
     /// <param name="reuse">The earlier probes that will do.</param>
     /// <param name="wait">How long the caller waits.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the probe.</param>
-    public async Task<HostAnswer?> ProbeAsync(ProbeRequest request, ProbeReuse reuse, ProbeWait wait, CancellationToken cancellationToken)
+    public Task<HostAnswer?> ProbeAsync(ProbeRequest request, ProbeReuse reuse, ProbeWait wait, CancellationToken cancellationToken) =>
+        RequestAsync(request, reuse, wait, onSilent: null, cancellationToken);
+
+    /// <summary>Asks for one pull. Returns the answer that containerd would get; null only if too many requests are pending.</summary>
+    /// <param name="request">The request. The caller checks that its registry may be asked.</param>
+    /// <param name="onSilent">Called if the registry responds to nothing for a few seconds. The wait goes on.</param>
+    public Task<HostAnswer?> AskAsync(ProbeRequest request, Action onSilent) =>
+        RequestAsync(request, ProbeReuse.None, ProbeWait.UntilSilent, onSilent, CancellationToken.None);
+
+    /// <inheritdoc/>
+    public void Dispose() => _stopping.Cancel();
+
+    private async Task<HostAnswer?> RequestAsync(
+        ProbeRequest request, ProbeReuse reuse, ProbeWait wait, Action? onSilent, CancellationToken cancellationToken)
     {
         if (logins.FindRefusal(request) is { } refusal)
         {
@@ -75,9 +88,13 @@ internal sealed partial class RegistryHealth(
         try
         {
             // Pulls that start together present their secret once, until the registry has accepted it.
-            if (state.FindPendingLogin(request) is { } other)
+            if (!logins.IsAccepted(request) && state.FindPendingLogin(request) is { } other)
             {
-                await WaitAsync(state, other, wait, either.Token);
+                if (await WaitAsync(state, other, ProbeWait.UntilSilent, either.Token) is null)
+                {
+                    onSilent?.Invoke();
+                }
+
                 if (logins.FindRefusal(request) is { } refused)
                 {
                     return refused;
@@ -95,16 +112,20 @@ internal sealed partial class RegistryHealth(
                 await Task.Delay(ProbeTiming.IngestPoll, time, either.Token);
             }
 
-            return await WaitAsync(state, probe, wait, either.Token);
+            var answer = await WaitAsync(state, probe, wait, either.Token);
+            if (answer is not null || onSilent is null)
+            {
+                return answer;
+            }
+
+            onSilent();
+            return await WaitAsync(state, probe, ProbeWait.Full, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return null;
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _stopping.Cancel();
 
     private async Task<HostAnswer?> WaitAsync(UpstreamState state, RegistryProbe probe, ProbeWait wait, CancellationToken cancellationToken)
     {
@@ -150,7 +171,7 @@ internal sealed partial class RegistryHealth(
         try
         {
             var answer = await hosts.AskAsync(request, () => state.RecordSilence(probe), _stopping.Token);
-            logins.Record(request, answer);
+            answer = logins.Record(request, answer);
             if (state.Record(probe, answer))
             {
                 Report(state, answer);

@@ -3,7 +3,7 @@ using Peili.NodeAgent.Protocol;
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// One probe of all hosts of a registry. Equal requests share it. It outlives them, so it does not hold their credentials.
+/// One probe of all hosts of a registry. It outlives its request, so it does not hold the credentials.
 /// </summary>
 /// <param name="request">The request.</param>
 /// <param name="startedAt">The start, on the clock of its <see cref="UpstreamState"/>.</param>
@@ -22,9 +22,6 @@ internal sealed class RegistryProbe(ProbeRequest request, TimeSpan startedAt)
 
     /// <summary>The end; null while the probe is pending.</summary>
     public TimeSpan? EndedAt { get; set; }
-
-    /// <summary>The answer; null while the probe is pending.</summary>
-    public HostAnswer? Answer { get; set; }
 
     /// <summary>Completes when the answer is recorded.</summary>
     public TaskCompletionSource<HostAnswer> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

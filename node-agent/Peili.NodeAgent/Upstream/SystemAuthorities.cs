@@ -1,18 +1,24 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Peili.Containerd;
 
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>
-/// The authorities that this system trusts, read from where containerd reads them. The agent trusts them only when somebody has it ask a registry what a tag means:
-/// other agents have their own authority.
+/// The authorities that the node trusts, read from where containerd reads them. They count only for registries: other agents have their
+/// own authority.
 /// </summary>
 internal static partial class SystemAuthorities
 {
     private const string FileVariable = "SSL_CERT_FILE";
     private const string DirectoryVariable = "SSL_CERT_DIR";
     private const string Nothing = "/dev/null";
+    private const int MaxFileLength = 8 * 1024 * 1024;
+
+    /// <summary>In a pod, the node's /etc is mounted below this folder.</summary>
+    private const string NodeRoot = "/host";
 
     private static readonly string[] s_files =
     [
@@ -45,37 +51,119 @@ internal static partial class SystemAuthorities
         Set(DirectoryVariable, directory);
     }
 
-    /// <summary>Reads them; the caller disposes them.</summary>
-    public static X509Certificate2Collection Read()
+    /// <summary>Returns the authorities that may have issued any of these certificates; the caller disposes them.</summary>
+    public static List<X509Certificate2> FindIssuers(IEnumerable<X509Certificate2> certificates)
     {
-        var authorities = new X509Certificate2Collection();
-        var file = Environment.GetEnvironmentVariable(FileVariable);
-        Add(authorities, string.IsNullOrEmpty(file) ? Array.Find(s_files, File.Exists) : file);
-        var directories = Environment.GetEnvironmentVariable(DirectoryVariable);
-        foreach (var directory in string.IsNullOrEmpty(directories) ? s_directories : directories.Split(':', StringSplitOptions.RemoveEmptyEntries))
+        var node = Directory.Exists($"{NodeRoot}/etc") ? new HostRoot(NodeRoot) : HostRoot.Own;
+        var files = FindFiles(node, Environment.GetEnvironmentVariable(FileVariable), Environment.GetEnvironmentVariable(DirectoryVariable));
+        return FindIssuers(certificates, files);
+    }
+
+    /// <summary>Parsing a whole bundle takes a tenth of a second, so only certificates that contain a wanted name are parsed.</summary>
+    internal static List<X509Certificate2> FindIssuers(IEnumerable<X509Certificate2> certificates, IEnumerable<string> files)
+    {
+        var encoded = files.SelectMany(ReadCertificates).ToList();
+        var wanted = new Queue<byte[]>(certificates.Select(certificate => certificate.IssuerName.RawData));
+        List<X509Certificate2> issuers = [];
+        while (wanted.TryDequeue(out var name))
         {
-            // OpenSSL's links within the folder, named by hashes, are the same once more.
-            foreach (var path in Directory.Exists(directory) ? Directory.EnumerateFiles(directory).Where(static path => new FileInfo(path).LinkTarget?.Contains('/') != false) : [])
+            foreach (var candidate in encoded.FindAll(bytes => bytes.AsSpan().IndexOf(name) >= 0))
             {
-                Add(authorities, path);
+                encoded.Remove(candidate);
+                if (TryParse(candidate) is { } issuer)
+                {
+                    issuers.Add(issuer);
+                    wanted.Enqueue(issuer.IssuerName.RawData);
+                }
             }
         }
 
-        return authorities;
+        return issuers;
     }
 
-    private static void Add(X509Certificate2Collection authorities, string? path)
+    /// <summary>
+    /// Returns the files of a node's trust store. The agent's own variables count first. Its own store counts if the node's links lead out
+    /// of /etc, where a pod does not see them.
+    /// </summary>
+    internal static List<string> FindFiles(HostRoot node, string? bundleFile, string? directories)
+    {
+        var root = s_files.Any(file => Resolve(node, file) is not null) ? node : HostRoot.Own;
+        var bundle = string.IsNullOrEmpty(bundleFile)
+            ? s_files.Select(name => Resolve(root, name)).FirstOrDefault(path => path is not null)
+            : bundleFile;
+        var others = string.IsNullOrEmpty(directories)
+            ? s_directories.SelectMany(directory => ListFiles(root, directory))
+            : directories.Split(':', StringSplitOptions.RemoveEmptyEntries).SelectMany(directory => ListFiles(HostRoot.Own, directory));
+        return [.. others.Prepend(bundle).OfType<string>().Distinct(StringComparer.Ordinal)];
+    }
+
+    /// <summary>OpenSSL's links within the folder, named by hashes, are the same once more.</summary>
+    private static List<string?> ListFiles(HostRoot root, string directory)
     {
         try
         {
-            if (path is not null)
+            return
+            [
+                .. new DirectoryInfo(root.At(directory)).EnumerateFiles()
+                    .Where(file => file.LinkTarget?.Contains('/') != false)
+                    .Select(file => Resolve(root, $"{directory}/{file.Name}")),
+            ];
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Most systems have only one of the folders.
+            return [];
+        }
+    }
+
+    private static string? Resolve(HostRoot root, string file)
+    {
+        try
+        {
+            var path = root.At(file);
+            return File.Exists(path) ? path : null;
+        }
+        catch (IOException)
+        {
+            // Links in a circle.
+            return null;
+        }
+    }
+
+    private static List<byte[]> ReadCertificates(string file)
+    {
+        List<byte[]> certificates = [];
+        try
+        {
+            ReadOnlySpan<byte> text = new FileInfo(file).Length <= MaxFileLength ? File.ReadAllBytes(file) : [];
+            while (PemEncoding.TryFindUtf8(text, out var fields))
             {
-                authorities.ImportFromPemFile(path);
+                if (text[fields.Label].SequenceEqual("CERTIFICATE"u8))
+                {
+                    certificates.Add(Convert.FromBase64String(Encoding.ASCII.GetString(text[fields.Base64Data])));
+                }
+
+                text = text[fields.Location.End..];
             }
         }
-        catch (Exception exception) when (exception is CryptographicException or IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // As with containerd, a file that is no certificate trusts nobody.
+            // As with containerd, a file that cannot be read trusts nobody.
+        }
+
+        return certificates;
+    }
+
+    private static X509Certificate2? TryParse(byte[] encoded)
+    {
+        try
+        {
+            return X509CertificateLoader.LoadCertificate(encoded);
+        }
+        catch (CryptographicException)
+        {
+            // containerd skips such a block too.
+            return null;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Peili.NodeAgent.Protocol;
+using HostsDirectory = Peili.Containerd.Hosts.HostsDirectory;
 using RegistryHost = Peili.Containerd.Hosts.RegistryHost;
 
 namespace Peili.NodeAgent.Upstream;
@@ -27,9 +28,20 @@ internal sealed record UpstreamHost(string Url, bool IsRegistry)
     /// </summary>
     public bool CanProveAccess => Settings is { Headers.Count: 0, Clients.Count: 0, Rewrites.Count: 0 };
 
+    /// <summary>True if the hosts file that the agent has read is the one that containerd reads.</summary>
+    public bool IsCertain { get; private init; }
+
     /// <summary>A host of a hosts.toml.</summary>
-    public static UpstreamHost Of(RegistryHost host, string registry) =>
-        new(host.Endpoint(registry), host.Is(registry)) { Settings = host };
+    public static UpstreamHost Of(RegistryHost host, string registry, bool isCertain)
+    {
+        // Without a hosts.toml for it, containerd tries unverified HTTPS first at a registry on loopback.
+        var isLocal = host.Url.Length == 0 && HostsDirectory.IsLoopback(registry) && !registry.EndsWith(":80", StringComparison.Ordinal);
+        return new UpstreamHost(host.Endpoint(registry), host.Is(registry))
+        {
+            Settings = isLocal ? host with { SkipVerify = true } : host,
+            IsCertain = isCertain,
+        };
+    }
 
     /// <summary>This host as containerd tries it first: by HTTPS if it has TLS settings, even if its URL begins with http.</summary>
     public UpstreamHost AsSecured() =>

@@ -28,7 +28,9 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
     {
         var hosts = new List<UpstreamHost>();
         var schemes = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var host in Read(registry).Hosts.Where(host => Serves(host, isForTag)).Select(host => UpstreamHost.Of(host, registry)))
+        var inForce = Read(registry).Hosts;
+        var isCertain = inForce.Any(host => IsAgent(host, registry));
+        foreach (var host in inForce.Where(host => Serves(host, isForTag)).Select(host => UpstreamHost.Of(host, registry, isCertain)))
         {
             if (!Uri.TryCreate(host.Url, UriKind.Absolute, out var url)
                 || (url.Authority != _agent && (schemes.TryAdd($"{url.Host}:{url.Port}", url.Scheme) || schemes[$"{url.Host}:{url.Port}"] == url.Scheme)))
@@ -38,26 +40,6 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
         }
 
         return hosts;
-    }
-
-    /// <summary>The host that containerd can be sent on to; null if hosts.toml has none for that, or none with the same settings.</summary>
-    public UpstreamHost? FindReferred(string registry, bool isForTag)
-    {
-        var hosts = Read(registry).Hosts;
-        if (hosts.FirstOrDefault(host => host.Url == $"http://{_agent}{Referrals.Path}") is not { } referral
-            || RegistryHost.FindReferred(hosts, _agent) is not { } next || !referral.HasSettingsOf(next))
-        {
-            return null;
-        }
-
-        // A mirror that only serves digests comes first for them, and containerd finds it by itself.
-        if (hosts.TakeWhile(host => host != next).Any(host => Serves(host, isForTag) && !IsAgent(host, registry)))
-        {
-            return null;
-        }
-
-        // Only the containerd of k3s and RKE2 applies a rewrite, so the URL of such a host is not certain.
-        return next.Rewrites.Count == 0 ? UpstreamHost.Of(next, registry).AsSecured() : null;
     }
 
     private static bool Serves(RegistryHost host, bool isForTag) => isForTag ? host.Resolves : host.Pulls;

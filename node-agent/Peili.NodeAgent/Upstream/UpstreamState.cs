@@ -98,7 +98,7 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
             }
 
             _probes.RemoveAll(probe => now - probe.EndedAt > ProbeTiming.ResultLifetime);
-            if (_probes.FindLast(probe => CanReuse(probe, request, reuse)) is { } earlier)
+            if (_probes.FindLast(probe => CanReuse(probe, reuse)) is { } earlier)
             {
                 return earlier;
             }
@@ -115,11 +115,11 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
     }
 
     /// <summary>
-    /// Returns a pending probe that presents a request's secret for other content of its repository; null if there is none.
+    /// Returns a pending probe that presents a request's secret for its repository; null if there is none.
     /// </summary>
     public RegistryProbe? FindPendingLogin(ProbeRequest request) => Read(() => _probes.Find(probe =>
         probe is { EndedAt: null, HasSecret: true } && probe.CredentialsFingerprint == request.Credentials.Fingerprint
-        && probe.Path != request.Path && probe.Path?.Repository == request.Path?.Repository));
+        && probe.Path?.Repository == request.Path?.Repository));
 
     /// <summary>Records that the registry has responded to nothing since a probe began.</summary>
     public void RecordSilence(RegistryProbe probe)
@@ -139,7 +139,6 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
         lock (_lock)
         {
             probe.EndedAt = Now;
-            probe.Answer = answer;
             _resultAt = probe.EndedAt;
             _isSilent = false;
             _hasNoUpstream = ReferenceEquals(answer, HostSequence.NoUpstream);
@@ -161,17 +160,8 @@ internal sealed class UpstreamState(string registry, TimeProvider time)
         }
     }
 
-    private static bool CanReuse(RegistryProbe probe, ProbeRequest request, ProbeReuse reuse)
-    {
-        var isSame = probe.Path == request.Path && probe.CredentialsFingerprint == request.Credentials.Fingerprint;
-        return reuse switch
-        {
-            ProbeReuse.SameRequest => isSame,
-            ProbeReuse.UnlessContradicted => isSame && probe.Answer is not { Outcome: HostOutcome.Found, IsFromFirstHost: true },
-            ProbeReuse.AnyPending => probe.EndedAt is null,
-            _ => true,
-        };
-    }
+    private static bool CanReuse(RegistryProbe probe, ProbeReuse reuse) =>
+        reuse == ProbeReuse.AnyRequest || (reuse == ProbeReuse.AnyPending && probe.EndedAt is null);
 
     private bool RecordAnswer(RegistryProbe probe, HostAnswer answer)
     {

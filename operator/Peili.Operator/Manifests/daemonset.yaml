@@ -65,6 +65,7 @@ spec:
         - {name: seeds, mountPath: /etc/peili/seeds, readOnly: true}
         - {name: config, mountPath: /etc/peili/config, readOnly: true}
         - {name: state, mountPath: /var/lib/peili}
+        - {name: trust, mountPath: /host/etc, readOnly: true}
       volumes:
       - name: tmp
         emptyDir: {sizeLimit: 16Mi}
@@ -73,5 +74,8 @@ spec:
         secret: {secretName: peili-agent, defaultMode: 0400}
       - name: seeds
         configMap: {name: peili-seeds}
+      # The node's CAs. Their folder differs between distributions, and containerd would create one that is missing.
+      - name: trust
+        hostPath: {path: /etc, type: Directory}
       - name: state
         hostPath: {path: /var/lib/peili, type: DirectoryOrCreate}

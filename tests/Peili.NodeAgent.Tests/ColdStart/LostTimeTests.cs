@@ -24,7 +24,7 @@ public sealed class LostTimeTests(Nodes nodes)
         var path = $"/v2/team/app/blobs/{nodes.Layer}?ns={upstream.Address}";
         await second.PullAsync(path);
         await Eventually.IsTrueAsync(() => second.Services.GetRequiredService<RegistryHealth>()
-            .IsUpAsync($"{upstream.Address}", null, false, CancellationToken.None), "upstream answers");
+            .IsUpAsync($"{upstream.Address}", null, CancellationToken.None), "upstream answers");
         outage.HasBegun = true;
         second.Services.GetRequiredService<ClusterOverlay>().Node!.ReportFailure("first");
         using var ingest = new ImitatedIngest(second.Store, nodes.Image.Blobs[nodes.Layer]);

@@ -81,7 +81,7 @@ public sealed class PiecesTests
         await using var agent = await TestAgent.StartInOverlayAsync(containerd, "second", [], options => options with { Relay = options.Relay with { Wait = wait } });
         var registry = $"{upstream.Address}";
         await Eventually.IsTrueAsync(() => agent.Services.GetRequiredService<RegistryHealth>()
-            .IsUpAsync(registry, null, false, CancellationToken.None), "upstream answers");
+            .IsUpAsync(registry, null, CancellationToken.None), "upstream answers");
         using var sink = ImitatedIngest.Open(agent.Store, Length);
 
         // Before the first byte: the agent takes an ingest that grows without a session for a download from upstream.

@@ -171,7 +171,7 @@ public sealed class ControlTests : IDisposable
         var before = (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion;
         var closed = $"{FreePort.Find()}";
 
-        await agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, isSuspect: true, Cancellation);
+        await agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, Cancellation);
 
         await Eventually.IsTrueAsync(
             async () => (await client.StatusAsync(agent.Peer, Cancellation))

@@ -97,7 +97,7 @@ public sealed class SlowPeerTests(Nodes nodes)
         await scenario.StartAsync();
         scenario.Know(upstream);
         (await scenario.Agent.Services.GetRequiredService<RegistryHealth>()
-            .IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+            .IsUpAsync($"{upstream.Address}", null, TestContext.Current.CancellationToken)).ShouldBeFalse();
 
         ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
     });
@@ -126,7 +126,7 @@ public sealed class SlowPeerTests(Nodes nodes)
         await scenario.StartAsync();
         scenario.Know(upstream);
         (await scenario.Agent.Services.GetRequiredService<RegistryHealth>()
-            .IsUpAsync($"{upstream.Address}", null, false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+            .IsUpAsync($"{upstream.Address}", null, TestContext.Current.CancellationToken)).ShouldBeFalse();
 
         ShouldBeWhole(await scenario.FetchAsync(PathAt($"{upstream.Address}")));
     });

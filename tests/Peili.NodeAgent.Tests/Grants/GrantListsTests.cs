@@ -54,6 +54,24 @@ public sealed class GrantListsTests
     }
 
     [Fact]
+    public void A_grant_that_is_used_again_outlives_newer_ones_of_its_account_and_the_fullest_list_fits_into_a_message()
+    {
+        var list = s_empty.WithUse(Key(0), s_start).WithUse(Key(0), s_start.AddMinutes(1)).WithRefusal(s_start);
+        for (var number = 1; number <= 4 * GrantLists.MaxGrants; number++)
+        {
+            var now = s_start.AddMinutes(1 + number);
+            list = list.WithUse(Key(number), now).WithHost($"https://{number,190}", now);
+            list = number % 2 == 0 ? list.With(Id(number), isRevoked: true, now) : list;
+        }
+
+        list.FindValid(Id(0)).ShouldNotBeNull();
+        list.FindValid(Id(1)).ShouldBeNull();
+        list.CalculateSize().ShouldBeLessThan(GrantExchange.MaxLength);
+
+        static GrantKey Key(int number) => new(Id(number), Id(-number), ByteString.CopyFromUtf8("same"));
+    }
+
+    [Fact]
     public void A_check_from_a_clock_that_is_far_ahead_does_not_count() =>
         s_empty.Merge(s_empty.Checked(s_start.AddYears(1)), s_start).NeedsCheck(s_start).ShouldBeTrue();
 

@@ -1,38 +1,34 @@
-using Microsoft.Extensions.Logging.Abstractions;
-using Peili.Containerd;
-using Peili.NodeAgent.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Support;
 
-/// <summary>The <see cref="RegistryHealth"/> of an agent whose containerd has no CRI, so that the agent's own requests decide.</summary>
+/// <summary>The <see cref="RegistryHealth"/> of a lone agent whose containerd has no CRI, so that the agent's own requests decide.</summary>
 internal sealed class HealthWithoutCri : IDisposable
 {
-    private readonly ContainerdClient _containerd;
-    private readonly ContainerdProbe _probe;
-    private readonly FailedLogins _logins;
+    private readonly ServiceProvider _services;
 
     public HealthWithoutCri(TimeProvider time, string? hostsDirectory = null, ContainerdProxy? proxy = null)
     {
-        var options = TestOptions.Default with { HostsDirectory = hostsDirectory, ContainerdNamespace = "default" };
-        var routes = new UpstreamRoutes(options);
-        _containerd = new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, time);
-        _probe = new ContainerdProbe(options, new RegistryAccess(null), _containerd, _ => null, NullLogger<ContainerdProbe>.Instance);
-        Known = new KnownRegistries(routes);
-        _logins = new FailedLogins(time);
-        var hosts = new HostSequence(routes, new HostProbe(options, _probe, new RegistryClient(proxy), time), time);
-        Health = new RegistryHealth(Known, hosts, _logins, time, NullLogger<RegistryHealth>.Instance);
+        var options = TestOptions.Default with { HostsDirectory = hostsDirectory };
+        var services = new ServiceCollection().AddLogging().AddSingleton(options).AddSingleton(time);
+        services.AddResolver(options);
+        services.AddSingleton(RegistryHandlers.Through(proxy, time));
+        services.AddSingleton<IContainerdProbe, NoCri>();
+        services.AddSingleton<RepositoryHosts>((_, _) => Task.FromResult<IReadOnlySet<string>>(new HashSet<string>()));
+        _services = services.BuildServiceProvider();
     }
 
-    public KnownRegistries Known { get; }
+    public KnownRegistries Known => _services.GetRequiredService<KnownRegistries>();
 
-    public RegistryHealth Health { get; }
+    public RegistryHealth Health => _services.GetRequiredService<RegistryHealth>();
 
-    public void Dispose()
+    public void Dispose() => _services.Dispose();
+
+    private sealed class NoCri : IContainerdProbe
     {
-        Health.Dispose();
-        _logins.Dispose();
-        _probe.Dispose();
-        _containerd.Dispose();
+        public Task<HostAnswer?> AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken) =>
+            Task.FromResult<HostAnswer?>(null);
     }
 }

@@ -37,7 +37,7 @@ public sealed class ContainerdProxyTests : IAsyncDisposable
         Write("etc/containerd/certs.d/hidden.test/hosts.toml", "server = \"http://hidden.test\"\n\n[host]\n");
         using var agent = new HealthWithoutCri(TimeProvider.System, _host.PathOf("etc/containerd/certs.d"), Proxies(string.Empty));
 
-        (await agent.Health.IsUpAsync("hidden.test", null, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
+        (await agent.Health.IsUpAsync("hidden.test", null, TestContext.Current.CancellationToken)).ShouldBeTrue();
 
         _proxy.Requests.ShouldHaveSingleItem().Target.ShouldBe("http://hidden.test/v2/");
     }

@@ -102,14 +102,18 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_registry_that_is_listed_twice_is_asked_with_its_credentials()
+    public async Task Neither_a_password_nor_the_credentials_of_hosts_toml_are_sent_over_plain_HTTP()
     {
-        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(exchange.Request.Authorization is null ? 401 : 503));
+        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(401, ("WWW-Authenticate", "Basic realm=\"r\"")));
         using var hosts = new TestDirectory();
         var url = $"\"http://{Registry}\"";
         var probe = CreateProbe(hosts, $"server = {url}\n[host.{url}]\n[host.{url}.header]\nAuthorization = \"Basic eDp5\"\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        var answer = await probe.AskAsync(new ProbeRequest("reg.test", Tag) { Credentials = PullCredentials.Of("owner", "word") }, () => { });
+
+        answer.ShouldNotBeNull().IsOutage.ShouldBeFalse();
+        answer.RevokesGrant.ShouldBeFalse();
+        _upstream.Requests.ShouldHaveSingleItem().Authorization.ShouldBeNull();
     }
 
     [Fact]
@@ -122,7 +126,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         var server = $"server = \"http://{await FakePeer.RefusingAsync()}\"";
         var probe = CreateProbe(hosts, $"{server}\n[{mirror}]\n[{mirror}.rewrite]\n\"^team/(.*)\" = \"cache/$1\"\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
+        (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)).ShouldBeTrue();
     }
 
     [Fact]
@@ -152,12 +156,12 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         _probe.Read(Registry).IsDown.ShouldBeFalse();
     }
 
-    /// <summary>With a mirror in front, whose file names the registry as the last host.</summary>
+    /// <summary>With a mirror in front, whose file names the registry as the last host. Neither has worked before.</summary>
     [Theory]
     [InlineData(404, 200, true)]
     [InlineData(404, 404, true)]
     [InlineData(404, 503, false)]
-    [InlineData(401, 503, false)]
+    [InlineData(401, 503, true)]
     [InlineData(412, 503, true)]
     [InlineData(200, 503, true)]
     [InlineData(503, 404, true)]
@@ -168,7 +172,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         using var hosts = new TestDirectory();
         var probe = CreateProbe(hosts, $"server = \"http://{_upstream.Address}\"\n[host.\"http://{cache.Address}\"]\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBe(isUp);
+        (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)).ShouldBe(isUp);
     }
 
     /// <summary>containerd has the certificate; the agent has not, and must not take the registry for away.</summary>
@@ -191,7 +195,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
 
             var probe = CreateProbe(folder, $"server = \"https://{address}\"\n");
 
-            (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)).ShouldBeTrue();
+            (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)).ShouldBeTrue();
         }
         finally
         {
@@ -207,68 +211,13 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         (await AskAsync(null)).ShouldBeTrue();
         _time.Offset = TimeSpan.FromMinutes(minutes);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(503));
-        (await AskAsync(null)).ShouldBeTrue();
+        (await IsDownForLayersAsync()).ShouldBeFalse();
 
         _time.Advance(TimeSpan.FromSeconds(6));
-        (await AskAsync(null)).ShouldBeFalse();
-    }
+        (await IsDownForLayersAsync()).ShouldBeTrue();
 
-    [Fact]
-    public async Task A_result_counts_for_a_second_and_only_for_the_same_content_and_credentials()
-    {
-        await AskAsync(Tag);
-        await AskAsync(Tag);
-        ForTag.Count.ShouldBe(1);
-
-        await ProbeAsync(PullCredentials.Of("owner", "word"));
-        ForTag.Count.ShouldBe(2);
-
-        _time.Advance(TimeSpan.FromSeconds(2));
-        await AskAsync(Tag);
-        ForTag.Count.ShouldBe(3);
-    }
-
-    [Fact]
-    public async Task A_refused_password_is_presented_once_a_minute()
-    {
-        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(401, ("WWW-Authenticate", "Basic realm=\"r\"")));
-        var wrong = PullCredentials.Of("owner", "wrong");
-
-        for (var second = 0; second <= 60; second += 10)
-        {
-            (await ProbeAsync(wrong)).ShouldNotBeNull().IsDenied.ShouldBeTrue();
-            ForTag.Count(request => request.Authorization is not null).ShouldBe(second < 60 ? 1 : 2);
-            _time.Advance(TimeSpan.FromSeconds(10));
-        }
-    }
-
-    [Fact]
-    public async Task A_request_for_the_password_does_not_end_an_outage_behind_the_login()
-    {
-        Volatile.Write(ref _behaviour, exchange => exchange.Request.Authorization is null
-            ? exchange.SendEmptyAsync(401, ("WWW-Authenticate", "Basic realm=\"r\""))
-            : exchange.SendEmptyAsync(503));
-
-        (await ProbeAsync(PullCredentials.Of("owner", "word"))).ShouldNotBeNull().IsOutage.ShouldBeTrue();
-        (await AskAsync(Tag)).ShouldBeTrue();
-
-        _probe.Snapshot().ShouldHaveSingleItem().IsUp.ShouldBeFalse();
-    }
-
-    /// <summary>containerd looks for a digest among the manifests and then among the blobs, and may repeat a request.</summary>
-    [Theory]
-    [InlineData(401)]
-    [InlineData(503)]
-    public async Task Repeated_questions_of_one_pull_cost_the_registry_one_request(int status)
-    {
-        Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(status));
-
-        for (var attempt = 0; attempt < 5; attempt++)
-        {
-            (await AskAsync(Tag)).ShouldBe(status == 401);
-        }
-
-        ForTag.Count.ShouldBe(1);
+        async Task<bool> IsDownForLayersAsync() => await _probe.ProbeAsync(
+            new ProbeRequest(Registry, null), ProbeReuse.AnyRequest, ProbeWait.Full, CancellationToken.None) is { IsOutage: true };
     }
 
     /// <summary>A proxy project whose own upstream is down, in a registry that works.</summary>
@@ -304,7 +253,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         using var hosts = new TestDirectory();
         var probe = CreateProbe(hosts, $"server = \"http://{_upstream.Address}\"\n[host.\"http://{cache.Address}\"]\n");
 
-        (await probe.IsUpAsync("reg.test", Tag, isSuspect: false, TestContext.Current.CancellationToken)
+        (await probe.IsUpAsync("reg.test", Tag, TestContext.Current.CancellationToken)
             .WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeTrue();
     }
 
@@ -333,7 +282,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
             exchange.Reset();
             return Task.CompletedTask;
         });
-        (await _probe.IsUpAsync(Registry, Tag, isSuspect: true, TestContext.Current.CancellationToken)).ShouldBeFalse();
+        (await _probe.IsUpAsync(Registry, Tag, TestContext.Current.CancellationToken)).ShouldBeFalse();
         _probe.Read(Registry).Outage.ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Unreachable);
         Volatile.Write(ref _behaviour, exchange => exchange.SendEmptyAsync(200));
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -348,11 +297,10 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         (await WaitAsync()).ShouldBeInRange(28.9, 59);
         _probe.Read(Registry).Outage.ShouldNotBeNull().Failure.Outcome.ShouldBe(HostOutcome.Timeout);
 
-        // The same pull asks twice, and the pod has other images.
+        // The pod has other images.
         var next = AskAsync(OtherTag);
         _time.Advance(TimeSpan.FromSeconds(1));
         (await next.WaitAsync(FaultScenario.Bounded, TestContext.Current.CancellationToken)).ShouldBeFalse();
-        (await AskAsync(OtherTag)).ShouldBeFalse();
     }
 
     [Fact]
@@ -456,7 +404,7 @@ public sealed class RegistryHealthTests : IAsyncDisposable
 
     [Fact]
     public async Task A_registry_that_makes_no_URL_is_left_to_containerd() =>
-        (await _probe.IsUpAsync("registry.test:99999", Tag, isSuspect: false, CancellationToken.None)).ShouldBeTrue();
+        (await _probe.IsUpAsync("registry.test:99999", Tag, CancellationToken.None)).ShouldBeTrue();
 
     private static RegistryPath Parse(string text) => RegistryPath.TryParse(text, out var path, out _) ? path : throw new InvalidOperationException(text);
 
@@ -480,10 +428,10 @@ public sealed class RegistryHealthTests : IAsyncDisposable
     }
 
     private Task<HostAnswer?> ProbeAsync(PullCredentials credentials, ProbeWait wait = ProbeWait.Full) => _probe.ProbeAsync(
-        new ProbeRequest(Registry, Tag) { Credentials = credentials }, ProbeReuse.SameRequest, wait, TestContext.Current.CancellationToken);
+        new ProbeRequest(Registry, Tag) { Credentials = credentials }, ProbeReuse.None, wait, TestContext.Current.CancellationToken);
 
     private Task<bool> AskAsync(RegistryPath? path) =>
-        _probe.IsUpAsync(Registry, path, isSuspect: false, TestContext.Current.CancellationToken);
+        _probe.IsUpAsync(Registry, path, TestContext.Current.CancellationToken);
 
     /// <summary>Seconds, by the clock that stands still, until a question is answered with no.</summary>
     private async Task<double> WaitAsync()

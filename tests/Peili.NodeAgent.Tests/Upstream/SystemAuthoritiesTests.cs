@@ -12,6 +12,7 @@ using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Upstream;
 
@@ -50,6 +51,27 @@ public sealed class SystemAuthoritiesTests(Nodes nodes)
 
         // On a busy machine the first probe can be so late that the registry counts as silent.
         await Eventually.IsTrueAsync(async () => await AskAsync("1") == expected, $"the tag gets {expected}");
+    }
+
+    /// <summary>As on RHEL, whose bundle is behind two absolute links.</summary>
+    [Fact]
+    public void A_pod_finds_the_bundle_of_its_node_and_parses_only_the_issuer()
+    {
+        using var authority = new CertificateAuthority();
+        using var node = new TestDirectory();
+        Directory.CreateDirectory(node.PathOf("etc/pki/tls/certs"));
+        Directory.CreateDirectory(node.PathOf("etc/ssl"));
+        var bundle = node.Write("etc/pki/extracted.pem", $"# comment\r\n{authority.Pem.ReplaceLineEndings("\r\n")}");
+        File.CreateSymbolicLink(node.PathOf("etc/ssl/certs"), "/etc/pki/tls/certs");
+        File.CreateSymbolicLink(node.PathOf("etc/pki/tls/certs/ca-bundle.crt"), "/etc/pki/extracted.pem");
+        using var server = X509Certificate2.CreateFromPem(authority.Issue(identity: null, address: IPAddress.Loopback).Certificate);
+
+        var files = SystemAuthorities.FindFiles(new HostRoot(node.Path), bundleFile: null, directories: null);
+
+        files.ShouldBe([bundle]);
+        using var issuer = SystemAuthorities.FindIssuers([server], files.Concat(SystemAuthorities.FindFiles(HostRoot.Own, null, null)))
+            .ShouldHaveSingleItem();
+        issuer.Subject.ShouldBe(server.Issuer);
     }
 
     private static async Task<WebApplication> StartRegistryAsync(CertificateAuthority authority, Digest tagged)

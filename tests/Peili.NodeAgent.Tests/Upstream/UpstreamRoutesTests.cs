@@ -1,5 +1,4 @@
 using System.Net;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 
@@ -32,29 +31,23 @@ public sealed class UpstreamRoutesTests
         string.Join(' ', new UpstreamRoutes(options).Of(registry).Select(host => host.Url)).ShouldBe(expected);
     }
 
-    private const string Referral = "[host.\"http://127.0.0.1:29950/upstream\"]\n";
-
-    /// <summary>containerd follows a redirect with the settings of the host that gave it.</summary>
     [Theory]
-    [InlineData("", null)]
-    [InlineData(Referral + Agent, "https://reg.test/v2/team/app/manifests/1")]
-    [InlineData("ca = \"/ca.pem\"\n" + Referral + Agent, null)]
-    [InlineData("ca = \"/ca.pem\"\n" + Referral + "ca = \"/ca.pem\"\n" + Agent, "https://reg.test/v2/team/app/manifests/1")]
-    [InlineData(Referral + Agent + "[host.\"http://cache.test\"]\n", "http://cache.test/v2/team/app/manifests/1?ns=reg.test")]
-    [InlineData(Referral + "skip_verify = true\n" + Agent + "[host.\"http://cache.test:5000\"]\nskip_verify = true\n", "https://cache.test:5000/v2/team/app/manifests/1?ns=reg.test")]
-    [InlineData(Referral + "header = { x-a = \"b\" }\n" + Agent + "[host.\"http://cache.test\"]\nheader = { x-a = \"b\" }\n", "http://cache.test/v2/team/app/manifests/1?ns=reg.test")]
-    [InlineData(Referral + "header = { Authorization = \"b\" }\n" + Agent + "[host.\"http://cache.test\"]\nheader = { Authorization = \"b\" }\n", null)]
-    public void Containerd_is_sent_on_to_the_first_host_that_it_can_ask_from_there(string toml, string? expected)
+    [InlineData("", false)]
+    [InlineData(Agent, true)]
+    [InlineData("[host.\"http://127.0.0.1:29950/upstream\"]\n" + Agent, true)]
+    public void A_host_is_certain_only_if_its_file_names_the_agent(string toml, bool isCertain)
     {
         using var hosts = new TestDirectory();
         Directory.CreateDirectory(hosts.PathOf("reg.test"));
         hosts.Write("reg.test/hosts.toml", toml);
-        var routes = new UpstreamRoutes(TestOptions.Default with { HostsDirectory = hosts.Path, RegistryAddress = IPEndPoint.Parse("127.0.0.1:29950") });
-        RegistryPath.TryParse("/v2/team/app/manifests/1", out var path, out _).ShouldBeTrue();
+        var options = TestOptions.Default with { HostsDirectory = hosts.Path, RegistryAddress = IPEndPoint.Parse("127.0.0.1:29950") };
 
-        routes.FindReferred("reg.test", isForTag: true)?.UrlOf(path, "reg.test").ShouldBe(expected);
-        (routes.FindReferred("reg.test", isForTag: true) is null).ShouldBe(expected is null);
+        new UpstreamRoutes(options).Of("reg.test").ShouldHaveSingleItem().IsCertain.ShouldBe(isCertain);
     }
+
+    [Fact]
+    public void A_registry_on_localhost_is_tried_by_HTTPS_first() =>
+        new UpstreamRoutes(TestOptions.Default).Of("localhost:5443").ShouldHaveSingleItem().AsSecured().Url.ShouldBe("https://localhost:5443/v2");
 
     [Fact]
     public void A_registrys_own_folder_counts_alone()

@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Tests.Upstream;
 /// <summary>The decision whether a request needs a probe, on virtual time.</summary>
 public sealed class UpstreamStateTests
 {
-    private static readonly HostAnswer s_found = HostAnswer.OfStatus(200, "found") with { IsFromFirstHost = true };
+    private static readonly HostAnswer s_found = HostAnswer.OfStatus(200, "found");
     private static readonly HostAnswer s_refused = HostAnswer.OfStatus(401, "refused");
     private static readonly HostAnswer s_limited = HostAnswer.OfStatus(429, "limited");
     private static readonly HostAnswer s_timeout = new(HostOutcome.Timeout, "silent");
@@ -16,16 +16,6 @@ public sealed class UpstreamStateTests
     private readonly UpstreamState _state;
 
     public UpstreamStateTests() => _state = new UpstreamState("registry.test", _time);
-
-    [Fact]
-    public void A_pull_that_failed_just_after_its_own_probe_gets_one_more()
-    {
-        Ask(Image(1), s_found);
-        _time.Advance(TimeSpan.FromMilliseconds(100));
-
-        Ask(Image(1), s_limited, isSuspect: true).ShouldBeTrue();
-        Ask(Image(1), s_limited, isSuspect: true).ShouldBeFalse();
-    }
 
     [Fact]
     public void Layers_share_any_recent_probe_unless_their_download_has_broken_off()
@@ -39,12 +29,11 @@ public sealed class UpstreamStateTests
     }
 
     [Fact]
-    public void Pulls_of_one_image_share_a_probe_and_those_of_another_do_not()
+    public void No_pull_shares_the_probe_of_another()
     {
-        var first = Request(Image(1), ProbeReuse.SameRequest, out _);
+        var first = Request(Image(1), ProbeReuse.None, out _);
 
-        Request(Image(1), ProbeReuse.SameRequest, out _).ShouldBeSameAs(first);
-        Request(Image(2), ProbeReuse.SameRequest, out _).ShouldNotBeSameAs(first);
+        Request(Image(1), ProbeReuse.None, out _).ShouldNotBeSameAs(first);
     }
 
     [Fact]
@@ -72,12 +61,12 @@ public sealed class UpstreamStateTests
         var since = _state.Status.ShouldNotBeNull().Since;
         _time.Advance(TimeSpan.FromSeconds(2));
 
-        Ask(null, s_found).ShouldBeTrue();
-        Ask(Image(2), s_found).ShouldBeTrue();
+        Ask(null, s_found);
+        Ask(Image(2), s_found);
 
         _state.Status.ShouldBe(new RegistryStatus("registry.test", IsUp: false, since, "RateLimited", "limited"));
         _state.Condition.IsUp.ShouldBeFalse();
-        Ask(Image(1), s_found).ShouldBeTrue();
+        Ask(Image(1), s_found);
         _state.Status.ShouldBe(new RegistryStatus("registry.test", IsUp: true, since.AddSeconds(2), null, null));
     }
 
@@ -125,15 +114,5 @@ public sealed class UpstreamStateTests
     private RegistryProbe? Request(RegistryPath? path, ProbeReuse reuse, out bool isNew) =>
         _state.Request(new ProbeRequest("registry.test", path), reuse, out isNew);
 
-    /// <summary>Returns true if the request caused a probe, which gets <paramref name="answer"/> at once.</summary>
-    private bool Ask(RegistryPath? path, HostAnswer answer, bool isSuspect = false)
-    {
-        if (Request(path, isSuspect ? ProbeReuse.UnlessContradicted : ProbeReuse.SameRequest, out var isNew) is not { } probe || !isNew)
-        {
-            return false;
-        }
-
-        _state.Record(probe, answer);
-        return true;
-    }
+    private void Ask(RegistryPath? path, HostAnswer answer) => _state.Record(Request(path, ProbeReuse.None, out _)!, answer);
 }

@@ -71,6 +71,7 @@ public sealed class AgentDaemonSetTests
         Container(pod)["volumeMounts"]!.AsArray().ShouldAllBe(mount => mount!["mountPropagation"] == null);
         mounts["/var/lib/peili"].ShouldBeFalse();
         mounts["/etc/peili/tls"].ShouldBeTrue();
+        mounts["/host/etc"].ShouldBeTrue();
         mounts.Keys.ShouldNotContain("/");
         (paths.Units is null || mounts[paths.Units]).ShouldBeTrue("the proxies of containerd are to be seen");
         (paths.MoreHosts is null || mounts[paths.MoreHosts]).ShouldBeTrue("what the second folder of config_path has is to be copied");

@@ -24,6 +24,7 @@ internal sealed class Comparison
     private readonly Outcome _expected;
     private readonly FakeRegistry _registry;
     private readonly FakeRegistry? _mirror;
+    private readonly FakeRegistry? _deadHost;
     private readonly ClusterNode _holder;
     private readonly ClusterNode _node;
     private readonly ClusterNode _control;
@@ -38,6 +39,11 @@ internal sealed class Comparison
         var login = situation.Mirror == Mirror.Refusing ? Authentication.Basic : Authentication.None;
         var mirror = new Behavior { Route = situation.Behavior.Route, Authentication = login };
         _mirror = situation.Mirror == Mirror.None ? null : nodes.Internet.Add(mirror);
+        if (situation.LastHostFailure is { } failure)
+        {
+            _deadHost = nodes.Internet.Add(new Behavior());
+            _deadHost.Fault = new Fault(Step.Registry, failure);
+        }
     }
 
     private static TimeSpan Patience => OutageCluster.Patience;
@@ -80,6 +86,9 @@ internal sealed class Comparison
         return await running;
     }
 
+    private static bool IsLoginOfAgent(SeenRequest request) => !request.IsFromContainerd
+        && (request.Method == "POST" || request.Headers.GetValueOrDefault("Authorization", "Bearer anonymous") != "Bearer anonymous");
+
     private async Task<string?> RunAsync()
     {
         string? violation;
@@ -115,6 +124,7 @@ internal sealed class Comparison
         {
             await HoldAsync(image);
             await WaitForGrantAsync(image, _situation.Access == Access.Public ? "Everybody" : "Credentials");
+            await WaitForRecordOfHostAsync(repository);
         }
 
         _registry.IsOwnerRevoked = _situation.Access == Access.PrivateWithRevokedSecret;
@@ -155,6 +165,13 @@ internal sealed class Comparison
 
     private Task WaitForGrantAsync(PushedImage image, string grant) =>
         _nodes.Policy == Policy.VerifyPrivateImages ? OutageCluster.WaitForGrantAsync(_node, image, grant) : Task.CompletedTask;
+
+    /// <summary>Among several hosts, the holder's record decides which one has ever worked.</summary>
+    private Task WaitForRecordOfHostAsync(string repository) => _mirror is null && _deadHost is null
+        ? Task.CompletedTask
+        : OutageCluster.EventuallyAsync(
+            () => Task.FromResult(OutageCluster.ReadGrants(_holder, _registry, repository)?.Contains(_registry.Url, StringComparison.Ordinal) == true),
+            () => $"{_holder.Name} records that {_registry.Url} has served {repository}");
 
     private async Task PlayHistoryAsync()
     {
@@ -197,6 +214,12 @@ internal sealed class Comparison
         var transport = _situation.Behavior.Transport;
         var authority = transport == Transport.OwnCa ? $"ca = \"{_nodes.Internet.OwnCaFile}\"\n" : "";
         var host = mirror is null ? "[host]\n" : $"[host.\"{mirror.Url}\"]\n  capabilities = [\"pull\", \"resolve\"]\n";
+        if (_deadHost is not null)
+        {
+            var registry = $"[host.\"{_registry.Url}\"]\n{authority}";
+            return OutageCluster.WriteHostsAsync(node, _registry, $"server = \"{_deadHost.Url}\"\n\n{(mirror is null ? "" : host)}{registry}");
+        }
+
         return transport == Transport.PublicCa && mirror is null
             ? Task.CompletedTask
             : OutageCluster.WriteHostsAsync(node, _registry, $"server = \"{_registry.Url}\"\n{authority}\n{host}");
@@ -208,9 +231,9 @@ internal sealed class Comparison
         var controlSucceeds = Expectation.ControlSucceeds(_situation);
         var mustSucceed = _expected is Outcome.SameAsControl or Outcome.HeldImage;
 
-        // containerd waits 30 s or for ever for a silent host. A pull that is expected to fail gets longer than the agent's 3 s.
+        // containerd waits 30 s or for ever for a silent host. A pull that is expected to fail gets longer than the agent's 8 s.
         var pulls = await Task.WhenAll(
-            PullAsync(_node, reference, mustSucceed ? null : TimeSpan.FromSeconds(6)),
+            PullAsync(_node, reference, mustSucceed ? null : TimeSpan.FromSeconds(11)),
             PullAsync(_control, reference, controlSucceeds ? null : TimeSpan.FromSeconds(2)));
         var (pull, control) = (pulls[0], pulls[1]);
         if (control.Succeeded != controlSucceeds)
@@ -225,7 +248,7 @@ internal sealed class Comparison
             : _expected == Outcome.SameAsControl ? await CompareDigestsAsync(reference)
             : null;
         return wrong is null
-            ? await CheckRequestsAsync(image)
+            ? await CheckRequestsAsync()
             : $"expected {_expected}, but after {pull.Elapsed.TotalSeconds:0.0} s {wrong}\n  control: {control.Error ?? "succeeded"}";
     }
 
@@ -251,7 +274,7 @@ internal sealed class Comparison
     }
 
     /// <summary>Checks the rules that hold for the requests of every pull.</summary>
-    private async Task<string?> CheckRequestsAsync(PushedImage image)
+    private async Task<string?> CheckRequestsAsync()
     {
         var secret = (await File.ReadAllTextAsync(Path.Combine(_node.Agent.StatePath, "registry.secret"), Cancelled)).Trim();
         SeenRequest[] all = [.. _registry.Requests, .. _mirror?.Requests ?? []];
@@ -260,12 +283,10 @@ internal sealed class Comparison
             return $"the registry secret was in {leak}";
         }
 
-        // containerd also resolves a digest by /blobs, which is no download.
-        if (all.FirstOrDefault(request => request is { IsThroughUpstream: true, IsForManifest: false, Method: "GET" }
-            && image.Image.Platforms.SelectMany(built => built.Layers.Append(built.Config)).Any(blob => blob.Digest == request.Reference))
-            is { } download)
+        // Only a token for anonymous clients may travel in the clear.
+        if (_situation.Behavior.Transport == Transport.PlainHttp && _registry.Requests.FirstOrDefault(IsLoginOfAgent) is { } login)
         {
-            return $"a blob was downloaded through /upstream: {download}";
+            return $"the agent logged in without TLS: {login}";
         }
 
         if (_situation is not { Fault: null, Mirror: Mirror.None, History: History.None } || _expected != Outcome.SameAsControl)

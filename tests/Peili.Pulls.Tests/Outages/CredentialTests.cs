@@ -1,13 +1,12 @@
 using System.Net;
 using System.Text;
 using Peili.LocalCluster;
-using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
 
-/// <summary>The probe is the pod's request: it has the pull's credentials, and takes containerd's way.</summary>
+/// <summary>The registry is asked with the pull's credentials, and on containerd's way.</summary>
 public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
 {
     private const string Private = $"{FakeRegistry.PrivatePrefix}app";
@@ -34,11 +33,7 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
 
         var pull = await PullAsync(node, image.ByTag, FakeRegistry.Owner);
 
-        pull.Error.ShouldNotBeNull(OutageCluster.Describe(node, registry));
-        if (node.Containerd.Release != ContainerdRelease.V1_6)
-        {
-            pull.Error.ShouldContain("412");
-        }
+        pull.Error.ShouldNotBeNull(OutageCluster.Describe(node, registry)).ShouldContain("412");
     });
 
     [Fact]
@@ -55,7 +50,7 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
     });
 
     [Fact]
-    public Task Mirror_for_digests_is_asked_first_and_a_dead_mirror_gets_no_redirect() => OnEachReleaseAsync(async node =>
+    public Task Mirror_for_digests_is_asked_first_and_a_dead_mirror_is_passed() => OnEachReleaseAsync(async node =>
     {
         var (registry, mirror) = (Nodes.Internet.Add(new Behavior()), Nodes.Internet.Add(new Behavior()));
         var pinned = await Nodes.PushHeldAsync(registry, "team/app", node);
@@ -70,8 +65,7 @@ public sealed class CredentialTests(OutageCluster nodes) : OutageTest(nodes)
         (await PullAsync(node, pinned.ByDigest)).Error.ShouldBeNull();
         await ShouldPullAsync(node, other, tagged);
 
-        registry.Requests.Concat(dead.Requests)
-            .ShouldNotContain(request => request.IsThroughUpstream && request.Client.Equals(node.Machine.Address));
+        registry.Requests.ShouldNotContain(request => request.Client.Equals(node.Machine.Address));
         mirror.Requests.ShouldContain(request => request.Reference == pinned.Image.Root.Digest);
         dead.Fault = null;
         OutageCluster.RemoveHosts(node, registry);

@@ -59,7 +59,10 @@ internal static class Expectation
             return Outcome.Failure;
         }
 
-        return IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
+        // A limit that follows a refusal may be the lockout of that password. The holder reports the refusal in the background.
+        var mayBeLockout = situation is { Access: Access.PrivateWithRevokedSecret }
+            and ({ Fault.Failure: Failure.Status429 } or { LastHostFailure: Failure.Status429 });
+        return mayBeLockout || IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
     }
 
     private static bool HasAccess(Situation situation) => situation.Access is Access.Public or Access.PrivateWithSecret;

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
 using Peili.Pulls.Tests.Outages.Registries;
@@ -99,9 +97,6 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
         },
         Policy.VerifyPrivateImages);
 
-    private static bool Stores(ClusterNode node, FakeRegistry registry, string repository)
-    {
-        var name = SHA256.HashData(Encoding.UTF8.GetBytes($"{registry.Name}/{repository}"));
-        return File.Exists(Path.Combine(node.Agent.StatePath, "grants", Convert.ToHexStringLower(name)));
-    }
+    private static bool Stores(ClusterNode node, FakeRegistry registry, string repository) =>
+        OutageCluster.ReadGrants(node, registry, repository) is not null;
 }

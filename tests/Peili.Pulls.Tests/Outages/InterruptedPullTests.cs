@@ -7,11 +7,11 @@ using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
 
-/// <summary>containerd cannot be stopped between two hosts, so the test sends the pull's requests. containerd sends the probes.</summary>
+/// <summary>containerd cannot be stopped after its resolution, so the test sends the download's requests.</summary>
 public sealed class InterruptedPullTests(OutageCluster nodes) : OutageTest(nodes)
 {
     [Fact]
-    public async Task Manifest_check_of_an_interrupted_pull_does_not_count_for_other_credentials()
+    public async Task Resolution_of_one_pull_does_not_count_for_other_credentials()
     {
         await Nodes.PrepareAsync();
         var node = Nodes.WithAgent(ContainerdRelease.V2_1);
@@ -22,10 +22,7 @@ public sealed class InterruptedPullTests(OutageCluster nodes) : OutageTest(nodes
         using var stranger = await LogInAsync(node, FakeRegistry.Stranger);
         var manifest = $"/v2/{image.Repository}/manifests/{image.Image.Root.Digest}?ns={registry.Name}";
 
-        // At the referral, 404 sends containerd on to the agent itself.
-        (await GetAsync(owner, $"/upstream{manifest}")).ShouldBe(HttpStatusCode.NotFound);
-
-        (await GetAsync(stranger, manifest)).ShouldBe(HttpStatusCode.NotFound, OutageCluster.Describe(node, registry));
+        (await GetAsync(stranger, manifest)).ShouldBe(HttpStatusCode.Forbidden, OutageCluster.Describe(node, registry));
         (await GetAsync(owner, manifest)).ShouldBe(HttpStatusCode.OK, OutageCluster.Describe(node, registry));
     }
 

@@ -1,4 +1,3 @@
-using Peili.LocalCluster.Containerd;
 using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
@@ -18,18 +17,23 @@ public sealed class KnownOutageTests(OutageCluster nodes) : OutageTest(nodes)
         new() { Behavior = new() { Head = HeadAnswer.NotAllowed }, IsHeld = false },
     ]);
 
-    /// <summary>Also proves that the registry recognizes a request through <c>/upstream</c>, which each comparison relies on.</summary>
-    [Fact]
-    public async Task Upstream_route_carries_the_resolution_and_no_blob()
+    /// <summary>k3s writes such a file for a registry on plain HTTP, and a firewall in front of the internet has the same effect.</summary>
+    [Theory]
+    [InlineData(Transport.PublicCa)]
+    [InlineData(Transport.PlainHttp)]
+    public Task Registry_decides_in_front_of_a_host_that_never_works(Transport transport)
     {
-        await Nodes.PrepareAsync();
-        var registry = Nodes.Internet.Add(new Behavior { Head = HeadAnswer.NoDigest });
-
-        await ShouldPullAsync(Nodes.WithAgent(ContainerdRelease.V2_1), registry, registry.Push("team/app", await Nodes.BuildAsync()));
-
-        var redirected = registry.Requests.Where(request => request.IsThroughUpstream).ToArray();
-        redirected.Where(request => request.Reference == FakeRegistry.Tag).Select(request => request.Method).ShouldBe(["HEAD", "GET"]);
-        redirected.ShouldAllBe(request => request.IsForManifest || request.Method == "HEAD");
+        var situation = new Situation
+        {
+            Behavior = new() { Authentication = Authentication.Basic, Transport = transport },
+            LastHostFailure = Failure.ConnectionRefused,
+        };
+        return CompareAsync(
+        [
+            situation with { Access = Access.PrivateWithoutSecret },
+            situation with { Change = Change.Deleted },
+            situation with { Access = Access.PrivateWithSecret, Fault = new(Step.Registry, Failure.Status503) },
+        ]);
     }
 
     /// <summary>containerd gives the handshake 10 s and then asks the registry. A holder spares it the waits for blobs.</summary>

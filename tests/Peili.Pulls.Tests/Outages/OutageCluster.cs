@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
@@ -112,6 +114,14 @@ public sealed class OutageCluster : IAsyncLifetime
         async () => (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled))
             .GetProperty("images")[0].GetProperty("grant").GetString() == grant,
         () => $"{node.Name} finds the grant {grant} for {image.ByTag}");
+
+    /// <summary>Returns the bytes that a node has stored about a repository, as text; null if it has none.</summary>
+    public static string? ReadGrants(ClusterNode node, FakeRegistry registry, string repository)
+    {
+        var name = SHA256.HashData(Encoding.UTF8.GetBytes($"{registry.Name}/{repository}"));
+        var file = Path.Combine(node.Agent.StatePath, "grants", Convert.ToHexStringLower(name));
+        return File.Exists(file) ? File.ReadAllText(file, Encoding.Latin1) : null;
+    }
 
     /// <summary>Adds a node whose containerd has no CRI plugin, and starts its agent.</summary>
     public async Task<ClusterNode> AddWithoutCriAsync(ContainerdRelease release)

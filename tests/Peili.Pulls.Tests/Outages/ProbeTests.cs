@@ -11,24 +11,7 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
     private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public Task Healthy_pull_waits_for_two_probes_at_most_and_an_idle_node_sends_none() => OnEachReleaseAsync(async node =>
-    {
-        var registry = Nodes.Internet.Add(new Behavior());
-        var image = registry.Push("team/app", await Nodes.BuildAsync(withIndex: true));
-        await OutageCluster.HoldAsync(Nodes.Holders[0], image, node);
-
-        await ShouldPullAsync(node, registry, image);
-        await Task.Delay(TimeSpan.FromSeconds(5), Cancelled);
-
-        // The pull's own HEAD, its two probes, and perhaps the check whether the repository is public.
-        var requests = RequestsOf(node, registry).Where(request => request.IsForManifest).ToArray();
-        requests.Length.ShouldBeInRange(3, 4, OutageCluster.Describe(node, registry));
-        requests.ShouldAllBe(request => request.Method == "HEAD");
-    });
-
-    /// <summary>Between the referral and the agent, each download queues for a slot behind the probes of the others.</summary>
-    [Fact]
-    public async Task Pulls_that_queue_for_download_slots_probe_each_manifest_once()
+    public async Task Pulls_that_queue_for_download_slots_check_each_manifest_once()
     {
         await Nodes.PrepareAsync();
         var node = Nodes.WithAgent(ContainerdRelease.V2_1);
@@ -40,24 +23,25 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
             return image;
         }));
 
-        // Longer than the second for which the agent reuses any probe's result.
+        // Longer than the second in which a healthy host responds.
         registry.ManifestDelay = TimeSpan.FromSeconds(1.2);
 
         await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
 
-        var heads = RequestsOf(node, registry).Where(request => request is { Method: "HEAD", IsFromContainerd: true }).ToList();
+        var heads = RequestsOf(node, registry).Where(request => request.Method == "HEAD").ToList();
         var probes = images.SelectMany(image => image.Image.Platforms)
             .Select(platform => heads.Count(head => head.Path.Contains(platform.Manifest.Digest, StringComparison.Ordinal)));
         probes.Max().ShouldBe(1, OutageCluster.Describe(node, registry));
     }
 
-    /// <summary>On containerd 1.7 each pull has its own download slots, so all of them reach their blobs.</summary>
+    /// <summary>A registry without TLS needs probes. On containerd 1.7 each pull has its own download slots, so all of them reach their blobs.</summary>
     [Fact]
     public async Task Burst_of_new_images_is_not_probed_during_the_downloads_and_gets_its_grants_afterwards()
     {
         await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
         var node = Nodes.WithAgent(ContainerdRelease.V1_7);
-        var registry = Nodes.Internet.Add(new Behavior());
+        var registry = Nodes.Internet.Add(new Behavior { Transport = Transport.PlainHttp });
+        await OutageCluster.WriteHostsAsync(node, registry, $"server = \"{registry.Url}\"\n[host]\n");
         var images = await Task.WhenAll(
             Enumerable.Range(10, 12).Select(async index => registry.Push($"team/app{index}", await Nodes.BuildAsync())));
         var allHaveStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,6 +67,7 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
 
         await Task.WhenAll(images.Select(image => ShouldPullAsync(node, registry, image)));
         await Task.WhenAll(images.Select(image => OutageCluster.WaitForGrantAsync(node, image, "Everybody")));
+        OutageCluster.RemoveHosts(node, registry);
 
         Task WaitForEachImageAsync(string method, string kind) => OutageCluster.EventuallyAsync(
             () => Task.FromResult(images.All(image => Count(method, $"{image.Repository}/{kind}/") > 0)),
@@ -103,7 +88,8 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         await node.Agent.StopAsync(Cancelled);
         await node.Agent.StartAsync(node.Agent.Options, Cancelled);
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
-        var (hanging, healthy) = (Nodes.Internet.Add(new Behavior()), Nodes.Internet.Add(new Behavior()));
+        var hanging = Nodes.Internet.Add(new Behavior());
+        var healthy = Nodes.Internet.Add(new Behavior { Route = Route.ContainerdProxy });
         var held = await Nodes.PushHeldAsync(healthy, "team/held", node);
         hanging.Fault = new Fault(Step.Blob, Failure.RequestHangs);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
@@ -239,7 +225,8 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         var before = await ListLeftoversAsync(node);
         var pulled = await Task.WhenAll(new Failure?[] { null, Failure.Page200, Failure.RequestHangs }.Select(async failure =>
         {
-            var registry = Nodes.Internet.Add(new Behavior());
+            // Only containerd reaches the healthy one, so that it is probed too.
+            var registry = Nodes.Internet.Add(new Behavior { Route = failure is null ? Route.ContainerdProxy : Route.Direct });
             var image = await Nodes.PushHeldAsync(registry, "team/app", node);
             registry.AnswersEveryReference = failure is null;
             registry.Fault = failure is { } kind ? new Fault(Step.Registry, kind) : null;

@@ -76,6 +76,9 @@ public sealed record Situation
 
     public Failure? MirrorFailure { get; init; }
 
+    /// <summary>If set, the registry is a table of hosts.toml, in front of a server that has always failed in this way.</summary>
+    public Failure? LastHostFailure { get; init; }
+
     public Access Access { get; init; }
 
     /// <summary>True if another node pulled the image before the change and the fault.</summary>

@@ -30,18 +30,20 @@ internal sealed class Situations
             Fault = fault,
             AnswersSlowly = fault is null && Chance(15),
             Mirror = mirror,
-
-            // A silent mirror costs containerd 10 to 30 s for each blob, and a page with 200 ends the pull before the registry is asked.
-            MirrorFailure = mirror != Mirror.Broken ? null : AnyOf(Enum.GetValues<Failure>().Where(failure =>
-                failure is not (Failure.Page200 or Failure.RedirectToPage) && !new Fault(Step.Registry, failure).IsSilent)),
+            MirrorFailure = mirror == Mirror.Broken ? DrawFailureOfOtherHost() : null,
             Access = behavior.Authentication == Authentication.None ? Access.Public : Mostly(Access.Public, 35),
             IsHeld = Chance(80),
             Change = Chance(30) ? Change.TagMoved : Mostly(Change.None, 70),
             ByDigest = Chance(30),
             HasIndex = Chance(40),
             History = Mostly(History.None, 80),
+            LastHostFailure = Chance(25) ? DrawFailureOfOtherHost() : null,
         };
     }
+
+    /// <summary>A silent host costs containerd 10 to 30 s for each blob, and a page with 200 ends the pull.</summary>
+    private Failure DrawFailureOfOtherHost() => AnyOf(Enum.GetValues<Failure>().Where(failure =>
+        failure is not (Failure.Page200 or Failure.RedirectToPage) && !new Fault(Step.Registry, failure).IsSilent));
 
     private Behavior DrawBehavior()
     {

@@ -9,9 +9,9 @@ namespace Peili.NodeAgent.Operations.Copies;
 internal sealed class OutageRules(
     RegistryPolicy policy,
     ResolutionPolicy resolution,
-    Resolver resolver,
+    NodeAdmission admission,
     LoadedNames loaded,
-    Holdings holdings,
+    IHoldings holdings,
     GrantReader grants,
     GrantStatistics statistics)
 {
@@ -25,7 +25,7 @@ internal sealed class OutageRules(
     /// <summary>Checks whether the nodes may resolve the image, for a pull that has a grant.</summary>
     public PullObstacle CheckResolution(ContentRequest request)
     {
-        var evidence = resolver.InOutage(request, Access.Granted);
+        var evidence = admission.InOutage(request, Access.Granted);
         if (loaded.Contains(request) || resolution.NodesResolve(evidence))
         {
             return PullObstacle.None;

@@ -10,14 +10,11 @@ public sealed record SeenRequest(IPAddress Client, string Method, string Host, s
 
     public bool IsFromContainerd => Headers.GetValueOrDefault("User-Agent", "").StartsWith("containerd/", StringComparison.Ordinal);
 
-    /// <summary>True if the agent redirected containerd here. Go names the previous URL in <c>Referer</c>.</summary>
-    public bool IsThroughUpstream => Headers.GetValueOrDefault("Referer", "").Contains("/upstream/", StringComparison.Ordinal);
-
     public bool IsForManifest => Path.Contains("/manifests/", StringComparison.Ordinal);
 
     /// <summary>The tag or digest at the end of the path.</summary>
     public string Reference => Path[(Path.LastIndexOf('/') + 1)..];
 
     public override string ToString() =>
-        $"{(IsFromContainerd ? "containerd" : "agent")}{(IsThroughUpstream ? " by /upstream" : "")}: {Method} {Host}{Path} {Status}";
+        $"{(IsFromContainerd ? "containerd" : "agent")}: {Method} {Host}{Path} {Status}";
 }

@@ -1,0 +1,121 @@
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.AgentApi;
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Grants;
+using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.Resolving;
+using Peili.NodeAgent.Tests.Support;
+using Peili.NodeAgent.Upstream;
+
+namespace Peili.Fetching.Tests.Resolving;
+
+/// <summary>The resolver of one agent. Its containerd, the holders and the network are scripted.</summary>
+internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchange, IAsyncDisposable
+{
+    private readonly ResolutionScene _scene;
+    private readonly AgentOptions _options;
+    private ServiceProvider _services;
+
+    public ResolvingNode(ResolutionScene scene, string statePath, string hostsDirectory)
+    {
+        _scene = scene;
+        _options = TestOptions.Default with
+        {
+            StatePath = statePath,
+            HostsDirectory = hostsDirectory,
+            RegistryAddress = System.Net.IPEndPoint.Parse(ResolutionScene.Agent),
+            ResolveTags = TagResolution.WhenUpstreamDown,
+            PrivateImages = scene.PrivateImages,
+        };
+        _services = Build();
+    }
+
+    /// <summary>The account in containerd's own configuration.</summary>
+    public PullCredentials Account { get; set; } = PullCredentials.None;
+
+    public int Probes { get; private set; }
+
+    public int SlowHashes { get; private set; }
+
+    /// <summary>The time that the last pull waited for its resolution.</summary>
+    public TimeSpan Waited { get; private set; }
+
+    public IServiceProvider Services => _services;
+
+    /// <summary>Resolves a name as containerd 2 does, and lets the work that follows it end.</summary>
+    public async Task<Resolution> PullAsync(string repository, PullCredentials? credentials = null, string reference = ":1")
+    {
+        var question = ContentRequest.Parse($"{ResolutionScene.Registry}/{repository}{reference}")!;
+        var resolution = new Resolution(question, credentials ?? PullCredentials.None) { TakesAnswer = true, NeedsReason = true };
+        var startedAt = _scene.Clock.GetTimestamp();
+        await _services.GetRequiredService<Resolver>().ResolveAsync(resolution, CancellationToken.None);
+        Waited = _scene.Clock.GetElapsedTime(startedAt);
+        await _scene.Clock.DelayAsync(TimeSpan.FromSeconds(2));
+        return resolution;
+    }
+
+    public async Task RestartAsync()
+    {
+        await _services.DisposeAsync();
+        _services = Build();
+    }
+
+    public ValueTask DisposeAsync() => _services.DisposeAsync();
+
+    async Task<HostAnswer?> IContainerdProbe.AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
+    {
+        Probes++;
+        onSent();
+        var url = new Uri(request.Host.UrlOf(request.Path, request.Registry));
+        var host = _scene.Find(url);
+        host = host.RedirectsTo is { } target ? _scene.Find(new Uri(target)) : host;
+        return await host.ProbeAsync(url.AbsolutePath, request.Credentials == PullCredentials.None ? Account : request.Credentials, cancellationToken);
+    }
+
+    Task<Holding> IHoldings.FindAsync(ContentRequest question, bool isLastChance, CancellationToken cancellationToken) =>
+        Task.FromResult(_scene.Holding);
+
+    Task<Holding> IHoldings.FindInOutageAsync(ContentRequest question, CancellationToken cancellationToken) => Task.FromResult(_scene.Holding);
+
+    Task<bool> IHoldings.ExistsAsync(ContentRequest content, CancellationToken cancellationToken) => Task.FromResult(_scene.Holding != Holding.None);
+
+    Task<GrantList> IGrantExchange.ExchangeAsync(GrantList list, Reach reach, CancellationToken cancellationToken)
+    {
+        var merged = list.Merge(_scene.Grants.GetValueOrDefault(list.Repository, list), _scene.Clock.GetUtcNow());
+        _scene.Grants[list.Repository] = merged;
+        _services.GetRequiredService<GrantStore>().Merge(merged);
+        return Task.FromResult(merged);
+    }
+
+    private ServiceProvider Build()
+    {
+        var services = new ServiceCollection().AddLogging().AddSingleton(_options).AddSingleton<TimeProvider>(_scene.Clock);
+        services.AddResolver(_options);
+        services.AddSingleton<LoadedNames>();
+        services.AddSingleton<IContainerdProbe>(this).AddSingleton<IHoldings>(this).AddSingleton<IGrantExchange>(this);
+        services.AddSingleton<RegistryHandlerFactory>((_, connection) => new Transport(_scene, connection));
+        services.AddSingleton<SlowHash>((secret, salt) =>
+        {
+            SlowHashes++;
+            return Task.FromResult(SHA256.HashData(Encoding.UTF8.GetBytes(secret + salt)));
+        });
+        return services.BuildServiceProvider();
+    }
+
+    private sealed class Transport(ResolutionScene scene, RegistryConnection connection) : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var host = scene.Find(request.RequestUri!);
+            if (host.ForAgent == Reachability.Open && connection.SinceProgress is null)
+            {
+                connection.RecordProgress();
+            }
+
+            return host.AnswerAsync(request, cancellationToken);
+        }
+    }
+}
