@@ -24,7 +24,7 @@ registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - finding: LayersDiscarded
-  text: 'Run this command after each minikube start, which overwrites the file.{remediate}'
+  text: 'Run this command, and repeat it if the finding returns after minikube start.{remediate}'
   snippet: |
     minikube ssh -- "sudo sed -i 's/discard_unpacked_layers = true/discard_unpacked_layers = false/' /etc/containerd/config.toml && sudo systemctl restart containerd"
 # The ISO and the kicbase image have discard_unpacked_layers = true since May 2022. Their directory certs.d/docker.io hides _default.
