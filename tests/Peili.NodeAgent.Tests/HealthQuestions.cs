@@ -9,5 +9,6 @@ internal static class HealthQuestions
     /// <summary>Probes a registry without credentials, and returns true if it answers.</summary>
     public static async Task<bool> IsUpAsync(
         this RegistryHealth health, string registry, RegistryPath? path, CancellationToken cancellationToken) =>
-        await health.ProbeAsync(new ProbeRequest(registry, path), ProbeReuse.None, ProbeWait.Full, cancellationToken) is { IsOutage: false };
+        await health.ProbeAsync(
+            new ProbeRequest(registry, path), ProbeReuse.None, ProbeWait.Full, cancellationToken) is { IsOutage: false };
 }

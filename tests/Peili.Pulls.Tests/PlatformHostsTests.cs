@@ -33,7 +33,8 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
         (await Nodes.Second.Containerd.ReadImageStatusAsync(old.ByTag, Cancelled)).ShouldNotBeNull().Digests.ShouldContain(digest => digest.EndsWith(moved.Root.Digest, StringComparison.Ordinal), Nodes.ReadAgentLogs());
 
         front.IsPrivate = true;
-        (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain("pull access denied");
+        (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull()
+            .ShouldContain("pull access denied");
         (await Nodes.Second.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // By digest only where another image of this registry is.

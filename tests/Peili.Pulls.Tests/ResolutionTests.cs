@@ -294,7 +294,9 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
         return [.. front.Requests.Skip(before).Where(request => request.Path != "/v2/" && request.Client.Equals(node.Machine.Address))];
     }
 
-    /// <summary>The request for the name, a probe unless the agent sent that itself, the platform's manifest, and perhaps a grant.</summary>
+    /// <summary>
+    /// The request for the name, a probe unless the agent sent that itself, the platform's manifest, and perhaps a grant.
+    /// </summary>
     private static void ShouldBeHeadAndProbes(RegistryFront front, int before, ClusterNode node)
     {
         var asked = front.Requests.Skip(before)

@@ -41,7 +41,9 @@ internal sealed class GrantReader(
         return list.FindHosts(time.GetUtcNow());
     }
 
-    /// <summary>Returns true if the registry has refused a password for a repository so recently that it may have locked an account.</summary>
+    /// <summary>
+    /// Returns true if the registry has refused a password for a repository so recently that it may have locked an account.
+    /// </summary>
     public async Task<bool> HasRecentRefusalAsync(string repository, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);

@@ -58,7 +58,8 @@ internal sealed partial class GrantRecorder(
         {
             await GrantAsync(request, answer, cancellationToken);
         }
-        else if (anonymous is { IsDenied: true } && (answer ?? await AskAsync(request, cancellationToken)) is { Outcome: HostOutcome.Found } found)
+        else if (anonymous is { IsDenied: true }
+            && (answer ?? await AskAsync(request, cancellationToken)) is { Outcome: HostOutcome.Found } found)
         {
             statistics.SuggestNodeCredentials(request.Registry);
             await UpdateAsync(request.Repository, list => list.WithHost(found.ServedBy, Now), cancellationToken);

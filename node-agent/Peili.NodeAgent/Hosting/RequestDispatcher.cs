@@ -16,7 +16,8 @@ namespace Peili.NodeAgent.Hosting;
 
 /// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
 internal sealed partial class RequestDispatcher(
-    RegistryEndpoint registry, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations, MetricsEndpoint metrics,
+    RegistryEndpoint registry, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations,
+    MetricsEndpoint metrics,
     GrantExchange grants, CredentialChallenge challenge, LoadEndpoint loading, PeerEndpoint peers,
     MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
 {
@@ -37,7 +38,8 @@ internal sealed partial class RequestDispatcher(
                 Listener.Registry when http.Request.Path == CredentialChallenge.Path => challenge.IssueAsync(http),
                 Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
                 Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
-                Listener.Registry when http.Request.Path.StartsWithSegments(HostsTarget.ReferralPath, StringComparison.Ordinal) => PassAsync(http),
+                Listener.Registry when http.Request.Path.StartsWithSegments(HostsTarget.ReferralPath, StringComparison.Ordinal) =>
+                    PassAsync(http),
                 Listener.Peer => peers.HandleAsync(http),
                 _ => registry.HandleAsync(http),
             });

@@ -55,7 +55,8 @@ internal sealed class ManifestCheck(
     }
 
     /// <summary>Returns the registry's refusal of a download; null if there is none.</summary>
-    public async Task<HostAnswer?> FindRefusalAsync(ContentRequest content, PullCredentials credentials, CancellationToken cancellationToken)
+    public async Task<HostAnswer?> FindRefusalAsync(
+        ContentRequest content, PullCredentials credentials, CancellationToken cancellationToken)
     {
         var request = new ProbeRequest(content.Registry!, content.Path) { Credentials = credentials, Purpose = ProbePurpose.Download };
         if (recent.Find(content) is { Answer: { Outcome: HostOutcome.Found } found } resolution

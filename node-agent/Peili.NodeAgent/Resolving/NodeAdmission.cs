@@ -5,7 +5,9 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Resolving;
 
-/// <summary>Collects the <see cref="Evidence"/> of a pull, and has the <see cref="ResolutionPolicy"/> decide whether nodes serve it.</summary>
+/// <summary>
+/// Collects the <see cref="Evidence"/> of a pull, and has the <see cref="ResolutionPolicy"/> decide whether nodes serve it.
+/// </summary>
 internal sealed class NodeAdmission(
     AgentOptions options,
     ResolutionPolicy policy,
@@ -41,8 +43,8 @@ internal sealed class NodeAdmission(
 
     public bool Suffices(Holding? holding) => holding >= policy.RequiredHolding;
 
-    /// <inheritdoc cref="KeptImages.IsWatched"/>
-    public bool IsWatched(ContentRequest question) => kept.IsWatched(question);
+    /// <summary>Returns true if an ImageSet draws conclusions from the error of a pull of this image.</summary>
+    public bool IsWatched(ContentRequest question) => kept.IsWatched(question) || registryOnly.Contains(question);
 
     /// <summary>Reports an image of an ImageSet that its registry does not have.</summary>
     public void OnAnswer(ProbeRequest request, HostAnswer answer)
@@ -69,7 +71,8 @@ internal sealed class NodeAdmission(
         };
 
         // Reading the grants costs requests to peers and a slow hash, so it is done only if they can change the decision.
-        if (!policy.NodesResolve(evidence) && !policy.NodesResolve(evidence with { Access = await grants.CheckAsync(request, cancellationToken) }))
+        if (!policy.NodesResolve(evidence)
+            && !policy.NodesResolve(evidence with { Access = await grants.CheckAsync(request, cancellationToken) }))
         {
             return false;
         }
@@ -96,7 +99,8 @@ internal sealed class NodeAdmission(
         }
 
         // A token service that is overloaded limits anonymous clients too.
+        var anonymous = request.WithoutCredentials();
         return answer.IsFromLogin
-            && await health.ProbeAsync(request.WithoutCredentials(), ProbeReuse.None, ProbeWait.Brief, cancellationToken) is { IsOutage: false };
+            && await health.ProbeAsync(anonymous, ProbeReuse.None, ProbeWait.Brief, cancellationToken) is { IsOutage: false };
     }
 }

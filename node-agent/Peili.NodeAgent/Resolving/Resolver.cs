@@ -66,7 +66,8 @@ internal sealed class Resolver(
         }
 
         // Such a client has the registry secret and a digest, and names no registry that could decide.
-        var isHeld = admission.IsPossible(content, RegistryVerdict.Outage) && await FindHoldingAsync(resolution, cancellationToken) != Holding.None;
+        var isHeld = admission.IsPossible(content, RegistryVerdict.Outage)
+            && await FindHoldingAsync(resolution, cancellationToken) != Holding.None;
         return isHeld ? ResolutionOutcome.Nodes : ResolutionOutcome.NotHeld;
     }
 

@@ -19,6 +19,9 @@ internal sealed class ContainerdProxy(AgentOptions options, HostRoot host, Proxy
     /// <summary>containerd may be started anew with others.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
+    /// <summary>What cannot be seen now may be in a moment, when containerd has started. The search is too slow for each request.</summary>
+    private static readonly TimeSpan s_unseenPeriod = TimeSpan.FromSeconds(5);
+
     private volatile Seen? _seen;
 
     /// <inheritdoc/>
@@ -32,17 +35,11 @@ internal sealed class ContainerdProxy(AgentOptions options, HostRoot host, Proxy
     {
         get
         {
-            if (_seen is not { } seen || time.GetElapsedTime(seen.At) > Period)
+            if (_seen is not { } seen || time.GetElapsedTime(seen.At) > seen.Lifetime)
             {
                 var startup = DaemonStartup.Find(host, options.ContainerdSocket);
                 var proxies = startup is { IsEnvironmentWhole: true } || own.IsEmpty ? startup?.Proxies ?? own : own;
-                if (startup?.Environment is null)
-                {
-                    // What cannot be seen now may be in a moment, when containerd has started.
-                    return proxies;
-                }
-
-                _seen = seen = new Seen(time.GetTimestamp(), proxies);
+                _seen = seen = new Seen(time.GetTimestamp(), startup?.Environment is null ? s_unseenPeriod : Period, proxies);
             }
 
             return seen.Proxies;
@@ -59,5 +56,5 @@ internal sealed class ContainerdProxy(AgentOptions options, HostRoot host, Proxy
     /// <inheritdoc/>
     public bool IsBypassed(Uri host) => Current.IsBypassed(host);
 
-    private sealed record Seen(long At, ProxySettings Proxies);
+    private sealed record Seen(long At, TimeSpan Lifetime, ProxySettings Proxies);
 }

@@ -1,6 +1,8 @@
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>Finds out how a host responds to containerd: by the agent's own request, and by containerd's probe if that settles nothing.</summary>
+/// <summary>
+/// Finds out how a host responds to containerd: by the agent's own request, and by containerd's probe if that settles nothing.
+/// </summary>
 internal sealed class HostProbe(DirectRequests direct, ProbeRunner probes, TimeProvider time)
 {
     /// <inheritdoc cref="DirectRequests.IsPossible"/>
@@ -68,7 +70,9 @@ internal sealed class HostProbe(DirectRequests direct, ProbeRunner probes, TimeP
         return answer;
     }
 
-    /// <summary>A late answer starts no probe while the host responds to any request, because a probe would add to the node's load.</summary>
+    /// <summary>
+    /// A late answer starts no probe while the host responds to any request, because a probe would add to the node's load.
+    /// </summary>
     private TimeSpan PatienceLeft(HostRequest request, TimeSpan elapsed)
     {
         // The agent may have no way to the host at all, as on a node without the cluster's DNS.

@@ -8,7 +8,9 @@ internal sealed class HostSequence(
 {
     private const int MaxDeadHosts = 64;
 
-    /// <summary>The timeouts of hosts that have never worked, so that only the first pull waits for a firewall that drops packets.</summary>
+    /// <summary>
+    /// The timeouts of hosts that have never worked, so that only the first pull waits for a firewall that drops packets.
+    /// </summary>
     private readonly ExpiringMap<string, HostAnswer> _dead = new(MaxDeadHosts, TimeSpan.FromHours(1), time);
 
     /// <summary>The answer if hosts.toml leads to no host.</summary>
@@ -97,7 +99,8 @@ internal sealed class HostSequence(
             working.Add(host.Url);
         }
 
-        var isInOrder = attempts.Take(index).All(earlier => earlier.Answer is { IsTentative: false, Outcome: not HostOutcome.NotARegistry });
+        var isInOrder = attempts.Take(index)
+            .All(earlier => earlier.Answer is { IsTentative: false, Outcome: not HostOutcome.NotARegistry });
         return answer with
         {
             ServedBy = isManifest ? host.Url : null,
@@ -144,7 +147,9 @@ internal sealed class HostSequence(
             _dead.Set(url, timeout);
         }
 
-        return attempt is { Answer: null, IsSilent: true } && _dead.TryGet(url, out var earlier) ? history with { Answer = earlier } : history;
+        return attempt is { Answer: null, IsSilent: true } && _dead.TryGet(url, out var earlier)
+            ? history with { Answer = earlier }
+            : history;
     }
 
     /// <summary>A URL that hosts.toml has twice is asked once: with its first entry's credentials, in the place of its last.</summary>

@@ -15,7 +15,9 @@ internal sealed class Logins(AgentOptions options, TimeProvider time) : IDisposa
 
     private const int MaxEntries = 1024;
 
-    /// <summary>Registries lock accounts, so the agent presents a refused secret this often at most. containerd does for each pull.</summary>
+    /// <summary>
+    /// Registries lock accounts, so the agent presents a refused secret this often at most. containerd does for each pull.
+    /// </summary>
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMinutes(1);
 
     private readonly ExpiringMap<(string Repository, Guid Credentials), Refusal> _refused = new(MaxEntries, LockoutTime, time);
@@ -23,7 +25,8 @@ internal sealed class Logins(AgentOptions options, TimeProvider time) : IDisposa
 
     /// <summary>Returns the refusal of a request's secret in the last minute; null if there is none.</summary>
     public HostAnswer? FindRefusal(ProbeRequest request) =>
-        request.Credentials.HasSecret && _refused.TryGet(KeyOf(request), out var refusal) && time.GetElapsedTime(refusal.At) < s_retryInterval
+        request.Credentials.HasSecret && _refused.TryGet(KeyOf(request), out var refusal)
+            && time.GetElapsedTime(refusal.At) < s_retryInterval
             ? refusal.Answer
             : null;
 

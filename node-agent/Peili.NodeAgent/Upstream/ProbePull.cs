@@ -76,7 +76,8 @@ internal sealed class ProbePull(string url, Action onSent)
     private static bool IsResolution(HttpRequest request)
     {
         var accept = request.Headers.Accept.ToString();
-        return accept.Contains(MediaTypes.OciIndex, StringComparison.Ordinal) && accept.Contains(MediaTypes.OciManifest, StringComparison.Ordinal);
+        return accept.Contains(MediaTypes.OciIndex, StringComparison.Ordinal)
+            && accept.Contains(MediaTypes.OciManifest, StringComparison.Ordinal);
     }
 
     /// <summary>containerd asks for the content with the media type of the host's response.</summary>

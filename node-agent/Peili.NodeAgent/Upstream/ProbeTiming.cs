@@ -15,7 +15,9 @@ internal static class ProbeTiming
     /// <summary>The time in which a healthy host responds. Pulls in a known outage wait this long.</summary>
     public static readonly TimeSpan Prompt = TimeSpan.FromSeconds(1);
 
-    /// <summary>Silence towards all of the agent's own requests, after which containerd probes a host that the agent has reached before.</summary>
+    /// <summary>
+    /// Silence towards all of the agent's own requests, after which containerd probes a host that the agent has reached before.
+    /// </summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);
 
     /// <summary>The time after which containerd probes in any case. It leaves the probe half of containerd's own patience.</summary>

@@ -75,7 +75,8 @@ internal sealed class RegistryClient(RegistryHandlerFactory createHandler, TimeP
     }
 
     private static async Task<HostAnswer> ExchangeAsync(
-        RegistryConnection connection, HostRequest request, Uri url, Func<Uri, Uri, bool> mayIssueTokens, CancellationToken cancellationToken)
+        RegistryConnection connection, HostRequest request, Uri url, Func<Uri, Uri, bool> mayIssueTokens,
+        CancellationToken cancellationToken)
     {
         // The agent's way to the host may not be containerd's, so this answer replaces none of containerd's requests.
         var exchange = new RegistryExchange(connection, request with { NeedsDescriptor = false, Logins = null }, url)

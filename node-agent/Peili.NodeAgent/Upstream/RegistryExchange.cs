@@ -70,7 +70,8 @@ internal sealed class RegistryExchange(RegistryConnection connection, HostReques
             return answer with { Digest = digest, IsProof = true };
         }
 
-        return answer with { IsProof = MediaTypes.IsManifest(type), MayBePage = type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) };
+        var isText = type.StartsWith("text/", StringComparison.OrdinalIgnoreCase);
+        return answer with { IsProof = MediaTypes.IsManifest(type), MayBePage = isText };
     }
 
     private async Task<HostAnswer> FollowAsync(HttpMethod method, CancellationToken cancellationToken)
@@ -123,7 +124,9 @@ internal sealed class RegistryExchange(RegistryConnection connection, HostReques
             size = body.Length;
         }
 
-        return digest is { } known && size > 0 ? answer with { Digest = known, Descriptor = new Descriptor(type, known, size.Value) } : answer;
+        return digest is { } known && size > 0
+            ? answer with { Digest = known, Descriptor = new Descriptor(type, known, size.Value) }
+            : answer;
     }
 
     /// <summary>Meets a challenge. Returns null if the request is to be repeated, and otherwise the answer that ends it.</summary>
@@ -140,7 +143,8 @@ internal sealed class RegistryExchange(RegistryConnection connection, HostReques
         }
 
         var credentials = request.Credentials;
-        var isSafe = RegistryTrust.IsSameOrigin(url, first) && connection.MayCarrySecrets(url) && connection.MayCarrySecrets(bearer?.Realm ?? url);
+        var isSafe = RegistryTrust.IsSameOrigin(url, first) && connection.MayCarrySecrets(url)
+            && connection.MayCarrySecrets(bearer?.Realm ?? url);
         if (credentials.HasSecret && !isSafe)
         {
             IsLoginIncomplete = true;

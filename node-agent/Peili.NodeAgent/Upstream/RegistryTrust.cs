@@ -17,7 +17,8 @@ internal static class RegistryTrust
     /// <summary>Whether a token is fetched there, which the registry gets to see: from the registry itself, or from a host of its domain (auth.docker.io for registry-1.docker.io).</summary>
     /// <param name="registry">The URL that asks for a token.</param>
     /// <param name="realm">The URL it names.</param>
-    public static bool MayIssueTokens(Uri registry, Uri realm) => IsSameOrigin(registry, realm) || (IsNamed(realm) && IsNamed(registry) && SharesDomain(registry.IdnHost, realm.IdnHost));
+    public static bool MayIssueTokens(Uri registry, Uri realm) =>
+        IsSameOrigin(registry, realm) || (IsNamed(realm) && IsNamed(registry) && SharesDomain(registry.IdnHost, realm.IdnHost));
 
     /// <summary>Returns true if the server of a URL has to prove its name. Only such a server gets a secret from the agent.</summary>
     public static bool IsVerified(Uri url, RegistryHost settings) => url.Scheme == Uri.UriSchemeHttps && settings.SkipVerify != true;

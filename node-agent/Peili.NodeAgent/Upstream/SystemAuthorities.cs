@@ -55,7 +55,8 @@ internal static partial class SystemAuthorities
     public static List<X509Certificate2> FindIssuers(IEnumerable<X509Certificate2> certificates)
     {
         var node = Directory.Exists($"{NodeRoot}/etc") ? new HostRoot(NodeRoot) : HostRoot.Own;
-        var files = FindFiles(node, Environment.GetEnvironmentVariable(FileVariable), Environment.GetEnvironmentVariable(DirectoryVariable));
+        var files = FindFiles(
+            node, Environment.GetEnvironmentVariable(FileVariable), Environment.GetEnvironmentVariable(DirectoryVariable));
         return FindIssuers(certificates, files);
     }
 

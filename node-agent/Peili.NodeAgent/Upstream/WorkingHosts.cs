@@ -5,8 +5,10 @@ using Peili.NodeAgent.Configuration;
 
 namespace Peili.NodeAgent.Upstream;
 
-/// <summary>The hosts that have confirmed a manifest to this node. Stored under the state path, because agents restart. Thread-safe.</summary>
-internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider time, ILogger<WorkingHosts> logger)
+/// <summary>
+/// The hosts that have confirmed a manifest to this node. Stored under the state path, because agents restart. Thread-safe.
+/// </summary>
+internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider time, ILogger<WorkingHosts> logger) : IDisposable
 {
     /// <summary>A host counts as working for this long after its last success, because a firewall may have closed it for good.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(30);
@@ -21,6 +23,8 @@ internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider ti
     private readonly Lock _writing = new();
     private readonly string _file = Path.Combine(options.StatePath, FileName);
     private Dictionary<string, long>? _foundAt;
+    private bool _hasChanged;
+    private bool _isDisposed;
 
     public bool Contains(string url) => IsYoungerThan(url, Lifetime);
 
@@ -41,9 +45,21 @@ internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider ti
             }
 
             foundAt[url] = time.GetUtcNow().ToUnixTimeSeconds();
+            _hasChanged = !_isDisposed;
         }
 
         _ = Task.Run(Write);
+    }
+
+    /// <summary>Writes what is pending. Afterwards the state path is no longer this agent's.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+        }
+
+        Write();
     }
 
     private bool IsYoungerThan(string url, TimeSpan age)
@@ -62,7 +78,8 @@ internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider ti
         {
             foreach (var line in File.Exists(_file) ? File.ReadLines(_file).Take(MaxEntries) : [])
             {
-                if (line.Split(' ', 2) is [var text, var url] && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var at))
+                if (line.Split(' ', 2) is [var text, var url]
+                    && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var at))
                 {
                     entries[url] = at;
                 }
@@ -83,7 +100,14 @@ internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider ti
             string text;
             lock (_lock)
             {
-                text = string.Concat(_foundAt!.Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Value} {entry.Key}\n")));
+                if (!_hasChanged)
+                {
+                    return;
+                }
+
+                _hasChanged = false;
+                text = string.Concat(
+                    _foundAt!.Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Value} {entry.Key}\n")));
             }
 
             try

@@ -102,7 +102,8 @@ public sealed class FailingResolutionTests
         });
 
     [Fact]
-    public Task The_lockout_of_a_wrong_password_is_no_outage_on_any_node() => new ResolutionScene(Url).RunAsync(async (scene, node, other) =>
+    public Task The_lockout_of_a_wrong_password_is_no_outage_on_any_node() =>
+        new ResolutionScene(Url).RunAsync(async (scene, node, other) =>
     {
         scene.Last.MaxFailedLogins = 2;
         await node.PullAsync(Private, s_wrong);

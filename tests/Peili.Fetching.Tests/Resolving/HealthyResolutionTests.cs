@@ -100,7 +100,8 @@ public sealed class HealthyResolutionTests
 
             resolution.Answer!.Outcome.ShouldBe(HostOutcome.Found);
             resolution.Answer.Descriptor.ShouldBeNull();
-            scene.Last.Requests.Concat(scene.Find(new Uri(tokens ?? redirect ?? url)).Requests).ShouldNotContain(request => request.HasPassword);
+            scene.Last.Requests.Concat(scene.Find(new Uri(tokens ?? redirect ?? url)).Requests)
+                .ShouldNotContain(request => request.HasPassword);
             scene.Grants["registry.test/private/app"].HasCredentials().ShouldBeTrue();
         });
 
@@ -133,7 +134,8 @@ public sealed class HealthyResolutionTests
         {
             node.Account = s_owner;
             await node.PullAsync("private/held");
-            node.Services.GetRequiredService<DirectRequests>().ProbedHosts.ShouldHaveSingleItem().Value.ShouldBe(ProbeReason.NodeCredentials);
+            node.Services.GetRequiredService<DirectRequests>().ProbedHosts.ShouldHaveSingleItem()
+                .Value.ShouldBe(ProbeReason.NodeCredentials);
             scene.Holding = Holding.None;
             scene.Last.Password = "rotated";
 
@@ -146,7 +148,8 @@ public sealed class HealthyResolutionTests
         });
 
     [Fact]
-    public Task Late_probes_share_one_check_of_their_host() => new ResolutionScene("http://registry.test").RunAsync(async (scene, node, _) =>
+    public Task Late_probes_share_one_check_of_their_host() =>
+        new ResolutionScene("http://registry.test").RunAsync(async (scene, node, _) =>
     {
         scene.Last.RoundTrip = TimeSpan.FromMilliseconds(300);
         var repositories = Enumerable.Range(0, 20).Select(number => $"team/app{number}").ToList();

@@ -72,15 +72,18 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         var url = new Uri(request.Host.UrlOf(request.Path, request.Registry));
         var host = _scene.Find(url);
         host = host.RedirectsTo is { } target ? _scene.Find(new Uri(target)) : host;
-        return await host.ProbeAsync(url.AbsolutePath, request.Credentials == PullCredentials.None ? Account : request.Credentials, cancellationToken);
+        return await host.ProbeAsync(
+            url.AbsolutePath, request.Credentials == PullCredentials.None ? Account : request.Credentials, cancellationToken);
     }
 
     Task<Holding> IHoldings.FindAsync(ContentRequest question, bool isLastChance, CancellationToken cancellationToken) =>
         Task.FromResult(_scene.Holding);
 
-    Task<Holding> IHoldings.FindInOutageAsync(ContentRequest question, CancellationToken cancellationToken) => Task.FromResult(_scene.Holding);
+    Task<Holding> IHoldings.FindInOutageAsync(ContentRequest question, CancellationToken cancellationToken) =>
+        Task.FromResult(_scene.Holding);
 
-    Task<bool> IHoldings.ExistsAsync(ContentRequest content, CancellationToken cancellationToken) => Task.FromResult(_scene.Holding != Holding.None);
+    Task<bool> IHoldings.ExistsAsync(ContentRequest content, CancellationToken cancellationToken) =>
+        Task.FromResult(_scene.Holding != Holding.None);
 
     Task<GrantList> IGrantExchange.ExchangeAsync(GrantList list, Reach reach, CancellationToken cancellationToken)
     {

@@ -71,7 +71,8 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
 
         if (RedirectsTo is not null)
         {
-            return new HttpResponseMessage(HttpStatusCode.Found) { Headers = { Location = new Uri(RedirectsTo + request.RequestUri.AbsolutePath) } };
+            var location = new Uri(RedirectsTo + request.RequestUri.AbsolutePath);
+            return new HttpResponseMessage(HttpStatusCode.Found) { Headers = { Location = location } };
         }
 
         var bearer = request.Headers.Authorization?.Parameter;
@@ -132,7 +133,8 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
 
     private HttpResponseMessage Respond(int status, HttpMethod method)
     {
-        var response = new HttpResponseMessage((HttpStatusCode)status) { Content = new ByteArrayContent(method == HttpMethod.Get ? [1, 2, 3] : []) };
+        byte[] body = method == HttpMethod.Get ? [1, 2, 3] : [];
+        var response = new HttpResponseMessage((HttpStatusCode)status) { Content = new ByteArrayContent(body) };
         if (status == 401)
         {
             response.Headers.WwwAuthenticate.Add(new AuthenticationHeaderValue("Bearer", $"realm=\"{Realm}\""));

@@ -83,7 +83,7 @@ public sealed class GrantStoreTests : IDisposable
     [Fact]
     public async Task The_hash_is_the_same_in_every_release_and_differs_by_repository_and_user()
     {
-        using var hashes = new CredentialHashes(TimeProvider.System);
+        using var hashes = new CredentialHashes(CredentialHashes.Pbkdf2Async, TimeProvider.System);
 
         var id = await HashAsync("team/app", "owner");
 
@@ -91,11 +91,11 @@ public sealed class GrantStoreTests : IDisposable
         (await HashAsync("team/other", "owner")).ShouldNotBe(id);
         (await HashAsync("team/app", "stranger")).ShouldNotBe(id);
 
-        Task<ByteString> HashAsync(string repository, string user)
+        async Task<ByteString> HashAsync(string repository, string user)
         {
             var path = new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, "1"));
             var request = new ProbeRequest("registry.test", path) { Credentials = PullCredentials.Of(user, "word") };
-            return hashes.ComputeAsync(request, TestContext.Current.CancellationToken);
+            return (await hashes.ComputeAsync(request, new GrantList(), TestContext.Current.CancellationToken)).Id;
         }
     }
 

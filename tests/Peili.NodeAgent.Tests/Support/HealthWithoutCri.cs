@@ -4,7 +4,9 @@ using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Tests.Support;
 
-/// <summary>The <see cref="RegistryHealth"/> of a lone agent whose containerd has no CRI, so that the agent's own requests decide.</summary>
+/// <summary>
+/// The <see cref="RegistryHealth"/> of a lone agent whose containerd has no CRI, so that the agent's own requests decide.
+/// </summary>
 internal sealed class HealthWithoutCri : IDisposable
 {
     private readonly ServiceProvider _services;

@@ -109,7 +109,8 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         var url = $"\"http://{Registry}\"";
         var probe = CreateProbe(hosts, $"server = {url}\n[host.{url}]\n[host.{url}.header]\nAuthorization = \"Basic eDp5\"\n");
 
-        var answer = await probe.AskAsync(new ProbeRequest("reg.test", Tag) { Credentials = PullCredentials.Of("owner", "word") }, () => { });
+        var answer = await probe.AskAsync(
+            new ProbeRequest("reg.test", Tag) { Credentials = PullCredentials.Of("owner", "word") }, () => { });
 
         answer.ShouldNotBeNull().IsOutage.ShouldBeFalse();
         answer.RevokesGrant.ShouldBeFalse();

@@ -47,7 +47,8 @@ public sealed class UpstreamRoutesTests
 
     [Fact]
     public void A_registry_on_localhost_is_tried_by_HTTPS_first() =>
-        new UpstreamRoutes(TestOptions.Default).Of("localhost:5443").ShouldHaveSingleItem().AsSecured().Url.ShouldBe("https://localhost:5443/v2");
+        new UpstreamRoutes(TestOptions.Default).Of("localhost:5443").ShouldHaveSingleItem().AsSecured()
+            .Url.ShouldBe("https://localhost:5443/v2");
 
     [Fact]
     public void A_registrys_own_folder_counts_alone()

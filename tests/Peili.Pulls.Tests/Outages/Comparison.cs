@@ -170,7 +170,8 @@ internal sealed class Comparison
     private Task WaitForRecordOfHostAsync(string repository) => _mirror is null && _deadHost is null
         ? Task.CompletedTask
         : OutageCluster.EventuallyAsync(
-            () => Task.FromResult(OutageCluster.ReadGrants(_holder, _registry, repository)?.Contains(_registry.Url, StringComparison.Ordinal) == true),
+            () => Task.FromResult(
+                OutageCluster.ReadGrants(_holder, _registry, repository)?.Contains(_registry.Url, StringComparison.Ordinal) == true),
             () => $"{_holder.Name} records that {_registry.Url} has served {repository}");
 
     private async Task PlayHistoryAsync()
@@ -217,7 +218,8 @@ internal sealed class Comparison
         if (_deadHost is not null)
         {
             var registry = $"[host.\"{_registry.Url}\"]\n{authority}";
-            return OutageCluster.WriteHostsAsync(node, _registry, $"server = \"{_deadHost.Url}\"\n\n{(mirror is null ? "" : host)}{registry}");
+            return OutageCluster.WriteHostsAsync(
+                node, _registry, $"server = \"{_deadHost.Url}\"\n\n{(mirror is null ? "" : host)}{registry}");
         }
 
         return transport == Transport.PublicCa && mirror is null

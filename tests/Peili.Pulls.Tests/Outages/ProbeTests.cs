@@ -34,7 +34,9 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
         probes.Max().ShouldBe(1, OutageCluster.Describe(node, registry));
     }
 
-    /// <summary>A registry without TLS needs probes. On containerd 1.7 each pull has its own download slots, so all of them reach their blobs.</summary>
+    /// <summary>
+    /// A registry without TLS needs probes. On containerd 1.7 each pull has its own download slots, so all of them reach their blobs.
+    /// </summary>
     [Fact]
     public async Task Burst_of_new_images_is_not_probed_during_the_downloads_and_gets_its_grants_afterwards()
     {
