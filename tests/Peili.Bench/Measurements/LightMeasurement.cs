@@ -11,7 +11,12 @@ namespace Peili.Bench.Measurements;
 internal static class LightMeasurement
 {
     private const double MaxIdleMebibytes = 56;
-    private const double MaxBusyMebibytes = 76;
+
+    /// <summary>
+    /// The design allows 86 MiB: 56 idle, 10 of the memory budget, 4 for 20 connections, and one window of 16. The rest is for garbage.
+    /// The relay takes the window only while at most six transfers run, so its use depends on how evenly the 20 end.
+    /// </summary>
+    private const double MaxBusyMebibytes = 90;
 
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
