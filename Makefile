@@ -127,7 +127,7 @@ audit: ## Fail if a dependency has a security advisory
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo $(ARGS)
 
-bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep or burst: only that)
+bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst or healthy: only that)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
 bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS=workloads: only those)

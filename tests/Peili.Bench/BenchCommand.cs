@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Bench.Healthy;
 using Peili.Bench.Measurements;
 using Peili.Bench.Operator;
 using Peili.Bench.Results;
@@ -26,15 +27,16 @@ internal static class BenchCommand
     private const string Keep = "keep";
     private const string Burst = "burst";
     private const string Serve = "serve";
+    private const string Healthy = "healthy";
+
+    private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Workloads, Operator];
 
     /// <param name="part">agent or operator, or one of their measurements; null for agent.</param>
     public static async Task<int> RunAsync(string? part)
     {
-        if (part is not (null or Agent or Operator or Workloads or Metrics or Pair or Light or Miss or Keep or Burst or Serve))
+        if (part is not null && !s_parts.Contains(part, StringComparer.Ordinal))
         {
-            return Refuse(
-                $"{part} is none of {Agent}, {Metrics}, {Pair}, {Light}, {Miss}, {Keep}, {Burst}, {Serve}, {Workloads} and {Operator}",
-                Failure);
+            return Refuse($"{part} is none of {string.Join(", ", s_parts)}", Failure);
         }
 
         // The oldest containerd that is here; the agent alone is measured.
@@ -42,6 +44,7 @@ internal static class BenchCommand
         var release = Array.Find(releases, release => Cluster.WhyNot(release) is null);
         var whyNot = part is Operator or Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
         whyNot ??= part is Burst && release == ContainerdRelease.V2_1 ? $"{Burst} needs a containerd before 2.1 (make setup)" : null;
+        whyNot ??= part is null or Agent or Healthy ? Cluster.WhyNot(HealthyCluster.Release) : null;
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
@@ -81,12 +84,14 @@ internal static class BenchCommand
             Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
             Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
             Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
+            Healthy => await HealthyMeasurement.RunAsync(screen, cancellationToken),
             _ =>
             [
                 .. await OnWorkbenchAsync(MeasureAgentAsync),
                 .. await UncachedPullMeasurement.RunAsync(release, cancellationToken),
                 .. await KeptLayersMeasurement.RunAsync(release, cancellationToken),
                 .. await BurstMeasurement.RunAsync(release, screen, cancellationToken),
+                .. await HealthyMeasurement.RunAsync(screen, cancellationToken),
             ],
         };
         return FigureTable.Report(screen, figures);

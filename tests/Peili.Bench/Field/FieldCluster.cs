@@ -8,6 +8,7 @@ using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Security;
+using UpstreamRegistry = Peili.LocalCluster.Upstream.UpstreamRegistry;
 
 namespace Peili.Bench.Field;
 
@@ -27,10 +28,25 @@ internal sealed class FieldCluster(Cluster cluster, WideAreaNetwork links, Certi
 
     private readonly ClusterNode[] _withAgents = [.. cluster.Nodes.Take(NodesPerGroup)];
     private readonly ClusterNode[] _controls = [.. cluster.Nodes.Skip(NodesPerGroup)];
+
+    /// <summary>The registry's IP address and port. Agents leave a host name without TLS to containerd's slower probes.</summary>
+    private readonly string _registry = $"{cluster.Upstream.Machine.Address}:{UpstreamRegistry.Host.Split(':')[1]}";
+
     private WideAreaLink? _betweenZones;
     private int _images;
 
     public int AgentsEnded => _withAgents.Count(node => !node.Agent.IsRunning);
+
+    /// <summary>Configures plain HTTP for the registry on every node. containerd 1.x ignores a file without a host table.</summary>
+    public async Task WriteHostsAsync(CancellationToken cancellationToken)
+    {
+        var hosts = $"server = \"http://{_registry}\"\n\n[host]\n";
+        foreach (var node in cluster.Nodes)
+        {
+            var directory = Directory.CreateDirectory(Path.Combine(node.Containerd.HostsDirectory, _registry));
+            await File.WriteAllTextAsync(Path.Combine(directory.FullName, "hosts.toml"), hosts, cancellationToken);
+        }
+    }
 
     public Task StartAgentsAsync(CancellationToken cancellationToken)
     {
@@ -74,7 +90,8 @@ internal sealed class FieldCluster(Cluster cluster, WideAreaNetwork links, Certi
         {
             var recipe = new ImageRecipe { Seed = ++_images, Layers = [.. Enumerable.Repeat(layer, row.Layers)] };
             var repository = string.Create(CultureInfo.InvariantCulture, $"field/image{_images}");
-            images.Add(await cluster.PublishAsync(recipe, repository, "v1", cancellationToken));
+            var image = await cluster.PublishAsync(recipe, repository, "v1", cancellationToken);
+            images.Add(image with { Registry = _registry });
         }
 
         var holders = row.Situation == FieldSituation.Cold ? 0 : 1;

@@ -37,6 +37,7 @@ internal static class FieldCommand
             [.. cluster.Nodes.Select(node => node.Machine), cluster.Upstream.Machine], cancellationToken);
         using var authority = new CertificateAuthority();
         var field = new FieldCluster(cluster, links, authority);
+        await field.WriteHostsAsync(cancellationToken);
         await field.StartAgentsAsync(cancellationToken);
 
         var table = screen.NewTable("row", ">failed", ">without", ">upstream", ">without", ">time", ">without");
