@@ -49,16 +49,19 @@ internal sealed class AgentRun : IAsyncDisposable
     }
 
     /// <summary>Asks one of its listeners; the answer's head is there, its body may not be.</summary>
-    public async Task<HttpResponseMessage> SendAsync(string method, IPEndPoint listener, string path, string? range = null, string? secret = null)
+    public async Task<HttpResponseMessage> SendAsync(string method, IPEndPoint listener, string path, string? range = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{listener}{path}");
         request.Headers.Range = range is null ? null : RangeHeaderValue.Parse(range);
-        if (secret is not null)
-        {
-            request.Headers.Add("X-Peili-Node", secret);
-        }
-
         return await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Requests <c>/v2/</c> with the registry secret as the password.</summary>
+    public async Task<HttpResponseMessage> LogInAsync(string secret)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{Addresses.Registry}/v2/");
+        request.Headers.Authorization = new("Basic", Convert.ToBase64String(System.Text.Encoding.ASCII.GetBytes($"node:{secret}")));
+        return await _client.SendAsync(request, TestContext.Current.CancellationToken);
     }
 
     public async Task<JsonElement> StatusAsync()

@@ -31,8 +31,8 @@ public sealed class StateTests
 
         (await peer.AcceptSocketAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).Dispose();
         (await agent.StatusAsync()).GetProperty("overlay").GetProperty("zone").GetString().ShouldBe("rack-7");
-        using var known = await agent.SendAsync("GET", agent.Addresses.Registry, "/v2/", secret: secret);
-        using var unknown = await agent.SendAsync("GET", agent.Addresses.Registry, "/v2/", secret: secret[1..]);
+        using var known = await agent.LogInAsync(secret);
+        using var unknown = await agent.LogInAsync(secret[1..]);
         known.StatusCode.ShouldBe(HttpStatusCode.OK);
         unknown.StatusCode.ShouldNotBe(HttpStatusCode.OK);
     }

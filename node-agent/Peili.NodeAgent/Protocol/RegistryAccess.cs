@@ -34,6 +34,15 @@ internal sealed class RegistryAccess(string? secret)
     public bool IsPodsOwnName(HttpRequest request) =>
         string.IsNullOrEmpty(request.Query["ns"]) && (request.Headers.ContainsKey(RegistrySecretFile.HeaderName) || (_secret is null && IsContainerd(request)));
 
+    /// <summary>
+    /// Whether a request for <c>/v2/</c> is a login to another registry, which hosts.toml sent here. Such a request has the secret's
+    /// header. Without a secret, nerdctl is recognized by Go's default user agent.
+    /// </summary>
+    public static bool IsLoginToRegistry(HttpRequest request) =>
+        request.Headers.ContainsKey(RegistrySecretFile.HeaderName)
+        || (request.Headers.Authorization.Count == 0
+            && request.Headers.UserAgent.ToString().StartsWith("Go-http-client/", StringComparison.Ordinal));
+
     /// <summary>Whether a client says that it is containerd.</summary>
     public static bool IsContainerd(HttpRequest request) => request.Headers.UserAgent.ToString().StartsWith("containerd/", StringComparison.Ordinal);
 

@@ -130,6 +130,12 @@ internal abstract partial class PullEndpoint(
                 : policy.Check(content) ?? await lists.AnswerAsync(http, listener, new ListRequest(content, isTags));
         }
 
+        // nerdctl accepts a password as soon as any host of hosts.toml answers 200.
+        if (listener == Listener.Registry && RegistryAccess.IsLoginToRegistry(http.Request))
+        {
+            return RegistryError.NotFound("this mirror checks no passwords: log in to the registry");
+        }
+
         await AnswerBaseAsync(http);
         return null;
     }

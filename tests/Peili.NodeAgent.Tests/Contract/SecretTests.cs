@@ -32,13 +32,30 @@ public sealed class SecretTests(Nodes nodes)
     {
         await using var agent = await StartAsync();
         var secret = RegistrySecretFile.ReadOrCreate(agent.StatePath);
-        foreach (var path in new[] { "/v2/", $"/v2/team/app/blobs/{nodes.Layer}", "/v2/team/app/manifests/1?ns=registry.test" })
+        foreach (var path in new[] { $"/v2/team/app/blobs/{nodes.Layer}", "/v2/team/app/manifests/1?ns=registry.test" })
         {
             using var answer = await SendAsync(agent, agent.Registry, path, secret);
             answer.StatusCode.ShouldBe(HttpStatusCode.OK);
             using var peer = await SendAsync(agent, agent.Peer, path, null);
             peer.StatusCode.ShouldBe(HttpStatusCode.OK);
         }
+    }
+
+    /// <summary>nerdctl sends the headers of hosts.toml, and accepts any password if a host answers 200.</summary>
+    [Fact]
+    public async Task Login_to_another_registry_gets_404()
+    {
+        const string Nerdctl = "Go-http-client/1.1";
+        await using var agent = await StartAsync();
+        await using var open = await TestAgent.StartAsync(await nodes.HoldingAsync(), []);
+
+        using var withSecret = await SendAsync(agent, agent.Registry, "/v2/", RegistrySecretFile.ReadOrCreate(agent.StatePath), Nerdctl);
+        using var withoutSecret = await SendAsync(open, open.Registry, "/v2/", null, Nerdctl);
+        using var otherClient = await SendAsync(open, open.Registry, "/v2/", null, "skopeo/1.9.3");
+
+        withSecret.StatusCode.ShouldBe(HttpStatusCode.NotFound);
+        withoutSecret.StatusCode.ShouldBe(HttpStatusCode.NotFound);
+        otherClient.StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
