@@ -19,6 +19,14 @@ internal class FileOperations
         file.Flush(flushToDisk: true);
     }
 
+    /// <summary>Replaces a file's content with one of the same length, in one write that needs no free space.</summary>
+    public virtual void Overwrite(string path, ReadOnlySpan<byte> content)
+    {
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        RandomAccess.Write(file, content, fileOffset: 0);
+        RandomAccess.FlushToDisk(file);
+    }
+
     /// <summary>Puts a file in another's place, at once.</summary>
     public virtual void Rename(string from, string to) => File.Move(from, to, overwrite: true);
 

@@ -68,14 +68,18 @@ public sealed class HostsDirectory
             FurtherFolders = [.. ReadFurther().Union(settings.FurtherFolders.Select(Normal), StringComparer.Ordinal).Where(folder => !_root.IsSame(folder, _hostPath))],
         };
         var registries = settings.Registries.Concat(settings.Hosts.SelectMany(host => host.Registries)).Concat(settings.Servers.Keys);
-        if (settings.Registries.Contains(Default))
-        {
-            registries = registries.Concat(((string[])[_hostPath, .. settings.FurtherFolders]).SelectMany(ExistingFolders).Select(HostsFile.RegistryOf));
-        }
-
         var warnings = new List<string>();
         var skipped = new List<string>();
         var planner = Planner(settings, warnings);
+        string[] obsolete = [];
+        if (settings.Registries.Contains(Default))
+        {
+            string[] roots = [_hostPath, .. settings.FurtherFolders];
+            string[] found = [.. roots.SelectMany(ExistingFolders).Select(HostsFile.RegistryOf)];
+            string[] aliases = [.. found.Select(registry => TryFindAlias(planner, registry, warnings)).OfType<string>()];
+            obsolete = [.. found.Except(aliases).Except(registries).Where(registry => IsUnusedAlias(registry, settings))];
+            registries = registries.Concat(found.ExceptBy(obsolete, FolderOf)).Concat(aliases);
+        }
 
         // _default comes last: a registry's own file, as long as it does not name the agent, would hide it.
         var edits = registries.Distinct(StringComparer.Ordinal).Select(FolderOf).Distinct(StringComparer.Ordinal).OrderBy(folder => folder == Default).Select(folder => TryPlan(planner, folder, skipped)).OfType<HostsEdit>();
@@ -84,6 +88,7 @@ public sealed class HostsDirectory
         return new HostsEdits(_authorities.Missing(settings.Hosts), files, warnings)
         {
             Skipped = skipped,
+            ObsoleteFolders = obsolete,
             Link = link is { Exists: false } && link.FindObstacle() is null ? link : null,
             FurtherFolders = settings.FurtherFolders,
             DefaultText = !settings.Registries.Contains(Default) ? null
@@ -107,6 +112,26 @@ public sealed class HostsDirectory
             return null;
         }
     }
+
+    private static string? TryFindAlias(HostsPlanner planner, string registry, List<string> warnings)
+    {
+        try
+        {
+            return planner.FindAlias(registry);
+        }
+        catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            warnings.Add($"nerdctl does not use the settings of {registry}: {exception.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Whether we made the folder of a name with port 443, and it has nothing of anybody else.</summary>
+    private bool IsUnusedAlias(string registry, HostsSettings settings) =>
+        settings.PortAliases && PortAlias.RegistryOf(registry) is not null
+        && FindMarked(registry) is { IsMade: true, HadFolder: false }
+        && Directory.GetFileSystemEntries(PathOf(registry)).Length == 1
+        && !settings.FurtherFolders.SelectMany(ExistingFolders).Select(HostsFile.RegistryOf).Intersect([registry, Default]).Any();
 
     /// <summary>A folder as it would be if we had never written to it.</summary>
     private HostsFolder? WithoutUs(string path)
@@ -237,6 +262,7 @@ public sealed class HostsDirectory
             progress?.Invoke(index + 1, edits.Files.Count);
         }
 
+        changes.AddRange(edits.ObsoleteFolders.Select(folder => Cleanup(folder)).OfType<HostsChange>());
         if (edits.Link is { } link && failures.Count == 0)
         {
             // An earlier link belongs to another config_path.
@@ -245,6 +271,31 @@ public sealed class HostsDirectory
         }
 
         return failures.Count == 0 ? changes : throw new IOException(string.Join("; ", failures.Select(failure => failure.Message)), failures[0]);
+    }
+
+    /// <summary>Replaces the agent's port in our part of every file with one that nobody can listen on.</summary>
+    /// <param name="agent">The agent's registry listener.</param>
+    /// <returns>The files that were changed, and as <see cref="HostsAction.Left"/> those that could not be.</returns>
+    public IReadOnlyList<HostsChange> Withdraw(Uri agent)
+    {
+        var withdrawal = new HostsWithdrawal(agent, _files);
+        var changes = new List<HostsChange>();
+        foreach (var folder in _root.FoldersIn(_hostPath).Order(StringComparer.Ordinal))
+        {
+            try
+            {
+                if (withdrawal.Apply(Existing(folder)) is { } change)
+                {
+                    changes.Add(change);
+                }
+            }
+            catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
+            {
+                changes.Add(new HostsChange($"{_hostPath}/{folder}/{HostsFolder.FileName}", HostsAction.Left, exception.Message));
+            }
+        }
+
+        return changes;
     }
 
     /// <summary>Restores what <see cref="Configure"/> found; of a file edited since, takes out what is ours alone.</summary>

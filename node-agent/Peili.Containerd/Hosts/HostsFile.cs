@@ -43,6 +43,20 @@ internal static class HostsFile
             : text;
     }
 
+    /// <summary><paramref name="text"/> with each of our parts edited.</summary>
+    public static string EditSections(string text, Func<string, string> edit)
+    {
+        var edited = new StringBuilder();
+        while (FindSection(text) is { } section)
+        {
+            edited.Append(text, 0, section.Start);
+            edited.Append(edit(text.Substring(section.Start, section.Length)));
+            text = text[(section.Start + section.Length)..];
+        }
+
+        return edited.Append(text).ToString();
+    }
+
     private static string LineEnd(string before) => before.Length == 0 || before.EndsWith('\n') ? string.Empty : "\n";
 
     private static (int Start, int Length)? FindSection(string text)

@@ -26,6 +26,12 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             return null;
         }
 
+        if (existing.IsMade && PortAlias.RegistryOf(registry) is { } aliased
+            && FindAliased(aliased) is { } lists && IsAliasNeeded(lists, aliased))
+        {
+            return PlanAlias(existing, folder, aliased, lists, ours);
+        }
+
         var found = settings.Releases.Select(release => withoutUs(registry, release)).ToArray();
         if (found[0].Folder is { Fault: { } fault })
         {
@@ -62,6 +68,58 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
         // Written anew, it has no such syntax, so what it says counts from now on.
         warnings.AddRange(doubts.Length > 0 || found[^1] is not { Ignored: null, Folder: { Toml: { } before, Path: var from } } ? doubts : FindDoubts($"{from}/{HostsFolder.FileName}", before));
         return Edit(existing, others, after, [.. ours.Select(host => host.Url)]);
+    }
+
+    /// <summary>The <see cref="PortAlias"/> that a registry needs; null if it needs none. Warns of hosts that it may not have.</summary>
+    public string? FindAlias(string registry)
+    {
+        if (FindAliased(registry) is not { } lists)
+        {
+            return null;
+        }
+
+        var alias = PortAlias.Of(registry);
+        foreach (var host in lists[^1].Declared.Where(host => !PortAlias.MayHave(host, registry)))
+        {
+            warnings.Add(
+                $"nerdctl does not use {host.Url} for {registry}, because it has no verified TLS. To allow it, copy the folder to {alias}");
+        }
+
+        return IsAliasNeeded(lists, registry) ? alias : null;
+    }
+
+    /// <summary>The settings of a registry that only our default hides from nerdctl, for each release; null if there are none.</summary>
+    private HostsInForce[]? FindAliased(string registry)
+    {
+        if (!settings.PortAliases || settings.ReplaceExisting || !settings.Registries.Contains(HostsDirectory.Default))
+        {
+            return null;
+        }
+
+        if (PortAlias.Of(registry) is not { } alias || settings.Servers.ContainsKey(alias)
+            || withoutUs(alias, settings.Releases[0]).Folder is not null)
+        {
+            return null;
+        }
+
+        HostsInForce[] lists = [.. settings.Releases.Select(release => withoutUs(registry, release))];
+        return lists.All(list => list is { Folder: not null, Fault: null }) ? lists : null;
+    }
+
+    private static bool IsAliasNeeded(HostsInForce[] lists, string registry) =>
+        lists.Any(list => PortAlias.IsNeeded(PortAlias.Select(list.Declared, registry), registry));
+
+    private HostsEdit? PlanAlias(ExistingHosts existing, string folder, string registry, HostsInForce[] lists, RegistryHost[] ours)
+    {
+        var hosts = lists.Select(list => PortAlias.Select(list.Declared, registry)).ToArray();
+        var wanted = hosts.Zip(settings.Releases, (list, release) =>
+            new HostsWanted(release, HostsOrder.Arrange(registry, ours, list, settings.Upstream))).ToList();
+        var kept = hosts.SelectMany(list => list.SkipLast(1)).Select(host => host.Url);
+        var added = ours.Select(host => host.Url).Except(kept).ToHashSet(StringComparer.Ordinal);
+        var replacesServer = wanted[^1].Server.Endpoint(registry) != hosts[^1][^1].Endpoint(registry);
+        var writer = new HostsWriter(existing, folder, registry, wanted, added, replacesServer, isUsable);
+        var after = writer.Create(lists[^1].Folder!.Path, "for nerdctl, which reads this folder first");
+        return Edit(existing, null, after, [.. ours.Select(host => host.Url)]);
     }
 
     /// <summary>What a registry's file must have so that containerd goes on with what another folder has; null if none of these has anything for it.</summary>

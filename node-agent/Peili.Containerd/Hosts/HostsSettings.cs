@@ -23,6 +23,9 @@ public sealed record HostsSettings
     /// <summary>Whether containerd asks the registry itself when none of the hosts has an image.</summary>
     public bool Upstream { get; init; } = true;
 
+    /// <summary>Whether a registry with settings also gets the folder <c>HOST:443</c>, which nerdctl reads before the default.</summary>
+    public bool PortAliases { get; init; }
+
     /// <summary>The containerd releases that are to read the files, the oldest first.</summary>
     public IReadOnlyList<ReleaseNumber> Releases { get; init; } = AllReleases;
 

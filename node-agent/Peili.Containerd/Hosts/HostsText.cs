@@ -74,14 +74,17 @@ internal static class HostsText
         ($"Server = {Quote(server.Url)}\n{string.Concat(Settings(server, folder).Select(setting => $"{char.ToUpperInvariant(setting.Key[0])}{setting.Key[1..]} = {setting.Value}\n"))}",
         server.Headers.Count == 0 ? string.Empty : $"[Header]\n{Headers(server, "  ")}");
 
+    /// <summary>A URL as a header for containerd 2 has it.</summary>
+    public static string EscapeBrackets(string url) =>
+        url.Replace("[", @"\u005b", StringComparison.Ordinal).Replace("]", @"\u005d", StringComparison.Ordinal);
+
     private static string Host(RegistryHost host, string folder, string table)
     {
         var settings = string.Concat(Settings(host, folder).Select(setting => $"  {setting.Key} = {setting.Value}\n"));
         return $"[{table}]\n{settings}{(host.Headers.Count == 0 ? string.Empty : $"  [{table}.header]\n{Headers(host, "    ")}")}{(host.Rewrites.Count == 0 ? string.Empty : $"  [{table}.rewrite]\n{Rewrites(host, "    ")}")}";
     }
 
-    private static string Escaped(RegistryHost host) =>
-        @"""ho\u0073t""." + Quote(host.Url).Replace("[", @"\u005b", StringComparison.Ordinal).Replace("]", @"\u005d", StringComparison.Ordinal);
+    private static string Escaped(RegistryHost host) => @"""ho\u0073t""." + EscapeBrackets(Quote(host.Url));
 
     private static IEnumerable<KeyValuePair<string, string>> Settings(RegistryHost host, string folder)
     {

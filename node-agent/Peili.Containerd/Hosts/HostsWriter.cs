@@ -19,6 +19,7 @@ internal sealed class HostsWriter(
     /// <summary>The last host. Where nothing else is named, the registry itself is, so that people see it.</summary>
     private RegistryHost Last =>
         _union.Server is { Url.Length: 0, IsImplied: false } && registry != HostsDirectory.Default && !HostsDirectory.IsLoopback(registry)
+        && existing.Folder != PortAlias.Of(registry)
         ? _union.Server with { Url = RegistryHost.DefaultUrl(registry) }
         : _union.Server;
 
@@ -27,9 +28,10 @@ internal sealed class HostsWriter(
 
     /// <summary>The text of a file that there was not before us. All but our hosts is outside the marks, and stays if somebody edits the file.</summary>
     /// <param name="source">The other folder that the rest is copied from; null if there is none.</param>
-    public string Create(string? source)
+    /// <param name="reason">The reason for that copy.</param>
+    public string Create(string? source, string reason = "which this folder hides")
     {
-        var copied = (source is null ? string.Empty : $"{HostsText.Copied}{source}, which this folder hides.\n")
+        var copied = (source is null ? string.Empty : $"{HostsText.Copied}{source}, {reason}.\n")
             + (replacesServer ? string.Empty : Server(Last)) + Tables(_union.Hosts.Where(host => !IsAdded(host)));
         return With(copied, MarkOf(copied)) is var text && IsMet(text) ? text : Divided(string.Empty, MarkOf(string.Empty));
     }

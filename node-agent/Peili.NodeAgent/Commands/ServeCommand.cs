@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 using Peili.Hosting;
+using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Upstream;
 using Peili.Terminal;
@@ -49,7 +51,18 @@ internal static class ServeCommand
             throw new IOException(
                 $"cannot listen on {string.Join(", ", new[] { options.RegistryAddress, options.PeerAddress, options.OperationsAddress, options.MetricsAddress }.OfType<IPEndPoint>())}: {exception.Message}. {Advice(exception.SocketErrorCode)}", exception);
         }
+        catch (IOException exception) when (exception.InnerException is AddressInUseException)
+        {
+            var advice = Advice(SocketError.AddressAlreadyInUse);
+            throw new IOException($"{exception.Message} {advice}{Exposure(options, exception)}", exception);
+        }
     }
+
+    /// <summary>The consequence of a registry port that another process owns. Kestrel names the address only in its message.</summary>
+    private static string Exposure(AgentOptions options, IOException exception) =>
+        exception.Message.Contains($"//{options.RegistryAddress}:", StringComparison.Ordinal)
+            ? ". While the hosts files name this port, its owner receives pull secrets and the registry secret, and chooses the images"
+            : string.Empty;
 
     private static string Advice(SocketError error) => error switch
     {

@@ -55,6 +55,7 @@ internal static class HostsTarget
             Servers = wishes.Registries?.Servers ?? new Dictionary<string, HostEntry>(),
             ReplaceExisting = wishes.ReplaceExisting,
             Upstream = wishes.Upstream,
+            PortAliases = true,
         };
 
     /// <summary>The registry listener as this node's containerd reaches it.</summary>

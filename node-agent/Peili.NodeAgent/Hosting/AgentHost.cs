@@ -210,6 +210,7 @@ internal static class AgentHost
         if (options.HostsDirectory is not null)
         {
             services.AddSingleton<HostsKeeper>();
+            services.AddHostedService<HostsLifecycle>();
             services.AddLoop<HostsKeeper>("hosts keeper", keeper => keeper.RunAsync);
             services.AddSingleton<HostsGuard>();
             services.AddLoop<HostsGuard>("hosts guard", guard => guard.RunAsync);

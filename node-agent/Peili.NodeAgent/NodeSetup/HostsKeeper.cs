@@ -27,6 +27,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     private readonly long _started = time.GetTimestamp();
     private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
     private readonly bool _isReadOnly = options.Flavor is { } name && FlavorCatalog.Load().Get(name).HostsAreReadOnly;
@@ -46,6 +47,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private long _lookedAt;
     private HostsRevision? _revision;
     private bool _isSuspended;
+    private bool _isWithdrawn;
     private bool _ownsBackups;
 
     /// <summary>How containerd's hosts stand.</summary>
@@ -62,9 +64,38 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        await _listening.Task.WaitAsync(cancellationToken);
         var periodic = KeepPeriodicallyAsync(cancellationToken);
         await await Task.WhenAny(KeepWhenVersionIsKnownAsync(cancellationToken), periodic);
         await periodic;
+    }
+
+    /// <summary>Allows the first write. Before it, another process may own the registry port.</summary>
+    public void SetListening() => _listening.TrySetResult();
+
+    /// <summary>Removes the registry port from the hosts files until the next start, so that its next owner receives no pull.</summary>
+    public void Withdraw()
+    {
+        lock (_writing)
+        {
+            _isWithdrawn = true;
+            try
+            {
+                if (_isReadOnly || (options.Inspect && HostsDirectory.Recorded(options.StatePath) is null))
+                {
+                    return;
+                }
+
+                foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress)))
+                {
+                    LogWithdrawal(change);
+                }
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                LogNotWithdrawn(options.HostsDirectory!, exception.Message);
+            }
+        }
     }
 
     /// <summary>The node is to be mirrored: containerd's hosts are written now, and kept.</summary>
@@ -140,6 +171,21 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                     _revisions.Reader.TryRead(out _);
                 }
             }
+        }
+    }
+
+    private void LogWithdrawal(HostsChange change)
+    {
+        if (change.Action == HostsAction.Left)
+        {
+            LogNotWithdrawn(change.Path, change.Remark);
+            return;
+        }
+
+        LogWithdrawn(change.Path);
+        if (change.Remark is not null)
+        {
+            LogWarning($"{change.Path}: {change.Remark}");
         }
     }
 
@@ -254,7 +300,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 return options.Inspect ? s_inspected : ReadOnlyState();
             }
 
-            if (IsWaitingForVersion || _isSuspended)
+            if (IsWaitingForVersion || _isSuspended || _isWithdrawn)
             {
                 return _state.Step == HostsStep.Released ? new HostsState(HostsStep.Pending, null) : _state;
             }
@@ -335,6 +381,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
     private partial void LogWritten(string path);
+
+    [LoggerMessage(EventId = 1304, Level = LogLevel.Information, Message = "Removed the registry port from {Path}")]
+    private partial void LogWithdrawn(string path);
+
+    [LoggerMessage(EventId = 1305, Level = LogLevel.Error, Message = "Cannot remove the registry port from {Path}: {Reason}")]
+    private partial void LogNotWithdrawn(string path, string? reason);
 
     [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Removed the bootstrap address from {Path}")]
     private partial void LogBootstrapRemoved(string path);
