@@ -34,13 +34,14 @@ public sealed class ConfigureTests : IDisposable
     [Fact]
     public async Task Configure_and_cleanup_say_each_file_they_change()
     {
-        (await RunAsync("configure")).ShouldBe((0, $"wrote {DockerHosts}\nwrote {DefaultHosts}\n", ""));
+        var alias = Path.Combine(Certs, "docker.io:443", "hosts.toml");
+        (await RunAsync("configure")).ShouldBe((0, $"wrote {DockerHosts}\nwrote {alias}\nwrote {DefaultHosts}\n", ""));
         var secret = RegistrySecretFile.ReadOrCreate(State);
         File.ReadAllText(DockerHosts).ShouldContain($"X-Peili-Node = \"{secret}\"");
         File.GetUnixFileMode(Path.Combine(State, "registry.secret")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
         (await RunAsync("configure")).ShouldBe((0, "nothing to change\n", ""));
-        (await RunAsync("cleanup")).ShouldBe((0, $"removed {DefaultHosts}\nrestored {DockerHosts}\n", ""));
+        (await RunAsync("cleanup")).ShouldBe((0, $"removed {DefaultHosts}\nrestored {DockerHosts}\nremoved {alias}\n", ""));
         File.ReadAllText(DockerHosts).ShouldBe(Mirror);
         Directory.GetFileSystemEntries(Certs).ShouldBe([Path.Combine(Certs, "docker.io")]);
         (await RunAsync("cleanup")).ShouldBe((0, "nothing to change\n", ""));
