@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Tests.Support;
 
