@@ -64,7 +64,10 @@ public sealed class HostsTests
         }
 
         var (status, _, errors) = await ProgramRun.RunAsync("peili-agent", ["configure", "--host-root", host.Path, .. arguments]);
-        return (status, errors);
+
+        // The recorded hosts have a mirror without verified TLS, which the alias for nerdctl omits.
+        var others = errors.Split('\n').Where(line => !line.Contains("warning: nerdctl does not use", StringComparison.Ordinal));
+        return (status, string.Join('\n', others));
     }
 
     /// <summary>`serve` has no --host-root, so the directory that the state names is translated before and after.</summary>
