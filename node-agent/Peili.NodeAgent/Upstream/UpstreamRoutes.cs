@@ -33,7 +33,7 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
         foreach (var host in inForce.Where(host => Serves(host, isForTag)).Select(host => UpstreamHost.Of(host, registry, isCertain)))
         {
             if (!Uri.TryCreate(host.Url, UriKind.Absolute, out var url)
-                || (url.Authority != _agent && (schemes.TryAdd($"{url.Host}:{url.Port}", url.Scheme) || schemes[$"{url.Host}:{url.Port}"] == url.Scheme)))
+                || (!IsAgent(url) && (schemes.TryAdd($"{url.Host}:{url.Port}", url.Scheme) || schemes[$"{url.Host}:{url.Port}"] == url.Scheme)))
             {
                 hosts.Add(host);
             }
@@ -45,7 +45,10 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
     private static bool Serves(RegistryHost host, bool isForTag) => isForTag ? host.Resolves : host.Pulls;
 
     private bool IsAgent(RegistryHost host, string registry) =>
-        Uri.TryCreate(host.Endpoint(registry), UriKind.Absolute, out var url) && url.Authority == _agent;
+        Uri.TryCreate(host.Endpoint(registry), UriKind.Absolute, out var url) && IsAgent(url);
+
+    /// <summary>A stopped agent leaves port 0 in its entries, which stays until the next agent has written the files.</summary>
+    private bool IsAgent(Uri url) => url.Authority == _agent || url.Port == 0;
 
     private HostsInForce Read(string registry)
     {

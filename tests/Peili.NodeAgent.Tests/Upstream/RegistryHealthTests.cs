@@ -332,13 +332,18 @@ public sealed class RegistryHealthTests : IAsyncDisposable
         var answers = new TaskCompletionSource();
         Volatile.Write(ref _behaviour, async exchange =>
         {
-            await (exchange.Request.IsProbe ? Task.CompletedTask : answers.Task);
+            await (exchange.Request.IsProbe ? Task.CompletedTask : answers.Task.WaitAsync(FaultScenario.Bounded));
             await exchange.SendEmptyAsync(200);
         });
         var question = AskAsync(Tag);
         await Eventually.IsTrueAsync(() => ForTag.Count == 1, "it is asked for the tag");
         _time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
+        if (!afterFailure)
+        {
+            // After the failure, its answer for the other image has already shown that.
+            await Eventually.IsTrueAsync(() => _upstream.Probes == 1, "it is asked whether it is there");
+        }
+
         _time.Advance(TimeSpan.FromSeconds(1));
         await Task.Delay(500, TestContext.Current.CancellationToken);
         _time.Advance(TimeSpan.FromSeconds(25));
