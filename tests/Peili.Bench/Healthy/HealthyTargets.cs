@@ -9,13 +9,13 @@ internal static class HealthyTargets
 
     private static readonly Dictionary<string, (string What, double Expected)> s_rows = new(StringComparer.Ordinal)
     {
-        ["healthy.peer.serial.ratio"] = ("12 images that a peer has, in turn", 0.7),
-        ["healthy.peer.parallel.ratio"] = ("12 images that a peer has, at once", 0.7),
-        ["healthy.always.serial.ratio"] = ("12 images that the node has, in turn", 1.1),
-        ["healthy.always.parallel.ratio"] = ("12 images that the node has, at once", 1.25),
-        ["healthy.cold.serial.ratio"] = ("12 images that no node has, in turn", 1.1),
-        ["healthy.cold.parallel.ratio"] = ("12 images that no node has, at once", 1.1),
-        ["healthy.twenty.ratio"] = ("20 at once, half private, from a peer and again", 0.5),
+        ["healthy.peer.serial.ratio"] = ("12 images that a peer has, in turn", 0.32),
+        ["healthy.peer.parallel.ratio"] = ("12 images that a peer has, at once", 0.50),
+        ["healthy.always.serial.ratio"] = ("12 images that the node has, in turn", 0.48),
+        ["healthy.always.parallel.ratio"] = ("12 images that the node has, at once", 1.21),
+        ["healthy.cold.serial.ratio"] = ("12 images that no node has, in turn", 0.82),
+        ["healthy.cold.parallel.ratio"] = ("12 images that no node has, at once", 1.06),
+        ["healthy.twenty.ratio"] = ("20 at once, half private, from a peer and again", 0.40),
     };
 
     /// <summary>Returns the median of the rounds' ratios, with its target.</summary>
