@@ -8,7 +8,7 @@ public static class ErrorTexts
     public const string AccessDenied = "pull access denied";
 
     /// <summary>The login has failed, so a status in the error is that of the token server.</summary>
-    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go"/>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go#L658"/>
     public const string LoginFailed = "failed to authorize";
 
     /// <summary>The token server's JSON has no token.</summary>

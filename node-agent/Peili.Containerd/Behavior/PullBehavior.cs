@@ -22,12 +22,12 @@ public static class PullBehavior
     public const string IngestFolder = "ingest";
 
     /// <summary>The header <c>Accept</c> with which it resolves a name. A download accepts one type of manifest only.</summary>
-    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go"/>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go#L165"/>
     public const string ResolutionAccept =
         $"{MediaTypes.DockerManifest}, {MediaTypes.DockerManifestList}, {MediaTypes.OciManifest}, {MediaTypes.OciIndex}, */*";
 
     /// <summary>The largest manifest that it resolves, in bytes.</summary>
-    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go"/>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.4/core/remotes/docker/resolver.go#L64"/>
     public const int MaxManifestSize = 4 * 1048 * 1048;
 
     /// <summary>The time that it waits for the headers of a response, from 2.3 on. Earlier releases have no such limit.</summary>
