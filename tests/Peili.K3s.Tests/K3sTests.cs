@@ -8,6 +8,7 @@ namespace Peili.K3s.Tests;
 public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyncLifetime
 {
     private const string AgentAddress = "127.0.0.1:29950";
+    private const string WithdrawnAddress = "127.0.0.1:00000";
     private const string Settings = "/etc/rancher/k3s/config.yaml";
 
     private static int s_images;
@@ -88,7 +89,9 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         try
         {
             await WaitUntilNoPodAsync("peili.dev/mirror");
-            (await SharedK3s.ReadHostsAsync(Worker, Cancellation)).ShouldContain(AgentAddress);
+            var hosts = await SharedK3s.ReadHostsAsync(Worker, Cancellation);
+            hosts.ShouldContain(WithdrawnAddress);
+            hosts.ShouldNotContain(AgentAddress);
 
             await _cluster.PullAsync(Worker, await PublishAsync(), Cancellation);
         }
