@@ -74,7 +74,9 @@ internal sealed class ProbeRunner(
             && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
         {
             var second = await TryOwnAsync(request, cancellationToken);
-            if (second is { Status: not null, IsTentative: false } or { Outcome: HostOutcome.Found or HostOutcome.TlsFailure })
+            var failsForBoth = evidence.Outcome == HostOutcome.TlsFailure && second?.Outcome == HostOutcome.TlsFailure;
+            var isConclusive = second is { Status: not null, IsTentative: false } or { Outcome: HostOutcome.Found };
+            if (second is not null && (isConclusive || failsForBoth))
             {
                 return second;
             }

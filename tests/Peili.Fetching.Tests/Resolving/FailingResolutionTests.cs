@@ -61,6 +61,16 @@ public sealed class FailingResolutionTests
         });
 
     [Fact]
+    public Task A_handshake_that_fails_only_for_the_agent_does_not_replace_a_refusal() =>
+        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        {
+            scene.Last.ForAgent = Reachability.BadHandshake;
+            scene.Last.HasTentativeProbes = true;
+
+            (await node.PullAsync(Private)).Outcome.ShouldBe(ResolutionOutcome.Registry);
+        });
+
+    [Fact]
     public Task An_imported_image_is_served_behind_a_working_registry_and_a_firewall_that_is_waited_for_once() =>
         new ResolutionScene(Company, Url).RunAsync(async (scene, node, _) =>
         {

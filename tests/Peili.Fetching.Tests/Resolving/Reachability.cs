@@ -6,4 +6,5 @@ public enum Reachability
     Open,
     Rejected,
     Dropped,
+    BadHandshake,
 }

@@ -38,6 +38,9 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
 
     public bool OmitsDigest { get; set; }
 
+    /// <summary>True if probes lack a credential of real pulls, such as a header of hosts.toml.</summary>
+    public bool HasTentativeProbes { get; set; }
+
     public Reachability ForAgent { get; set; }
 
     public Reachability ForContainerd { get; set; }
@@ -58,7 +61,8 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
     {
         if (!await TravelAsync(ForAgent, cancellationToken))
         {
-            throw new HttpRequestException("Connection refused");
+            var error = ForAgent == Reachability.BadHandshake ? HttpRequestError.SecureConnectionError : HttpRequestError.ConnectionError;
+            throw new HttpRequestException(error, "The connection failed");
         }
 
         var password = await ReadPasswordAsync(request, cancellationToken);
@@ -91,7 +95,12 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
         await clock.DelayAsync(6 * RoundTrip, cancellationToken);
         var login = LogIn(credentials.HasSecret ? credentials.Secret : null);
         var status = login == 200 ? StatusOf(path, credentials.HasSecret) : login;
-        return HostAnswer.OfStatus(status, $"{Url}: {status}") with { IsProof = status == 200, IsFromLogin = login != 200 };
+        return HostAnswer.OfStatus(status, $"{Url}: {status}") with
+        {
+            IsProof = status == 200,
+            IsFromLogin = login != 200,
+            IsTentative = HasTentativeProbes,
+        };
     }
 
     private static async Task<string?> ReadPasswordAsync(HttpRequestMessage request, CancellationToken cancellationToken)
