@@ -8,7 +8,7 @@ internal static class ReasonsPage
     {
         var agent = BuiltAssembly.Of("Peili.NodeAgent", "peili-agent");
         var controller = BuiltAssembly.Of("Peili.Operator", "peili-operator");
-        var reports = BuiltAssembly.Of("Peili.Reports", "Peili.Reports");
+        var reports = BuiltAssembly.Of("Peili.AgentApi", "Peili.AgentApi");
         var flavors = BuiltAssembly.Of("Peili.Flavors", "Peili.Flavors");
         var hostsStates = agent.ReadNames("Peili.NodeAgent.NodeSetup.HostsStep").Where(step => step.Name != "Mirrored")
             .Select(step => step with { Name = $"Hosts{step.Name}", Meaning = $"`Ready` is false. {step.Meaning}" });
