@@ -8,33 +8,36 @@ namespace Peili.Containerd;
 /// </summary>
 internal sealed partial class ManifestGraph(ILogger logger)
 {
-    private const int MaxIndexDepth = 8;
-
     private Dictionary<Digest, Reference[]> _kept = [];
     private Dictionary<Digest, Reference[]> _used = [];
 
     /// <summary>Adds the target and everything below it, as far as the manifests are in the store.</summary>
-    public void Collect(Digest target, ContentStore? store, HashSet<Digest> reached) =>
-        Collect(new Reference(target, IsManifest: true), store, reached, MaxIndexDepth);
+    public void Collect(Digest target, ContentStore? store, HashSet<Digest> reached)
+    {
+        var walk = new ImageWalk(new Descriptor("", target, 0));
+        while (walk.TryTake(out var step))
+        {
+            reached.Add(step.Descriptor.Digest);
+            var entries = new List<IndexEntry>();
+            foreach (var child in GetChildren(step.Descriptor.Digest, store))
+            {
+                reached.Add(child.Digest);
+                if (child.IsManifest)
+                {
+                    entries.Add(new IndexEntry(new Descriptor("", child.Digest, 0), Platform: null));
+                }
+            }
+
+            // What is nested too deep belongs to no image.
+            _ = walk.TryDescend(step, entries);
+        }
+    }
 
     /// <summary>Forgets what was not asked for since the last time: the manifests of images that are gone.</summary>
     public void Trim()
     {
         _kept = _used;
         _used = new Dictionary<Digest, Reference[]>(_kept.Count);
-    }
-
-    private void Collect(Reference reference, ContentStore? store, HashSet<Digest> reached, int depth)
-    {
-        if (!reached.Add(reference.Digest) || !reference.IsManifest || depth == 0)
-        {
-            return;
-        }
-
-        foreach (var child in GetChildren(reference.Digest, store))
-        {
-            Collect(child, store, reached, depth - 1);
-        }
     }
 
     private Reference[] GetChildren(Digest digest, ContentStore? store)

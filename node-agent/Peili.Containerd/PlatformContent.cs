@@ -1,25 +1,16 @@
-using System.Runtime.InteropServices;
-using System.Text.Json;
-
 namespace Peili.Containerd;
 
-/// <summary>Checks which parts of an image are in the content store for one architecture of Linux.</summary>
+/// <summary>Checks which parts of an image a store has for one platform.</summary>
 /// <param name="read">Returns a manifest or config; null if it is absent.</param>
 /// <param name="contains">Returns true if the namespace has a blob.</param>
-/// <param name="architecture">The architecture as OCI names it, such as <c>amd64</c>; null for any platform.</param>
-public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, bool> contains, string? architecture)
+/// <param name="platform">Null for any platform.</param>
+public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, bool> contains, Platform? platform)
 {
-    private const int MaxIndexDepth = 4;
-
     /// <summary>Reads manifests and configs from a content store.</summary>
-    public PlatformContent(ContentStore store, Func<Digest, bool> contains, string? architecture)
-        : this(digest => store.TryReadBlob(digest, Manifest.MaxLength), contains, architecture)
+    public PlatformContent(ContentStore store, Func<Digest, bool> contains, Platform? platform)
+        : this(digest => store.TryReadBlob(digest, Manifest.MaxLength), contains, platform)
     {
     }
-
-    /// <summary>The architecture of this node, as OCI names it.</summary>
-    public static string NodeArchitecture { get; } =
-        RuntimeInformation.OSArchitecture is var own && own == Architecture.X64 ? "amd64" : own.ToString().ToLowerInvariant();
 
     /// <summary>
     /// Finds the part of an image that this node has pulled: that of its own platform, or else any, as for an image volume.
@@ -30,8 +21,8 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
         ArgumentNullException.ThrowIfNull(snapshot);
         try
         {
-            var own = new PlatformContent(store, snapshot.Contains, NodeArchitecture).Find(target);
-            return own == PlatformImage.None ? new PlatformContent(store, snapshot.Contains, architecture: null).Find(target) : own;
+            var own = new PlatformContent(store, snapshot.Contains, Platform.Node).Find(target);
+            return own == PlatformImage.None ? new PlatformContent(store, snapshot.Contains, platform: null).Find(target) : own;
         }
         catch (IOException)
         {
@@ -46,9 +37,8 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
         ArgumentNullException.ThrowIfNull(snapshot);
         try
         {
-            var content = new PlatformContent(store, snapshot.Contains, NodeArchitecture);
-            using var root = content.Read(target);
-            return root is not null && content.Find(target) == PlatformImage.None;
+            var content = new PlatformContent(store, snapshot.Contains, Platform.Node);
+            return content.ReadManifest(target) is not null && content.Find(target) == PlatformImage.None;
         }
         catch (IOException)
         {
@@ -61,86 +51,51 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
     /// <exception cref="IOException">A blob cannot be read.</exception>
     public ImageCompleteness Check(Digest target) => Find(target).Completeness;
 
-    /// <summary>Finds the platform's part of a manifest or index. Of several, returns the most complete.</summary>
+    /// <summary>Finds the part that containerd pulls on the platform. For any platform, it is the most complete part.</summary>
     /// <exception cref="IOException">A blob cannot be read.</exception>
-    public PlatformImage Find(Digest target) => Find(target, MaxIndexDepth);
-
-    private static JsonElement? Property(JsonElement element, string name, JsonValueKind kind) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value) && value.ValueKind == kind ? value : null;
-
-    private static string? Text(JsonElement element, string name) => Property(element, name, JsonValueKind.String)?.GetString();
-
-    private static bool IsLinux(JsonElement platform) => Text(platform, "os") is null or "linux" or "";
-
-    private static Digest? DigestOf(JsonElement descriptor) => Digest.TryParse(Text(descriptor, "digest"), out var digest) ? digest : null;
-
-    private static Descriptor? LayerOf(JsonElement descriptor) => DigestOf(descriptor) is not { } digest ? null
-        : new Descriptor("", digest, SizeOf(descriptor));
-
-    private static long SizeOf(JsonElement descriptor) =>
-        Property(descriptor, "size", JsonValueKind.Number) is { } number && number.TryGetInt64(out var size) ? Math.Max(size, 0) : 0;
-
-    private PlatformImage Find(Digest digest, int depth)
-    {
-        using var document = depth > 0 ? Read(digest) : null;
-        if (document?.RootElement is not { } root)
-        {
-            return PlatformImage.None;
-        }
-
-        if (Property(root, "manifests", JsonValueKind.Array) is { } manifests)
-        {
-            return manifests.EnumerateArray()
-                .Where(entry => Property(entry, "platform", JsonValueKind.Object) is not { } platform || Matches(platform))
-                .Select(DigestOf).OfType<Digest>().Distinct()
-                .Select(child => Find(child, depth - 1)).MaxBy(image => image.Completeness) ?? PlatformImage.None;
-        }
-
-        using var config = Property(root, "config", JsonValueKind.Object) is { } descriptor && DigestOf(descriptor) is { } named
-            ? Read(named)
-            : null;
-        if (config is not null && !Matches(config.RootElement))
-        {
-            return PlatformImage.None;
-        }
-
-        // Layers with other digests than SHA-256 are not mirrored.
-        var layers = new List<Descriptor>();
-        var isComplete = config is not null;
-        foreach (var entry in Property(root, "layers", JsonValueKind.Array)?.EnumerateArray() ?? Enumerable.Empty<JsonElement>())
-        {
-            var layer = LayerOf(entry);
-            isComplete &= layer is not null && contains(layer.Value.Digest);
-            if (layer is not null)
-            {
-                layers.Add(layer.Value);
-            }
-        }
-
-        return new PlatformImage(isComplete ? ImageCompleteness.Complete : ImageCompleteness.Partial, digest, layers);
-    }
-
-    /// <summary>An artifact's config names no platform, and fits every node.</summary>
-    private bool Matches(JsonElement platform) => architecture is null || (IsLinux(platform) && HasArchitecture(platform));
-
-    private bool HasArchitecture(JsonElement platform) =>
-        Text(platform, "architecture") switch
-        {
-            null or "" => true,
-            "x86_64" => architecture == "amd64",
-            "aarch64" => architecture == "arm64",
-            var other => architecture == other,
-        };
-
-    private JsonDocument? Read(Digest digest)
+    public PlatformImage Find(Digest target)
     {
         try
         {
-            return contains(digest) && read(digest) is { } json ? JsonDocument.Parse(json) : null;
+            var manifests = ImageWalk.FindManifests(new Descriptor("", target, 0), platform, blob => ReadManifest(blob.Digest));
+            return manifests.Select(Inspect).MaxBy(image => image.Completeness) ?? PlatformImage.None;
         }
-        catch (JsonException)
+        catch (InvalidDataException)
         {
-            // Not a manifest or config that containerd could use.
+            // Its indexes are nested too deep to be mirrored.
+            return PlatformImage.None;
+        }
+    }
+
+    private PlatformImage Inspect(ImageManifest manifest)
+    {
+        var document = manifest.Document;
+        var config = document.Config is { } descriptor ? ReadConfig(descriptor.Digest) : null;
+        if (platform is not null && config is not null && !manifest.Fits(platform, config))
+        {
+            return PlatformImage.None;
+        }
+
+        var isComplete = config is not null && !document.HasUnreadableDescriptors && document.Layers.All(layer => contains(layer.Digest));
+
+        // A layer is a blob, whatever media type an artifact gives it.
+        Descriptor[] layers = [.. document.Layers.Select(layer => new Descriptor("", layer.Digest, Math.Max(layer.Size, 0)))];
+        var completeness = isComplete ? ImageCompleteness.Complete : ImageCompleteness.Partial;
+        return new PlatformImage(completeness, manifest.Step.Descriptor.Digest, layers);
+    }
+
+    private ManifestDocument? ReadManifest(Digest digest) =>
+        contains(digest) && read(digest) is { } json ? ManifestDocument.ParseOrNull(json) : null;
+
+    private ImageConfig? ReadConfig(Digest digest)
+    {
+        try
+        {
+            return contains(digest) && read(digest) is { } json ? ImageConfig.Parse(json) : null;
+        }
+        catch (InvalidDataException)
+        {
+            // containerd could not use this config either.
             return null;
         }
     }

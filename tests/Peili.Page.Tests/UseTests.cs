@@ -1,11 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.NodeAgent.Upstream;
+using Peili.Oci;
 using Peili.Page.Tests.Support;
 
 namespace Peili.Page.Tests;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Peili.Crds.Schema;
+using Peili.Oci;
 
 namespace Peili.Crds;
 
@@ -14,14 +15,20 @@ public static class LoadedImageNames
     public const int MaxLength = 255;
 
     /// <summary>Returns true for a name with registry and tag.</summary>
-    public static bool IsValid(string image) => image is { Length: <= MaxLength } && FieldCheck.Matches(Patterns.TaggedImage, image);
+    public static bool IsValid(string image) =>
+        image is { Length: <= MaxLength } && FieldCheck.Matches(Patterns.TaggedImage, image) && ImageReference.ParseStored(image) is not null;
 
     /// <summary>Returns true if a name is in one of the registries or repositories.</summary>
     public static bool IsAllowed(IEnumerable<string> prefixes, string image) =>
-        prefixes.Any(prefix => $"{RepositoryOf(image)}/".StartsWith($"{prefix}/", StringComparison.OrdinalIgnoreCase));
+        ImageReference.ParseStored(image) is { } name && prefixes.Any(prefix => RepositoryPrefix.Covers(prefix, name.QualifiedRepository));
+
+    /// <summary>Reads a valid name. It is containerd's name as it is written, without Docker's defaults.</summary>
+    /// <exception cref="FormatException">The name is not valid.</exception>
+    public static ImageReference Parse(string image) =>
+        ImageReference.ParseStored(image) ?? throw new FormatException($"{image} {Patterns.TaggedImageMessage}");
 
     /// <summary>Returns a valid name without its tag.</summary>
-    public static string RepositoryOf(string image) => image[..image.LastIndexOf(':')];
+    public static string RepositoryOf(string image) => Parse(image).QualifiedRepository;
 
     /// <summary>Derives the name of the object, so that the API server admits only one object for each image.</summary>
     public static string ObjectNameOf(string image)

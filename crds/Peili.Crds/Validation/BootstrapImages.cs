@@ -1,3 +1,6 @@
+using Peili.Crds.Schema;
+using Peili.Oci;
+
 namespace Peili.Crds;
 
 /// <summary>
@@ -6,10 +9,14 @@ namespace Peili.Crds;
 /// </summary>
 public static class BootstrapImages
 {
+    /// <summary>Reads a name that states its registry and a digest, as new nodes need it. Returns null for any other.</summary>
+    public static ImageReference? ParsePinned(string text) =>
+        FieldCheck.Matches(Patterns.PinnedImage, text) ? ImageReference.ParseOrNull(text) : null;
+
     /// <summary>Returns the images; none if <c>spec.bootstrap</c> is off or has an obstacle.</summary>
     /// <param name="spec">A valid spec.</param>
     /// <param name="agentImage">The image that the agents run.</param>
-    public static IReadOnlyList<PinnedImage> Of(RegistryMirrorSpec spec, string agentImage)
+    public static IReadOnlyList<ImageReference> Of(RegistryMirrorSpec spec, string agentImage)
     {
         ArgumentNullException.ThrowIfNull(spec);
         return spec.Bootstrap.Address.Length > 0 && FindObstacle(spec, agentImage) is null ? [.. Parse(spec, agentImage)] : [];
@@ -23,7 +30,7 @@ public static class BootstrapImages
         ArgumentNullException.ThrowIfNull(spec);
         return spec.Bootstrap.Address.Length == 0 ? null
             : spec.Mode == MirrorMode.Inspect ? "The agents only inspect their nodes. Set spec.mode to Mirror."
-            : PinnedImage.Parse(agentImage) is null
+            : ParsePinned(agentImage) is null
                 ? $"The agents' image {agentImage} needs a digest, and no node has pulled it from a registry yet. "
                     + "If that lasts, add @sha256:... to spec.agent.image, or set the chart's agentImage.digest."
             : Parse(spec, agentImage).Select(image => FindExclusion(spec, image)).FirstOrDefault(exclusion => exclusion is not null);
@@ -47,13 +54,13 @@ public static class BootstrapImages
     }
 
     /// <summary>Returns why an image is not mirrored, with the remedy; null if it is.</summary>
-    public static string? FindExclusion(RegistryMirrorSpec spec, PinnedImage image)
+    public static string? FindExclusion(RegistryMirrorSpec spec, ImageReference image)
     {
         ArgumentNullException.ThrowIfNull(spec);
         ArgumentNullException.ThrowIfNull(image);
-        return MirrorScope.FindRemedy(spec, image.ToString(), digest: "") is { } remedy ? $"{image} is not mirrored. {remedy}." : null;
+        return MirrorScope.FindRemedy(spec, image, digest: "") is { } remedy ? $"{image} is not mirrored. {remedy}." : null;
     }
 
-    private static IEnumerable<PinnedImage> Parse(RegistryMirrorSpec spec, string agentImage) =>
-        new[] { agentImage, spec.Bootstrap.SandboxImage }.Select(PinnedImage.Parse).OfType<PinnedImage>().Distinct();
+    private static IEnumerable<ImageReference> Parse(RegistryMirrorSpec spec, string agentImage) =>
+        new[] { agentImage, spec.Bootstrap.SandboxImage }.Select(ParsePinned).OfType<ImageReference>().Distinct();
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Delivery.Images;
 using Peili.Kubernetes.Serialization;
-using Peili.NodeAgent.Protocol;
+using ImageReference = Peili.Oci.ImageReference;
 
 namespace Peili.Kubectl.Archives;
 
@@ -21,7 +21,7 @@ internal static class DockerLayout
         foreach (var entry in JsonElement.Parse(blobs.ReadFile(ManifestFile)).Items())
         {
             var manifest = GenerateManifest(blobs, entry, layers);
-            var names = entry.Texts("RepoTags").Select(tag => ImageName.SpellOut(ArchivePath.Printable(tag)));
+            var names = entry.Texts("RepoTags").Select(tag => ImageReference.Normalize(ArchivePath.Printable(tag)));
             if (new PlatformReader(blobs).Read(null, manifest) is not { } image)
             {
                 continue;

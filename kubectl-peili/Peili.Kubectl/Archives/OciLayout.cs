@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Peili.Delivery.Images;
 using Peili.Kubernetes.Serialization;
-using Peili.NodeAgent.Protocol;
+using ImageReference = Peili.Oci.ImageReference;
 
 namespace Peili.Kubectl.Archives;
 
@@ -27,6 +27,6 @@ internal static class OciLayout
             name = reference;
         }
 
-        return name is null || Descriptor.IsDigest(name) ? null : ImageName.SpellOut(ArchivePath.Printable(name));
+        return name is null || Descriptor.IsDigest(name) ? null : ImageReference.Normalize(ArchivePath.Printable(name));
     }
 }

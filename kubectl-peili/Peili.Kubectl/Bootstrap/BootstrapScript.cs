@@ -26,7 +26,7 @@ internal static class BootstrapScript
             ("more_hosts", flavor.Paths.MoreHosts ?? ""),
             .. bootstrap.Edits == BootstrapKind.Hosts ? [] : new (string, string?)[]
             {
-                ("sandbox_image", PinnedImage.Parse(spec.Bootstrap.SandboxImage)?.ToString() ?? ""),
+                ("sandbox_image", BootstrapImages.ParsePinned(spec.Bootstrap.SandboxImage)?.ToString() ?? ""),
                 ("config", bootstrap.Path ?? configuration),
                 ("unit", bootstrap.Edits == BootstrapKind.Config ? bootstrap.Unit ?? "containerd.service" : null),
                 ("registries_yaml", bootstrap.Registries),

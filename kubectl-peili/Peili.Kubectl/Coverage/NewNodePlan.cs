@@ -4,6 +4,7 @@ using Peili.Kubectl.Agents;
 using Peili.Kubectl.Overview;
 using Peili.Kubectl.Workloads;
 using Peili.NodeAgent.Operations.Copies;
+using Peili.Oci;
 using Peili.Operator.Resources;
 
 namespace Peili.Kubectl.Coverage;
@@ -34,7 +35,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     private bool HasBootstrap => mirror.Spec.Bootstrap.Address.Length > 0;
 
-    private IReadOnlyList<PinnedImage> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
+    private IReadOnlyList<ImageReference> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
 
     public IEnumerable<ImageQuestion> ListQuestions() => IsDelivered
         ? [new ImageQuestion(group.Architecture, AgentImage)]
@@ -136,8 +137,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         };
     }
 
-    private bool IsServed(string image) => (PinnedImage.Parse(image) ?? PinnedImage.Parse($"docker.io/{image}")) is { } pinned
-        && Served.Contains(pinned);
+    private bool IsServed(string image) => ImageReference.TryParse(image, out var reference) && Served.Contains(reference);
 
     private CoverageFinding Judge(ImageQuestion question, PoolAnswer? answer)
     {

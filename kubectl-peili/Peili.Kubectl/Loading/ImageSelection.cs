@@ -2,7 +2,7 @@ using Peili.Crds;
 using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
+using ImageReference = Peili.Oci.ImageReference;
 
 namespace Peili.Kubectl.Loading;
 
@@ -29,7 +29,7 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
             throw new LoadException("no RegistryMirror has spec.mode Mirror, so no node can store an image");
         }
 
-        var tagged = images.Where(image => image.Name is { } name && ImageName.IsTagged(name)).ToList();
+        var tagged = images.Where(image => ImageReference.ParseStored(image.Name) is { Digest: null }).ToList();
         var untagged = images.ExceptBy(tagged.Select(image => image.Target.Digest), image => image.Target.Digest, StringComparer.Ordinal);
         List<ArchiveImage> all = [.. tagged, .. untagged.Select(image => image with { Name = null })];
         var named = Rename(all, newName).DistinctBy(image => (image.Name, image.Target.Digest)).ToList();
@@ -84,7 +84,7 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         if (newName is not null && !newName.EndsWith('/'))
         {
             return isSingle
-                ? [images[0] with { Name = ImageName.SpellOut(newName) }]
+                ? [images[0] with { Name = ImageReference.Normalize(newName) }]
                 : throw new UsageException(
                     $"the archive has several images, so --as needs a prefix with a final slash, such as {SuggestedPrefix}/");
         }
@@ -98,7 +98,7 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
 
         return newName is null
             ? images
-            : images.Select(image => image with { Name = ImageName.SpellOut(newName + Path.GetFileName(image.Name)) });
+            : images.Select(image => image with { Name = ImageReference.Normalize(newName + Path.GetFileName(image.Name)) });
     }
 
     private void CheckPrefixes(List<ArchiveImage> images)

@@ -3,7 +3,7 @@ using Peili.Crds;
 using Peili.Kubectl.Api;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
-using Peili.NodeAgent.Protocol;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 
@@ -30,8 +30,8 @@ internal static class LoadedImages
     /// <summary>Finds an image by the name that pods use.</summary>
     /// <exception cref="LoadException">There is none.</exception>
     public static LoadedImage Find(IReadOnlyList<LoadedImage> images, string name) =>
-        images.FirstOrDefault(image => image.Spec.Image == ImageName.SpellOut(name))
-        ?? throw new LoadException($"{ImageName.SpellOut(name)} is not loaded; kubectl peili images lists the names");
+        images.FirstOrDefault(image => image.Spec.Image == ImageReference.Normalize(name))
+        ?? throw new LoadException($"{ImageReference.Normalize(name)} is not loaded; kubectl peili images lists the names");
 
     /// <summary>Waits until the operator has decided a condition for this generation or a later one, and returns the object.</summary>
     /// <exception cref="LoadException">The condition is false, the object is gone, or the time is up.</exception>

@@ -3,7 +3,7 @@ using Peili.Delivery;
 using Peili.Kubectl.Api;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
-using Peili.NodeAgent.Protocol;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 
@@ -35,7 +35,7 @@ internal static class NameAdmission
             var pod = JsonSerializer.Deserialize(json, CoreKinds.RawPod.TypeInfo)!;
             var admitted = await installation.Client.DryRunCreateAsync(CoreKinds.RawPod, pod, cancellationToken);
             var image = admitted.Field("spec").Items("containers").FirstOrDefault(item => item.Text("name") == "loaded").Text("image");
-            return image is null || ImageName.SpellOut(image) == name
+            return image is null || ImageReference.Normalize(image) == name
                 ? null
                 : $"admission rewrites {name} to {image} in the namespace {inNamespace}, so pods there miss the loaded image. "
                     + $"Exempt {host} from that policy, or load the image under the rewritten name";

@@ -4,7 +4,7 @@ using Peili.Kubectl.Api;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Pulls;
 
@@ -32,19 +32,11 @@ internal sealed record PodImages(string Node, IReadOnlyList<string> Images)
             .Concat(Items(spec, "volumes").Select(volume => volume?["image"]?["reference"]));
         return new PodImages(
             (string?)spec?["nodeName"] ?? throw new IOException($"pod {key} is not scheduled to a node yet"),
-            [.. images.OfType<JsonNode>().Select(image => Normalize((string)image!))]);
+            [.. images.OfType<JsonNode>().Select(image => ImageReference.Normalize((string)image!))]);
     }
 
     /// <summary>Returns true if a pull's image is one of the pod's.</summary>
-    public bool Contains(string image) => Images.Contains(Normalize(image), StringComparer.OrdinalIgnoreCase);
+    public bool Contains(string image) => Images.Contains(ImageReference.Normalize(image), StringComparer.OrdinalIgnoreCase);
 
     private static JsonArray Items(JsonNode? spec, string field) => spec?[field] as JsonArray ?? [];
-
-    /// <summary>containerd ignores a tag that is followed by a digest.</summary>
-    private static string Normalize(string image)
-    {
-        var parts = image.Split('@', 2);
-        var tagged = ImageName.SpellOut(parts[0]);
-        return parts is [_, var digest] ? $"{tagged[..tagged.LastIndexOf(':')]}@{digest}" : tagged;
-    }
 }

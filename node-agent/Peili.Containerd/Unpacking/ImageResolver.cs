@@ -1,22 +1,21 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 
 namespace Peili.Containerd.Unpacking;
 
-/// <summary>Resolves an index or manifest to the layers that containerd would unpack for one architecture of Linux.</summary>
+/// <summary>Resolves an index or manifest to the layers that containerd would unpack on a platform.</summary>
 /// <param name="readManifest">Returns a verified manifest or index.</param>
 /// <param name="readConfig">Returns a verified config.</param>
-/// <param name="architecture">The architecture as OCI names it, such as <c>amd64</c>.</param>
-public sealed class ImageResolver(Func<Digest, Task<byte[]>> readManifest, Func<Digest, Task<byte[]>> readConfig, string architecture)
+/// <param name="platform">The node's platform.</param>
+public sealed class ImageResolver(Func<Digest, Task<byte[]>> readManifest, Func<Digest, Task<byte[]>> readConfig, Platform platform)
 {
-    private const int MaxIndexDepth = 4;
-
     /// <summary>The kernel's limit for overlayfs.</summary>
     private const int MaxLayers = 500;
 
     /// <summary>A terabyte. Sums of sizes stay far from an overflow.</summary>
     private const long MaxLayerSize = 1L << 40;
+
+    private const string NoSha256 = "a part of the image has no SHA-256 digest";
 
     /// <summary>Encrypted layers are left out: they need keys that only a pull has.</summary>
     private static readonly string[] s_layerTypes =
@@ -28,116 +27,69 @@ public sealed class ImageResolver(Func<Digest, Task<byte[]>> readManifest, Func<
         "application/vnd.docker.image.rootfs.diff.tar.gzip",
     ];
 
-    /// <summary>Returns the layers, the lowest first; null if the image has nothing for the architecture.</summary>
+    /// <summary>Returns the layers, the lowest first; null if the image has nothing for the platform.</summary>
     /// <exception cref="InvalidDataException">A manifest or the config is malformed.</exception>
     /// <exception cref="NotSupportedException">It is no container image with tar layers and SHA-256 digests.</exception>
     public async Task<IReadOnlyList<ImageLayer>?> ResolveAsync(Digest target)
     {
-        try
+        if (await ImageWalk.FindManifestsAsync(new Descriptor("", target, 0), platform, ReadManifestAsync) is not [var manifest])
         {
-            return await ResolveAsync(target, MaxIndexDepth);
+            return null;
         }
-        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+
+        var document = manifest.Document;
+        if (document.HasUnreadableDescriptors)
         {
-            // The second is thrown for a string that is not valid Unicode.
-            throw new InvalidDataException($"a manifest or the config is not valid JSON: {malformed.Message}", malformed);
+            throw new NotSupportedException(NoSha256);
         }
+
+        var configBlob = document.Config ?? throw new NotSupportedException("the manifest has no config or no layers");
+        var config = ImageConfig.Parse(await readConfig(configBlob.Digest));
+        var diffIds = config.DiffIds ?? throw new NotSupportedException("the config has no diffIDs, so it is an artifact");
+        return manifest.Fits(platform, config) ? Chain(document.Layers, diffIds) : null;
     }
 
-    private static JsonElement? Property(JsonElement? element, string name, JsonValueKind kind) =>
-        element is { ValueKind: JsonValueKind.Object } parent && parent.TryGetProperty(name, out var value) && value.ValueKind == kind
-            ? value
-            : null;
-
-    private static string Text(JsonElement? element, string name) => Property(element, name, JsonValueKind.String)?.GetString() ?? "";
-
-    private static Digest ParseDigest(string? text) =>
-        Digest.TryParse(text, out var digest) ? digest : throw new NotSupportedException("a part of the image has no SHA-256 digest");
-
-    private static Descriptor ReadLayer(JsonElement layer)
+    private static List<ImageLayer> Chain(IReadOnlyList<Descriptor> blobs, IReadOnlyList<string> diffIds)
     {
-        if (!s_layerTypes.Contains(Text(layer, "mediaType")))
+        if (blobs.Count != diffIds.Count)
         {
-            throw new NotSupportedException("a layer is not a tar archive, plain or compressed with gzip or zstd");
+            throw new InvalidDataException($"the image has {blobs.Count} layers and {diffIds.Count} diffIDs");
         }
 
-        return Property(layer, "size", JsonValueKind.Number) is { } number && number.TryGetInt64(out var size)
-            && size is > 0 and <= MaxLayerSize
-            ? new Descriptor(Text(layer, "mediaType"), ParseDigest(Text(layer, "digest")), size)
-            : throw new InvalidDataException("a layer has no valid size");
-    }
-
-    private static List<ImageLayer> Chain(JsonElement blobs, JsonElement diffIds)
-    {
-        if (blobs.GetArrayLength() != diffIds.GetArrayLength())
-        {
-            throw new InvalidDataException($"the image has {blobs.GetArrayLength()} layers and {diffIds.GetArrayLength()} diffIDs");
-        }
-
-        if (blobs.GetArrayLength() > MaxLayers)
+        if (blobs.Count > MaxLayers)
         {
             throw new NotSupportedException($"the image has more than {MaxLayers} layers");
         }
 
         var layers = new List<ImageLayer>();
-        foreach (var (blob, text) in blobs.EnumerateArray().Zip(diffIds.EnumerateArray()))
+        foreach (var (blob, text) in blobs.Zip(diffIds))
         {
-            var diffId = ParseDigest(text.ValueKind == JsonValueKind.String ? text.GetString() : null);
+            if (!Digest.TryParse(text, out var diffId))
+            {
+                throw new NotSupportedException(NoSha256);
+            }
+
+            CheckLayer(blob);
             var parent = layers.LastOrDefault()?.ChainId;
             var chainId = parent is null ? diffId : Digest.Of(SHA256.HashData(Encoding.ASCII.GetBytes($"{parent} {diffId}")));
-            layers.Add(new ImageLayer(ReadLayer(blob), diffId, chainId, parent));
+            layers.Add(new ImageLayer(blob, diffId, chainId, parent));
         }
 
         return layers;
     }
 
-    private async Task<IReadOnlyList<ImageLayer>?> ResolveAsync(Digest digest, int depth)
+    private static void CheckLayer(Descriptor layer)
     {
-        using var manifest = JsonDocument.Parse(await readManifest(digest));
-        if (Property(manifest.RootElement, "manifests", JsonValueKind.Array) is { } entries)
+        if (!s_layerTypes.Contains(layer.MediaType))
         {
-            return SelectEntry(entries) is not { } entry ? null
-                : depth > 0 ? await ResolveAsync(ParseDigest(Text(entry, "digest")), depth - 1)
-                : throw new NotSupportedException($"indexes are nested more than {MaxIndexDepth} deep");
+            throw new NotSupportedException("a layer is not a tar archive, plain or compressed with gzip or zstd");
         }
 
-        if (Property(manifest.RootElement, "config", JsonValueKind.Object) is not { } descriptor
-            || Property(manifest.RootElement, "layers", JsonValueKind.Array) is not { } blobs)
+        if (layer.Size is <= 0 or > MaxLayerSize)
         {
-            throw new NotSupportedException("the manifest has no config or no layers");
+            throw new InvalidDataException("a layer has no valid size");
         }
-
-        using var config = JsonDocument.Parse(await readConfig(ParseDigest(Text(descriptor, "digest"))));
-        var diffIds = Property(Property(config.RootElement, "rootfs", JsonValueKind.Object), "diff_ids", JsonValueKind.Array)
-            ?? throw new NotSupportedException("the config has no diffIDs, so it is an artifact");
-        return Text(config.RootElement, "architecture") == "" || Matches(config.RootElement) ? Chain(blobs, diffIds) : null;
     }
 
-    /// <summary>As in containerd, the first entry of the platform wins, and then the first without a platform.</summary>
-    private JsonElement? SelectEntry(JsonElement entries)
-    {
-        JsonElement? fallback = null;
-        foreach (var entry in entries.EnumerateArray())
-        {
-            if (Property(entry, "platform", JsonValueKind.Object) is not { } platform)
-            {
-                fallback ??= entry;
-            }
-            else if (Matches(platform))
-            {
-                return entry;
-            }
-        }
-
-        return fallback;
-    }
-
-    /// <summary>containerd pulls the base variant, also on a processor that could run a higher one.</summary>
-    private bool Matches(JsonElement platform) => Text(platform, "os").ToLowerInvariant() is "linux" or ""
-        && (Text(platform, "architecture").ToLowerInvariant(), Text(platform, "variant").ToLowerInvariant()) switch
-        {
-            ("amd64" or "x86_64" or "x86-64", var variant) => architecture == "amd64" && variant is "" or "v1",
-            ("arm64" or "aarch64", var variant) => architecture == "arm64" && variant is "" or "8" or "v8" or "v8.0",
-            var (other, _) => architecture == other,
-        };
+    private async Task<ManifestDocument?> ReadManifestAsync(Descriptor blob) => ManifestDocument.Parse(await readManifest(blob.Digest));
 }

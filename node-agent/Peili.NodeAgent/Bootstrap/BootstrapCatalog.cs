@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;

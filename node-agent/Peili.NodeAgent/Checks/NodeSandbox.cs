@@ -1,5 +1,4 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Checks;
 
@@ -10,11 +9,11 @@ internal sealed class NodeSandbox(NodeChecker checker, ImageStoreWatcher watcher
     public (string Name, string Pinned)? Find()
     {
         if (checker.Report?.SandboxImage is not { } name || watcher.Current is not { } snapshot
-            || !snapshot.TryResolve(ImageName.SpellOut(name), out var digest))
+            || !ImageReference.TryParse(name, out var image) || !snapshot.TryResolve(image.ToString(), out var digest))
         {
             return null;
         }
 
-        return (name, ImageName.SpellOut($"{name.Split('@')[0]}@{digest}"));
+        return (name, image.WithDigest(digest).ToString());
     }
 }

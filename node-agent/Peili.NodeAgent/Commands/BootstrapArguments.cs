@@ -55,9 +55,9 @@ internal static class BootstrapArguments
 
     private static ContentRequest? ParseImage(ArgumentResult result, string text)
     {
-        if (ContentRequest.Parse(ImageName.SpellOut(text)) is { Digest: not null, Registry: not null } image)
+        if (ImageReference.ParseOrNull(text) is { Digest: not null } image)
         {
-            return image;
+            return ContentRequest.For(image);
         }
 
         result.AddError($"{s_images.Name} must be an image with a digest, such as registry.k8s.io/pause@sha256:..., not \"{text}\"");

@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using System.Net;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -52,7 +51,7 @@ internal static class UpstreamArguments
 
     private static string ParseGroup(ArgumentResult result, string text)
     {
-        if (ImageName.ReadGroup(text) is { } group)
+        if (RepositoryPrefix.Normalize(text) is { } group)
         {
             return group;
         }

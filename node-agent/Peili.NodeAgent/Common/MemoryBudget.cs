@@ -1,5 +1,4 @@
 using System.Buffers;
-using Peili.Containerd;
 
 namespace Peili.NodeAgent.Common;
 

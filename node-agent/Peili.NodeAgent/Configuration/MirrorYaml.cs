@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
 using YamlDotNet.RepresentationModel;
 
 namespace Peili.NodeAgent.Configuration;

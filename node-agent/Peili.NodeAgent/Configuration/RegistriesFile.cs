@@ -1,6 +1,5 @@
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 

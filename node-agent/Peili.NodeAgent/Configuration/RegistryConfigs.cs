@@ -1,5 +1,4 @@
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 

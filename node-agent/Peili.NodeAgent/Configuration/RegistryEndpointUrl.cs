@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Configuration;
 

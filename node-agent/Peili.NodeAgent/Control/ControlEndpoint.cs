@@ -79,7 +79,7 @@ internal sealed partial class ControlEndpoint(
 
     private StageReply Stage(StageRequest request)
     {
-        registryOnly.Set(request.RegistryOnly.Select(ImageName.SpellOut));
+        registryOnly.Set(request.RegistryOnly.Select(ImageReference.Normalize));
         return stager.Stage(request);
     }
 

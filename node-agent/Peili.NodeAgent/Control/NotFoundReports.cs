@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;
@@ -32,6 +31,6 @@ internal sealed class NotFoundReports
             _timestamps.TryRemove(expired);
         }
 
-        return _timestamps.IsEmpty ? [] : references.Where(image => _timestamps.ContainsKey(ImageName.SpellOut(image))).Take(MaxReported);
+        return _timestamps.IsEmpty ? [] : references.Where(image => _timestamps.ContainsKey(ImageReference.Normalize(image))).Take(MaxReported);
     }
 }

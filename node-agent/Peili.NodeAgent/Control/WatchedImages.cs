@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Layers;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;
@@ -19,8 +18,8 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
     public WatchReply Watch(WatchRequest request)
     {
         _request = request;
-        kept.Set(request.Kept.Select(ImageName.SpellOut), request.Images.Select(ImageName.SpellOut));
-        filler.SetImages([.. request.Images.Select(ImageName.SpellOut)]);
+        kept.Set(request.Kept.Select(ImageReference.Normalize), request.Images.Select(ImageReference.Normalize));
+        filler.SetImages([.. request.Images.Select(ImageReference.Normalize)]);
         return new WatchReply();
     }
 
@@ -49,7 +48,7 @@ internal sealed class WatchedImages(ImageStoreWatcher watcher, KeptImages kept, 
 
     private static Seen Look(WatchRequest request, ImageStoreSnapshot snapshot, ContentStore? store)
     {
-        var names = request.Images.Select(ImageName.SpellOut).ToArray();
+        var names = request.Images.Select(ImageReference.Normalize).ToArray();
         var sizes = names.Distinct(StringComparer.Ordinal).ToDictionary(name => name, _ => 0L, StringComparer.Ordinal);
         foreach (var blob in snapshot.Digests)
         {

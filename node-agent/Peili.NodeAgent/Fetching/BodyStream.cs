@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Peili.Containerd;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Transfers;
 

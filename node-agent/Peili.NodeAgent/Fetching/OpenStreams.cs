@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Peers;
 
 namespace Peili.NodeAgent.Fetching;

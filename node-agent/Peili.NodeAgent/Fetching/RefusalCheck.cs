@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;

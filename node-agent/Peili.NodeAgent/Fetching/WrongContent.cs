@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Pulls;

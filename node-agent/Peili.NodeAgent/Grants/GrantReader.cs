@@ -1,6 +1,5 @@
 using Peili.AgentApi;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Grants;
@@ -12,7 +11,7 @@ internal sealed class GrantReader(
     /// <summary>Returns what the grants say of a request's credentials.</summary>
     public async Task<Access> CheckAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        if (ImageName.IsInAny(options.Upstream.NodeCredentials, request.Repository))
+        if (RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, request.Repository))
         {
             return Access.Granted;
         }

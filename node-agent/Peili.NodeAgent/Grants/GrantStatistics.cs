@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.AgentApi;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Grants;
 
@@ -37,7 +36,7 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
 
     /// <summary>Returns true if the options let every pull have a repository.</summary>
     public bool IsListed(string repository) =>
-        ImageName.IsInAny(options.PublicImages, repository) || ImageName.IsInAny(options.Upstream.NodeCredentials, repository);
+        RepositoryPrefix.AnyMatches(options.PublicImages, repository) || RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, repository);
 
     /// <summary>Returns the current figures; null if this agent makes no grants.</summary>
     public GrantCounts? Read()

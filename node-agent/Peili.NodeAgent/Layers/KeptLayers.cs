@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Layers;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Peili.Containerd;
 using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Fetching;

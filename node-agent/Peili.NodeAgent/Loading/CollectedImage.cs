@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Loading;
 
 /// <summary>The result of one pass over an image.</summary>

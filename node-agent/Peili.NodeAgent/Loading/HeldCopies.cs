@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Peili.AgentApi;
-using Peili.Containerd;
 
 namespace Peili.NodeAgent.Loading;
 

@@ -47,6 +47,7 @@ internal static class AnnouncedKeys
         bool HasBlob(ImageStoreSnapshot snapshot, Digest digest) => snapshot.Contains(digest) && policy.Announces(digest, snapshot);
 
         bool HasTag(ImageStoreSnapshot snapshot, string name) =>
-            snapshot.TryResolve(name, out var target) && ImageName.IsTagged(name) && policy.Allows(name, target);
+            snapshot.TryResolve(name, out var target) && ImageReference.ParseStored(name) is { Digest: null }
+            && policy.Allows(name, target);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
     /// <summary>Looks a reference up: a digest, <c>host/repository@digest</c>, or an image's name. Null when it is none of these.</summary>
     public async Task<LocateReport?> LocateAsync(string reference, CancellationToken cancellationToken)
     {
-        var name = ImageName.SpellOut(reference);
+        var name = ImageReference.Normalize(reference);
         if (ContentRequest.Parse(name) is not { } request)
         {
             return null;
@@ -49,7 +49,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         var lacks = version.Completeness switch
         {
             ImageCompleteness.Partial => "layers",
-            ImageCompleteness.OtherPlatform => $"linux/{PlatformContent.NodeArchitecture}",
+            ImageCompleteness.OtherPlatform => Platform.Node.ToString(),
             _ => null,
         };
         return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks);
@@ -65,7 +65,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         }
 
         var version = request.Path.Kind == ContentKind.Manifest
-            ? await tags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
+            ? await tags.DescribeAsync(request.QualifiedName, digest, Platform.Node.Architecture, cancellationToken)
             : TagVersion.Parse(digest, header: null);
         return [Holding(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, announced: true, version)];
     }
@@ -73,7 +73,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
     private async Task<HolderReport> AskAsync(
         ContentRequest request, LookupCandidate member, bool announced, CancellationToken cancellationToken)
     {
-        var head = new PeerRequest(HttpMethod.Head, request, AnswerTimeout) { Architecture = PlatformContent.NodeArchitecture };
+        var head = new PeerRequest(HttpMethod.Head, request, AnswerTimeout) { Architecture = Platform.Node.Architecture };
         using var answer = (await peers.SendAsync(head, Peer.Of(member), cancellationToken)).Answer;
         var address = member.Address.ToString();
         if (answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest)

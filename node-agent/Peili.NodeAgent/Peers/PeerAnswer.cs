@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Peers;
@@ -118,7 +117,7 @@ internal sealed class PeerAnswer : IDisposable
             TagVersion = response.Headers.TryGetValues(Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) ? named.First() == "true" : null,
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
-            Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Containerd.Digest.TryParse(values.First(), out var digest)
+            Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Oci.Digest.TryParse(values.First(), out var digest)
                 ? digest
                 : null,
         };

@@ -20,20 +20,25 @@ internal sealed record ContentRequest(RegistryPath Path, string? Registry)
     /// <summary>Path and query of the same request to a peer.</summary>
     public string PathAndQuery => Registry is null ? Path.ToString() : $"{Path}?ns={Uri.EscapeDataString(Registry)}";
 
-    /// <summary>Parses a spelled-out image name or a bare digest. Returns null for anything else.</summary>
+    /// <summary>The image's name with this tag or digest; null when the client named no registry.</summary>
+    public ImageReference? Image => Registry is null ? null : new ImageReference(Registry, Path.Repository, Path.Reference.Tag, Digest);
+
+    /// <summary>The request for an image's manifest or index.</summary>
+    public static ContentRequest For(ImageReference image)
+    {
+        var reference = new RegistryReference(image.Digest, image.Digest is null ? image.Tag : null);
+        return new ContentRequest(new RegistryPath(image.Repository, ContentKind.Manifest, reference), image.Registry);
+    }
+
+    /// <summary>Parses a name of containerd's store, or a bare digest. Returns null for anything else.</summary>
     public static ContentRequest? Parse(string name)
     {
-        if (Containerd.Digest.TryParse(name, out _))
+        if (Oci.Digest.TryParse(name, out var digest))
         {
-            return RegistryPath.TryParse($"/v2/any/blobs/{name}", out var blob, out _) ? new ContentRequest(blob, null) : null;
+            return new ContentRequest(new RegistryPath("any", ContentKind.Blob, new RegistryReference(digest, null)), Registry: null);
         }
 
-        var slash = name.IndexOf('/');
-        var end = name.LastIndexOf('@') is var at and > 0 ? at : name.LastIndexOf(':');
-        return slash > 0 && end > slash && RegistryName.IsValid(name[..slash])
-            && RegistryPath.TryParse($"/v2/{name[(slash + 1)..end]}/manifests/{name[(end + 1)..]}", out var path, out _)
-                ? new ContentRequest(path, name[..slash])
-                : null;
+        return ImageReference.ParseStored(name) is { } image ? For(image) : null;
     }
 
     /// <summary>The same content, now that its tag is resolved.</summary>

@@ -31,7 +31,7 @@ internal sealed record RegistryError(HttpStatusCode Status, string Code, string 
     public static RegistryError NameInvalid(ReadOnlySpan<char> name) => new(
         HttpStatusCode.BadRequest,
         "NAME_INVALID",
-        $"repository name \"{Quote(name)}\" must be lower-case path components of a-z, 0-9, '.', '_', '-' and at most {RegistryPath.MaxRepositoryLength} characters");
+        $"repository name \"{Quote(name)}\" must be lower-case path components of a-z, 0-9, '.', '_', '-' and at most {NameGrammar.MaxRepositoryLength} characters");
 
     public static RegistryError TagInvalid(ReadOnlySpan<char> tag) => new(
         HttpStatusCode.BadRequest, "MANIFEST_INVALID", $"tag \"{Quote(tag)}\" must be 1 to 128 characters of a-z, A-Z, 0-9, '_', '.', '-'");

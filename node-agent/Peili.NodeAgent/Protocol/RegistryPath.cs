@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using Peili.Containerd;
 
 namespace Peili.NodeAgent.Protocol;
 
@@ -8,14 +6,6 @@ namespace Peili.NodeAgent.Protocol;
 /// <remarks>Grammar: OCI distribution specification 1.1, "Pulling manifests" and "Pulling blobs".</remarks>
 internal sealed record RegistryPath(string Repository, ContentKind Kind, RegistryReference Reference)
 {
-    /// <summary>The longest repository name taken, in characters. Registries agree on 255 for host and name together.</summary>
-    public const int MaxRepositoryLength = 255;
-
-    private const int MaxTagLength = 128;
-
-    private static readonly SearchValues<char> s_nameCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789");
-    private static readonly SearchValues<char> s_tagCharacters = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-");
-
     /// <summary>Reads a request path.</summary>
     /// <param name="path">The path, percent-decoded, with its leading slash.</param>
     /// <param name="result">The parts, when the path is well formed.</param>
@@ -41,7 +31,7 @@ internal sealed record RegistryPath(string Repository, ContentKind Kind, Registr
         }
 
         var repository = rest[..kindSlash];
-        if (repository.Length > MaxRepositoryLength || !IsRepository(repository))
+        if (!NameGrammar.IsRepository(repository))
         {
             error = RegistryError.NameInvalid(repository);
             return false;
@@ -77,7 +67,7 @@ internal sealed record RegistryPath(string Repository, ContentKind Kind, Registr
             return true;
         }
 
-        if (kind == ContentKind.Manifest && IsTag(text))
+        if (kind == ContentKind.Manifest && NameGrammar.IsTag(text))
         {
             reference = new RegistryReference(null, text.ToString());
             return true;
@@ -88,31 +78,4 @@ internal sealed record RegistryPath(string Repository, ContentKind Kind, Registr
             : RegistryError.DigestInvalid(text);
         return false;
     }
-
-    /// <summary>Letters and digits, and between them one slash or separator at a time: a point, one or two underscores, or dashes.</summary>
-    private static bool IsRepository(ReadOnlySpan<char> name)
-    {
-        while (name.IndexOfAnyExcept(s_nameCharacters) is > 0 and var end)
-        {
-            name = name[end..];
-            var separator = name switch
-            {
-                ['/' or '.', ..] => 1,
-                ['_', '_', ..] => 2,
-                ['_', ..] => 1,
-                _ => name.IndexOfAnyExcept('-'),
-            };
-            if (separator <= 0)
-            {
-                return false;
-            }
-
-            name = name[separator..];
-        }
-
-        return name.Length > 0 && name.IndexOfAnyExcept(s_nameCharacters) < 0;
-    }
-
-    private static bool IsTag(ReadOnlySpan<char> text) =>
-        text.Length is > 0 and <= MaxTagLength && text[0] is not ('.' or '-') && text.IndexOfAnyExcept(s_tagCharacters) < 0;
 }

@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Protocol;
 
 /// <summary>What stands after <c>manifests/</c> or <c>blobs/</c>: a digest, or a tag (OCI distribution specification, "Pulling manifests").</summary>

@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;

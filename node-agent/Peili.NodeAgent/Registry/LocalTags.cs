@@ -23,7 +23,8 @@ internal sealed partial class LocalTags(
         {
             if (watcher is { ContentStore: { } store, Current: { } snapshot })
             {
-                version = version with { Completeness = new PlatformContent(store, snapshot.Contains, architecture).Check(digest) };
+                var content = new PlatformContent(store, snapshot.Contains, Platform.Linux(architecture));
+                version = version with { Completeness = content.Check(digest) };
             }
 
             return await containerd.GetImageUpdateTimeAsync(name, digest, s_timeout, cancellationToken) is { } pulledAt

@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.Containerd.Cri;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Registry;
 
@@ -27,14 +26,13 @@ internal static class NamedRegistry
             host = $"{host[..port]}:{host[(port + 1)..]}";
         }
 
-        if (!ImageName.IsRegistry(host) || !RegistryName.IsValid(host))
+        if (!RegistryName.IsRecognized(host) || !RegistryName.IsValid(host))
         {
             return false;
         }
 
         registry = host;
-        repository = name[(slash + 1)..];
-        repository = host == ImageName.DefaultRegistry && !repository.Contains('/', StringComparison.Ordinal) ? $"{ImageName.Official}{repository}" : repository;
+        repository = ImageReference.CompleteRepository(host, name[(slash + 1)..]);
         return true;
     }
 }

@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
@@ -22,7 +21,7 @@ internal sealed class TagSelection(
         var holders = await all.FindAsync(request, cancellationToken);
         var answers = Task.WhenAll(holders.Select(holder => AskAsync(holder, request, cancellationToken)));
         var own = local is { } digest
-            ? await localTags.DescribeAsync(request.QualifiedName, digest, PlatformContent.NodeArchitecture, cancellationToken)
+            ? await localTags.DescribeAsync(request.QualifiedName, digest, Platform.Node.Architecture, cancellationToken)
             : null;
         if (TagVersion.Choose([.. (await answers).Append(own).OfType<TagVersion>()]) is not { } chosen)
         {
@@ -35,7 +34,7 @@ internal sealed class TagSelection(
 
     private async Task<TagVersion?> AskAsync(Peer peer, ContentRequest request, CancellationToken cancellationToken)
     {
-        var head = new PeerRequest(HttpMethod.Head, request, ProbeTiming.Prompt) { Architecture = PlatformContent.NodeArchitecture };
+        var head = new PeerRequest(HttpMethod.Head, request, ProbeTiming.Prompt) { Architecture = Platform.Node.Architecture };
         using var answer = (await peers.SendAsync(head, peer, cancellationToken)).Answer;
         return answer is { Outcome: PeerOutcome.Found, Digest: { } digest } ? TagVersion.Parse(digest, answer.TagVersion) : null;
     }

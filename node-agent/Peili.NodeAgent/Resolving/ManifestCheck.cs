@@ -24,7 +24,7 @@ internal sealed class ManifestCheck(
 
     /// <summary>Returns true if the registry is to see this download, so that it counts as a pull there.</summary>
     public bool IsReported(ContentRequest content) =>
-        ImageName.IsInAny(options.Upstream.ReportPulls, content.QualifiedRepository)
+        RepositoryPrefix.AnyMatches(options.Upstream.ReportPulls, content.QualifiedRepository)
         && recent.Find(content)?.Outcome != ResolutionOutcome.Nodes && !health.Read(content.Registry!).IsDownForAll;
 
     /// <summary>Returns true if the last resolution has relied on an earlier refusal. A download shows that it may be outdated.</summary>

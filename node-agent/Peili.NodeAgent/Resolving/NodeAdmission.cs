@@ -32,7 +32,7 @@ internal sealed class NodeAdmission(
     /// <summary>Returns what is known of an image in an outage, for credentials with the given access.</summary>
     public Evidence InOutage(ContentRequest question, Access access) => new(RegistryVerdict.Outage, question.Digest is null, access)
     {
-        IsListed = question.Registry is not null && ImageName.IsInAny(options.PublicImages, question.QualifiedRepository),
+        IsListed = question.Registry is not null && RepositoryPrefix.AnyMatches(options.PublicImages, question.QualifiedRepository),
         IsKept = kept.Contains(question),
         IsRegistryOnly = registryOnly.Contains(question),
     };

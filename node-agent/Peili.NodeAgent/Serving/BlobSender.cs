@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Transfers;
 using Peili.Overlay.ColdStart;

@@ -44,8 +44,7 @@ internal sealed partial class LocalContent(
         return watcher.Current?.ImagesOf(digest).Any(IsOfRepository) == true
             || await watcher.HasImageAsync($"{repository}@{digest}", digest, cancellationToken);
 
-        bool IsOfRepository(string name) => name.Length > repository.Length && name[repository.Length] is ':' or '@'
-            && name.StartsWith(repository, StringComparison.OrdinalIgnoreCase);
+        bool IsOfRepository(string name) => request.Image is { } image && ImageReference.ParseStored(name)?.HasSameRepository(image) == true;
     }
 
     /// <summary>A blob that has just come is in no list yet.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;

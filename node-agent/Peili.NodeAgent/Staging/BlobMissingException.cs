@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Staging;
 
 /// <summary>No peer delivers a part of an image.</summary>

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Peili.AgentApi;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Staging;
 
@@ -34,7 +33,7 @@ internal sealed class StagingList
         }
 
         var known = Images.ToDictionary(image => image.Name, StringComparer.Ordinal);
-        var names = request.Images.Select(reference => ImageName.SpellOut(reference.Trim()));
+        var names = request.Images.Select(reference => ImageReference.Normalize(reference.Trim()));
         return new(request.Version, [.. names.Select(name => known[name] = known.GetValueOrDefault(name) ?? new ListedImage(name))]);
     }
 

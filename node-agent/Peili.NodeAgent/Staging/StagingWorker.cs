@@ -74,10 +74,10 @@ internal sealed class StagingWorker(
         var resolver = new ImageResolver(
             digest => ReadAsync(request, ContentKind.Manifest, digest, cancellationToken),
             digest => ReadAsync(request, ContentKind.Blob, digest, cancellationToken),
-            PlatformContent.NodeArchitecture);
+            Platform.Node);
         if (await resolver.ResolveAsync(request.Digest!.Value) is not { } layers)
         {
-            return new(StagingState.PlatformMissing, $"it has nothing for linux/{PlatformContent.NodeArchitecture}") { IsFinal = true };
+            return new(StagingState.PlatformMissing, $"it has nothing for {Platform.Node}") { IsFinal = true };
         }
 
         image.Size = layers.Sum(layer => layer.Blob.Size);

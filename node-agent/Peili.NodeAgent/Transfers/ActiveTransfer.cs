@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Transfers;

@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Upstream;
 
 /// <summary>The response of an upstream host, or the reason why there is none.</summary>

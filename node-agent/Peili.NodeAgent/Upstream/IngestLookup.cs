@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 
 namespace Peili.NodeAgent.Upstream;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;
 

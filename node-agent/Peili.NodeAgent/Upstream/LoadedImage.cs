@@ -1,5 +1,4 @@
 using Peili.AgentApi;
-using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Upstream;

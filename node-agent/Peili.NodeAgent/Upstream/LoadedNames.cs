@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Peili.AgentApi;
-using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;

@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.Containerd.Hosts;
 
 namespace Peili.NodeAgent.Upstream;

@@ -1,6 +1,6 @@
 using Peili.Crds;
 using Peili.Delivery;
-using Peili.NodeAgent.Protocol;
+using Peili.Oci;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Delivery;
@@ -42,9 +42,9 @@ internal sealed record DeliveryPlan(IReadOnlyList<WantedImage> Images, IReadOnly
             where running is not null && ImageOf(running) == missing
             let id = running.Status?.ContainerStatuses?.Select(container => container.ImageID).FirstOrDefault()
             where !string.IsNullOrEmpty(id)
-            group other by id.Split('@')[^1]).MaxBy(same => same.Count());
-        var digest = missing.Split('@').ElementAtOrDefault(1) ?? holders?.Key ?? "";
-        return new DeliveryPlan([new WantedImage(ImageName.SpellOut(missing), digest)], holders?.ToArray() ?? [], Own: null);
+            group other by ImageReference.ParseOrNull(id)?.Digest?.ToString() ?? id).MaxBy(same => same.Count());
+        var digest = ImageReference.ParseOrNull(missing)?.Digest?.ToString() ?? holders?.Key ?? "";
+        return new DeliveryPlan([new WantedImage(ImageReference.Normalize(missing), digest)], holders?.ToArray() ?? [], Own: null);
     }
 
     private static string? ImageOf(Pod pod) => pod.Spec?.Containers is [var agent, ..] ? agent.Image : null;

@@ -1,6 +1,6 @@
 using Peili.AgentApi;
+using Peili.Oci;
 using Peili.Operator.Common;
-using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Images;
 
@@ -33,6 +33,9 @@ internal static class MissingLayers
     }
 
     /// <summary>ctr needs the registry in the name. The digest is the node's, because the tag may have moved.</summary>
-    private static string FullName(SetObservation seen, int image, string node) =>
-        $"{ImageNames.FullRepositoryOf(seen.ReferenceOf(image))}@{seen.DigestOn(node, image)}";
+    private static string FullName(SetObservation seen, int image, string node)
+    {
+        var reference = seen.ReferenceOf(image);
+        return $"{ImageReference.ParseOrNull(reference)?.QualifiedRepository ?? reference}@{seen.DigestOn(node, image)}";
+    }
 }

@@ -78,7 +78,7 @@ internal static class SetImages
         }
 
         var unseen = workload.Images.Where(image =>
-            !admitted.Contains(image, StringComparer.Ordinal) && !admitted.Exists(other => ImageNames.IsRewritten(image, other)));
+            !admitted.Contains(image, StringComparer.Ordinal) && !admitted.Exists(other => ImageReferences.IsRewritten(image, other)));
         return admitted.Concat(unseen);
     }
 }

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Oci;
 using Peili.Operator.Common;
 using Peili.Operator.Workloads;
 
@@ -14,7 +15,8 @@ internal static class UnusableCopies
     private static (string, string)? FindRenamed(SetObservation seen)
     {
         var renamed = seen.Images.FirstOrDefault(image => image is { Workload.Length: > 0, AdmittedAs.Length: > 0 }
-            && seen.RunSince.ContainsKey(image.Name) && ImageNames.FullNameOf(image.Name) != ImageNames.FullNameOf(image.AdmittedAs));
+            && seen.RunSince.ContainsKey(image.Name)
+            && ImageReference.Normalize(image.Name) != ImageReference.Normalize(image.AdmittedAs));
         return renamed is null
             ? null
             : (ImageSetReasons.CopiesRenamed, $"{renamed.Workload} runs {renamed.Name}, but admission makes the set copy "
@@ -44,9 +46,9 @@ internal static class UnusableCopies
     {
         var excluded =
             from image in seen.Images
-            let name = ImageNames.FullNameOf(ImageReferences.Of(image))
-            where MirrorScope.FindRemedy(mirror, name, image.Digest) is not null
-            select name;
+            let name = ImageReference.ParseOrNull(ImageReferences.Of(image))
+            where name is not null && MirrorScope.FindRemedy(mirror, name, image.Digest) is not null
+            select name.ToString();
         return [.. excluded.Distinct(StringComparer.Ordinal)];
     }
 }

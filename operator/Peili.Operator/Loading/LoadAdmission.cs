@@ -1,6 +1,6 @@
 using Peili.Crds;
+using Peili.Oci;
 using Peili.Operator.Common;
-using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Loading;
 
@@ -12,18 +12,22 @@ internal sealed class LoadAdmission(IReadOnlyList<LoadedImagesSpec> limits, IEnu
     /// <summary>So many names, each with an upload, stay within the size of a request to an agent.</summary>
     public const int MaxNames = 200;
 
-    private readonly HashSet<string> _reserved = systemImages.Select(ImageNames.RepositoryOf).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _reserved = systemImages.Select(ImageReference.ParseOrNull).OfType<ImageReference>()
+        .Select(image => image.QualifiedRepository).ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Checks a valid name.</summary>
     public LoadRefusal? CheckName(string name)
     {
-        var repository = LoadedImageNames.RepositoryOf(name);
-        var domain = name[..name.IndexOf('/', StringComparison.Ordinal)];
+        var image = LoadedImageNames.Parse(name);
+        var repository = image.QualifiedRepository;
+        var domain = image.Registry;
         var isOwnDomain = $".{domain}".EndsWith(".peili.invalid", StringComparison.Ordinal) && domain != LoadedImageNames.DefaultDomain;
 
+        // A pod may mean another repository by the same text, such as one below docker.io/library.
+        var asInPod = ImageReference.ParseOrNull(name) ?? image;
+
         // The last parts also cover the images of nodes and upgrades that are yet to come.
-        if (isOwnDomain || _reserved.Contains(ImageNames.RepositoryOf(name))
-            || Path.GetFileName(repository) is "peili-agent" or "peili-operator" or "pause")
+        if (isOwnDomain || _reserved.Contains(asInPod.QualifiedRepository) || image.BaseName is "peili-agent" or "peili-operator" or "pause")
         {
             return new(LoadedImageReasons.NameReserved, $"{repository} is reserved for Peili's own images or the sandbox image");
         }

@@ -48,7 +48,7 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
             return null;
         }
 
-        if (MirrorScope.FindRemedy(Spec, name, content.Digest) is { } remedy)
+        if (MirrorScope.FindRemedy(Spec, LoadedImageNames.Parse(name), content.Digest) is { } remedy)
         {
             return new Shortfall(LoadedImageReasons.NameExcluded, $"The RegistryMirror {mirror.Key.Name} does not mirror the name", remedy);
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Oci;
 using Peili.Operator.Manifests;
 
 namespace Peili.Operator.Mirrors;
@@ -139,7 +140,7 @@ internal static class AgentArguments
     }
 
     /// <summary>The options for new nodes; none without images, because older agents do not know them.</summary>
-    public static IEnumerable<string> Of(BootstrapSpec spec, IReadOnlyList<PinnedImage> images) => images.Count == 0 ? [] :
+    public static IEnumerable<string> Of(BootstrapSpec spec, IReadOnlyList<ImageReference> images) => images.Count == 0 ? [] :
     [
         .. images.Select(image => $"--bootstrap-image={image}"),
         .. spec.Port == new BootstrapSpec().Port ? [] : new[] { Port("--bootstrap-address=[::]", spec.Port) },

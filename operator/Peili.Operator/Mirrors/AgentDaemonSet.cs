@@ -97,7 +97,7 @@ internal static class AgentDaemonSet
             return;
         }
 
-        container["image"] = image.Contains('@') ? image : $"{image}@{agent.Digest}";
+        container["image"] = Oci.ImageReference.ParseOrNull(image)?.Digest is not null ? image : $"{image}@{agent.Digest}";
         foreach (var argument in AgentArguments.Of(spec.Bootstrap, images))
         {
             container["args"]!.AsArray().Add((JsonNode)argument);

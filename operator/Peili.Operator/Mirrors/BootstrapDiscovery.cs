@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Oci;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
@@ -27,14 +28,14 @@ internal static class BootstrapDiscovery
         }
 
         var before = mirror.Status?.Bootstrap ?? new BootstrapStatus();
-        var remembered = mirror.Status?.AgentImage == image ? PinnedImage.Parse(before.AgentImage) : null;
+        var remembered = mirror.Status?.AgentImage == image ? BootstrapImages.ParsePinned(before.AgentImage) : null;
         var admitted = pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(RequestedImage) == image)
             .OrderByDescending(pod => pod.Metadata.CreationTimestamp).Select(FindImageOf).FirstOrDefault(found => found is not null);
-        var agent = admitted ?? remembered ?? PinnedImage.Parse(image);
-        var sandbox = PinnedImage.Parse(mirror.Spec.Bootstrap.SandboxImage) ?? PinnedImage.Parse(before.SandboxImage)
-            ?? FindSandbox(mirror.Spec, replies);
+        var agent = admitted ?? remembered ?? BootstrapImages.ParsePinned(image);
+        var sandbox = BootstrapImages.ParsePinned(mirror.Spec.Bootstrap.SandboxImage)
+            ?? BootstrapImages.ParsePinned(before.SandboxImage) ?? FindSandbox(mirror.Spec, replies);
         var states = (
-            from served in new[] { agent, sandbox }.OfType<PinnedImage>()
+            from served in new[] { agent, sandbox }.OfType<ImageReference>()
             from platform in replies.GroupBy(entry => entry.Node.Platform).OrderBy(nodes => nodes.Key, StringComparer.Ordinal)
             select Check(served.ToString(), platform)).ToList();
         return new BootstrapStatus
@@ -47,28 +48,27 @@ internal static class BootstrapDiscovery
     }
 
     /// <summary>kubelet reports a digest under the pod's name only if the node pulled that name. An imported image has none.</summary>
-    private static PinnedImage? FindImageOf(Pod pod)
+    private static ImageReference? FindImageOf(Pod pod)
     {
         var name = pod.Spec?.Containers?.FirstOrDefault(container => container.Name == AgentDaemonSet.ContainerName)?.Image ?? "";
         var id = pod.Status?.ContainerStatuses?.FirstOrDefault(container => container.Name == AgentDaemonSet.ContainerName)?.ImageID;
-        if (PinnedImage.Parse(name) is { } pinned)
+        if (BootstrapImages.ParsePinned(name) is { } pinned)
         {
             return pinned;
         }
 
-        if (PinnedImage.Parse(id ?? "") is not { } pulled)
+        if (BootstrapImages.ParsePinned(id ?? "") is not { } pulled)
         {
             return null;
         }
 
-        var named = $"{name.Split('@')[0]}@{pulled.Digest}";
-        return pulled == PinnedImage.Parse(named) || pulled == PinnedImage.Parse($"docker.io/{named}") ? pulled : null;
+        return ImageReference.ParseOrNull(name)?.WithDigest(pulled.Digest!.Value) == pulled ? pulled : null;
     }
 
     /// <summary>An image of localhost is no pinned image. It comes with the machine image, as on EKS.</summary>
-    private static PinnedImage? FindSandbox(RegistryMirrorSpec spec, IReadOnlyList<(Node Node, StatusReply Reply)> replies) => replies
+    private static ImageReference? FindSandbox(RegistryMirrorSpec spec, IReadOnlyList<(Node Node, StatusReply Reply)> replies) => replies
         .CountBy(entry => entry.Reply.SandboxImage).OrderByDescending(used => used.Value).ThenBy(used => used.Key, StringComparer.Ordinal)
-        .Select(used => PinnedImage.Parse(used.Key))
+        .Select(used => BootstrapImages.ParsePinned(used.Key))
         .FirstOrDefault(found => found is not null && BootstrapImages.FindExclusion(spec, found) is null);
 
     /// <summary>Agents before 0.4.0, and those that have not restarted with the image yet, do not report it.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Oci;
 
 namespace Peili.Operator.Workloads;
 
@@ -68,7 +69,8 @@ internal sealed record WorkloadPod : ApiObject
             status is { ImageId.Length: > 0, Image: not null } && status.Name == container.Name && container.Image is { } image
             && (Metadata.Generation == 1 || IsSameRepository(image, status.Image) || IsSameRepository(image, status.ImageId)));
 
-    private static bool IsSameRepository(string one, string other) => ImageNames.RepositoryOf(one) == ImageNames.RepositoryOf(other);
+    private static bool IsSameRepository(string one, string other) =>
+        ImageReference.TryParse(one, out var first) && ImageReference.TryParse(other, out var second) && first.HasSameRepository(second);
 
     internal sealed record AdmittedSpec(
         IReadOnlyList<AdmittedContainer>? InitContainers, IReadOnlyList<AdmittedContainer>? Containers, IReadOnlyList<PodVolume>? Volumes);

@@ -63,7 +63,7 @@ public sealed class ImageResolverTests
     }
 
     private Task<IReadOnlyList<ImageLayer>?> ResolveAsync(Digest target, string architecture = "amd64") =>
-        new ImageResolver(ReadAsync, ReadAsync, architecture).ResolveAsync(target);
+        new ImageResolver(ReadAsync, ReadAsync, Platform.Linux(architecture)).ResolveAsync(target);
 
     private Task<byte[]> ReadAsync(Digest digest) => Task.FromResult(_blobs[digest]);
 

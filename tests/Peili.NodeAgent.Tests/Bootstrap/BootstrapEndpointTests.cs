@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Tests.Support;
 

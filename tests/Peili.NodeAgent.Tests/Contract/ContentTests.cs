@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using Peili.Containerd;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Contract;

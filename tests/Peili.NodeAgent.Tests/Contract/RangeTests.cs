@@ -1,5 +1,4 @@
 using System.Net;
-using Peili.Containerd;
 using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Contract;

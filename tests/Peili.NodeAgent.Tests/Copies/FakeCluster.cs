@@ -53,7 +53,7 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
             return null;
         }
 
-        var content = new PlatformContent(digest => image.Blobs[digest], Blobs[source].Contains, "amd64");
+        var content = new PlatformContent(digest => image.Blobs[digest], Blobs[source].Contains, Platform.Linux("amd64"));
         var completeness = Older.Contains(source) || request.Digest is not null ? ImageCompleteness.Unknown : content.Check(image.Target);
         return new TagVersion(request.Digest ?? image.Target, completeness, DateTimeOffset.UnixEpoch);
     }

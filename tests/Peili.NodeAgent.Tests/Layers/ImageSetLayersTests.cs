@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Time.Testing;
-using Peili.Containerd;
 using Peili.NodeAgent.Layers;
 
 namespace Peili.NodeAgent.Tests.Layers;

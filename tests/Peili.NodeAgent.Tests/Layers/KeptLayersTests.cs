@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Peili.Containerd;
 using Peili.NodeAgent.Layers;
 
 namespace Peili.NodeAgent.Tests.Layers;

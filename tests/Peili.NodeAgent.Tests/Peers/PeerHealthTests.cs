@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Peili.Containerd;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Tests.Support;
 

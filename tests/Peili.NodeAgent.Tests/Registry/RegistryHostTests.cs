@@ -1,5 +1,3 @@
-using Peili.NodeAgent.Protocol;
-
 namespace Peili.NodeAgent.Tests.Registry;
 
 public sealed class RegistryHostTests

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
-using Peili.Containerd;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Tests.Registry;

@@ -104,5 +104,5 @@ public sealed class TagVersionTests : IDisposable
     }
 
     private ImageCompleteness Check(Digest target, string architecture) =>
-        new PlatformContent(new ContentStore(_root.Path), _held.Contains, architecture).Check(target);
+        new PlatformContent(new ContentStore(_root.Path), _held.Contains, Platform.Linux(architecture)).Check(target);
 }

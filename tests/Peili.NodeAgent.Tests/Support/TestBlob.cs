@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Peili.Containerd;
 
 namespace Peili.NodeAgent.Tests.Support;
 

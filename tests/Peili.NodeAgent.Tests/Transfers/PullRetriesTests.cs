@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Peili.Containerd;
 using Peili.NodeAgent.Fetching;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Images;
 using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Tests.Images;
@@ -68,7 +69,9 @@ public sealed class WorkloadPodTests
     [InlineData("redis:7", "proxy:7", false)]
     [InlineData("redis@sha256:1", "redis@sha256:2", false)]
     public void A_rewritten_reference_has_the_same_name_and_version(string template, string admitted, bool isRewritten) =>
-        ImageNames.IsRewritten(template, admitted).ShouldBe(isRewritten);
+        ImageReferences.IsRewritten(WithWholeDigest(template), WithWholeDigest(admitted)).ShouldBe(isRewritten);
+
+    private static string WithWholeDigest(string image) => image.Replace("sha256:", "sha256:" + new string('0', 63), StringComparison.Ordinal);
 
     [Fact]
     public void An_image_stays_until_its_last_pod_is_gone()

@@ -114,7 +114,7 @@ public sealed class BootstrapTests
 
         static (Node, StatusReply) ReplyOf(bool isComplete, string error) => (new Node(), new StatusReply
         {
-            BootstrapImages = { new BootstrapImage { Image = $"{PinnedImage.Parse(s_agent)}", Complete = isComplete, Error = error } },
+            BootstrapImages = { new BootstrapImage { Image = $"{BootstrapImages.ParsePinned(s_agent)}", Complete = isComplete, Error = error } },
         });
     }
 
@@ -122,7 +122,7 @@ public sealed class BootstrapTests
     public void An_agent_that_has_not_restarted_with_the_images_yet_may_have_their_layers()
     {
         var spec = s_on with { Bootstrap = new BootstrapSpec { Address = "lb.test" } };
-        var image = new BootstrapImage { Image = $"{PinnedImage.Parse(s_agent)}", Error = "answered 401" };
+        var image = new BootstrapImage { Image = $"{BootstrapImages.ParsePinned(s_agent)}", Error = "answered 401" };
         var lacking = new StatusReply { BootstrapImages = { image } };
 
         var found = BootstrapDiscovery.Of(MirrorOf(spec), s_agent, [], [(new Node(), lacking), (new Node(), new StatusReply())])!;

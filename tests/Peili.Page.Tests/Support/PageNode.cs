@@ -15,6 +15,7 @@ using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
+using Peili.Oci;
 
 namespace Peili.Page.Tests.Support;
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Peili.Containerd;
+using Peili.Oci;
 
 namespace Peili.Page.Tests.Support;
 

@@ -14,6 +14,7 @@ using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Transfers;
+using Peili.Oci;
 using Peili.Overlay;
 using Peili.Page.Tests.Support;
 

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Peili.Oci;
 
 namespace Peili.Containerd.Tests.Support;
 

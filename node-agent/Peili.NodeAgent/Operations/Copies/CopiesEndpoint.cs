@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Membership;
@@ -38,7 +37,7 @@ internal sealed class CopiesEndpoint(
     /// <summary>Reads a request; null if it is invalid. The architecture defaults to this node's.</summary>
     public static CopiesQuery? Parse(IQueryCollection query)
     {
-        var architecture = (string?)query["arch"] ?? PlatformContent.NodeArchitecture;
+        var architecture = (string?)query["arch"] ?? Platform.Node.Architecture;
         return architecture.Length is > 0 and <= MaxArchitectureLength
             && architecture.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character))
             && query["ref"].Count <= CopiesQuery.MaxImages
@@ -101,11 +100,12 @@ internal sealed class CopiesEndpoint(
     private async Task<ImageCopies> RehearseAsync(
         string image, CopiesQuery query, QuerySources search, SourceClient client, CancellationToken cancellationToken)
     {
-        if (ContentRequest.Parse(ImageName.SpellOut(image)) is not { Registry: not null } request)
+        if (!ImageReference.TryParse(image, out var reference))
         {
             return ImageCopies.Of(image, PullObstacle.InvalidName);
         }
 
+        var request = ContentRequest.For(reference);
         if (rules.CheckMirrored(request) is var unmirrored and not PullObstacle.None)
         {
             return ImageCopies.Of(image, unmirrored);

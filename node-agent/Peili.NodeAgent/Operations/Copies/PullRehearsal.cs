@@ -125,7 +125,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
         while (true)
         {
             var takesAnyPlatform = IsVolume && Read(root) is { } document && IsSingleManifest(document);
-            var platform = new PlatformContent(Read, _ => true, takesAnyPlatform ? null : architecture).Find(root);
+            var platform = new PlatformContent(Read, _ => true, takesAnyPlatform ? null : Platform.Linux(architecture)).Find(root);
             if (wanted.Count == 0 || documents.Count + wanted.Count > MaxDocuments)
             {
                 return (platform, documents, isExhaustive && wanted.Count == 0);

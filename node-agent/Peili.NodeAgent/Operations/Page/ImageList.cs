@@ -1,5 +1,4 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Operations.Page;
 
@@ -55,7 +54,15 @@ internal sealed class ImageList(ImageStoreWatcher watcher)
 
     /// <summary>Kubernetes gives an image three names: by tag, by digest and by id. People know it by the tag.</summary>
     private static (Digest Target, string[] Names) Named(Digest target, IEnumerable<string> names) =>
-        (target, [.. names.OrderBy(name => ImageName.IsTagged(name) ? 0 : name.Contains('/') ? 1 : 2).ThenBy(name => name, StringComparer.Ordinal)]);
+        (target, [.. names.OrderBy(RankName).ThenBy(name => name, StringComparer.Ordinal)]);
+
+    /// <summary>People know an image best by its tag, and least by its ID.</summary>
+    private static int RankName(string name) => ImageReference.ParseStored(name) switch
+    {
+        { Digest: null } => 0,
+        not null => 1,
+        null => 2,
+    };
 
     private static bool Matches(string[] names, Dictionary<string, List<BlobReport>> blobs, string filter) =>
         filter.Length == 0

@@ -95,8 +95,9 @@ internal sealed class ListEndpoint(ImageStoreWatcher watcher, RegistryPolicy pol
         return
         [
             .. (watcher.Current?.Targets ?? new Dictionary<string, Digest>())
-                .Where(image => image.Key.StartsWith(prefix, StringComparison.Ordinal) && !image.Key.Contains('@', StringComparison.Ordinal) && policy.Allows(image.Key, image.Value))
-                .Select(image => image.Key[prefix.Length..]),
+                .Where(image => image.Key.StartsWith(prefix, StringComparison.Ordinal) && policy.Allows(image.Key, image.Value))
+                .Select(image => ImageReference.ParseStored(image.Key)).OfType<ImageReference>()
+                .Where(image => image.Digest is null).Select(image => image.Tag!),
         ];
     }
 

@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Registry.Lists;
 
 /// <summary>The answer to <c>/v2/&lt;name&gt;/referrers/&lt;digest&gt;</c>: an index of manifests.</summary>

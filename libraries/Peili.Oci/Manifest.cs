@@ -1,7 +1,8 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 
-namespace Peili.Containerd;
+namespace Peili.Oci;
 
 /// <summary>
 /// Reads of a manifest or index just what serving it takes. The bytes may come from anywhere: they may be of any form, and are
@@ -35,8 +36,9 @@ public static class Manifest
         {
             return ReadForm(json).MediaType;
         }
-        catch (JsonException)
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {
+            // The second is thrown for a string that is not valid Unicode.
             return null;
         }
     }
@@ -49,25 +51,14 @@ public static class Manifest
     public static bool TryReadChildren(ReadOnlySpan<byte> json, ICollection<Descriptor> children)
     {
         ArgumentNullException.ThrowIfNull(children);
-        if (DetectMediaType(json) is null)
+        if (ManifestDocument.ParseOrNull(json) is not { } document)
         {
             return false;
         }
 
-        var reader = new Utf8JsonReader(json, s_options);
-        reader.Read();
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        foreach (var child in document.Children)
         {
-            var refers = reader.ValueTextEquals("config") || reader.ValueTextEquals("layers") || reader.ValueTextEquals("manifests");
-            reader.Read();
-            if (refers)
-            {
-                ReadDescriptors(ref reader, children);
-            }
-            else
-            {
-                reader.Skip();
-            }
+            children.Add(child);
         }
 
         return true;
@@ -119,63 +110,8 @@ public static class Manifest
         return form;
     }
 
-    private static void ReadDescriptors(ref Utf8JsonReader reader, ICollection<Descriptor> children)
-    {
-        if (reader.TokenType == JsonTokenType.StartObject)
-        {
-            ReadDescriptor(ref reader, children);
-        }
-        else if (reader.TokenType == JsonTokenType.StartArray)
-        {
-            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
-            {
-                if (reader.TokenType == JsonTokenType.StartObject)
-                {
-                    ReadDescriptor(ref reader, children);
-                }
-                else
-                {
-                    reader.Skip();
-                }
-            }
-        }
-    }
-
-    private static void ReadDescriptor(ref Utf8JsonReader reader, ICollection<Descriptor> children)
-    {
-        string? mediaType = null;
-        var found = false;
-        var digest = default(Digest);
-        long size = 0;
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            if (reader.ValueTextEquals("mediaType"))
-            {
-                reader.Read();
-                mediaType = ReadMediaType(ref reader);
-            }
-            else if (reader.ValueTextEquals("digest"))
-            {
-                reader.Read();
-                found = reader.TokenType == JsonTokenType.String && Digest.TryParse(reader.ValueSpan, out digest);
-            }
-            else if (reader.ValueTextEquals("size"))
-            {
-                reader.Read();
-                size = reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out var value) ? value : 0;
-            }
-
-            reader.Skip();
-        }
-
-        if (found)
-        {
-            children.Add(new Descriptor(mediaType ?? "", digest, size));
-        }
-    }
-
     // The value goes into a header: it is let through in RFC 6838's characters alone. Some encoders escape the plus.
-    private static string? ReadMediaType(ref Utf8JsonReader reader)
+    internal static string? ReadMediaType(ref Utf8JsonReader reader)
     {
         if (reader.TokenType != JsonTokenType.String)
         {
@@ -190,7 +126,7 @@ public static class Manifest
             }
         }
 
-        var value = reader.ValueSpan;
+        var value = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
         return value.Length is > 0 and <= MaxMediaTypeLength && value.Count((byte)'/') == 1
             && !value.ContainsAnyExcept(s_mediaTypeCharacters)
             ? reader.GetString()

@@ -1,4 +1,4 @@
-namespace Peili.Containerd;
+namespace Peili.Oci;
 
 /// <summary>The media types of manifests and indexes.</summary>
 public static class MediaTypes

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using System.Text;
 
-namespace Peili.Containerd;
+namespace Peili.Oci;
 
 /// <summary>
 /// The SHA-256 digest of a blob, its 32 bytes held inline. Written as the OCI image specification has it: <c>sha256:</c> and 64
@@ -49,6 +50,16 @@ public readonly record struct Digest
         ? new Digest(sha256)
         : throw new ArgumentException($"A SHA-256 digest has {ByteLength} bytes, not {sha256.Length}.", nameof(sha256));
 
+    /// <summary>Computes the digest of a blob.</summary>
+    public static Digest Compute(ReadOnlySpan<byte> content) => new(SHA256.HashData(content));
+
+    /// <summary>Reads the written form.</summary>
+    /// <exception cref="FormatException">It is no SHA-256 digest.</exception>
+    public static Digest Parse(string text) => ParseOrNull(text) ?? throw new FormatException($"\"{text}\" is not a SHA-256 digest");
+
+    /// <summary>Reads the written form. Returns null for any other text.</summary>
+    public static Digest? ParseOrNull(string? text) => TryParse(text, out var digest) ? digest : null;
+
     /// <summary>Reads the written form.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out Digest digest)
     {
@@ -70,7 +81,7 @@ public readonly record struct Digest
     }
 
     /// <summary>Reads the 64 hexadecimal digits, as they name the blob's file, out of UTF-8.</summary>
-    internal static bool TryParseHex(ReadOnlySpan<byte> utf8Hex, out Digest digest)
+    public static bool TryParseHex(ReadOnlySpan<byte> utf8Hex, out Digest digest)
     {
         Span<byte> bytes = stackalloc byte[ByteLength];
         var valid = utf8Hex.Length == 2 * ByteLength
@@ -81,7 +92,7 @@ public readonly record struct Digest
     }
 
     /// <summary>Reads the 64 hexadecimal digits.</summary>
-    internal static bool TryParseHex(ReadOnlySpan<char> hex, out Digest digest)
+    public static bool TryParseHex(ReadOnlySpan<char> hex, out Digest digest)
     {
         Span<byte> utf8 = stackalloc byte[2 * ByteLength];
         digest = default;

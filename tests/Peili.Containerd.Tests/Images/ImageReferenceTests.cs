@@ -1,8 +1,6 @@
-using Peili.NodeAgent.Protocol;
+namespace Peili.Containerd.Tests.Images;
 
-namespace Peili.NodeAgent.Tests.Registry;
-
-public sealed class ImageNameTests
+public sealed class ImageReferenceTests
 {
     private const string Digest = "sha256:00000000000000000000000000000000000000000000000000000000000000ab";
 
@@ -16,6 +14,7 @@ public sealed class ImageNameTests
     [InlineData("docker.io/redis:7", "docker.io/library/redis:7")]
     [InlineData("index.docker.io/redis", "docker.io/library/redis:latest")]
     [InlineData("index.docker.io/team/app:1", "docker.io/team/app:1")]
+    [InlineData("docker.io/my.org/app", "docker.io/my.org/app:latest")]
     [InlineData("localhost/x", "localhost/x:latest")]
     [InlineData("localhost:5000/x", "localhost:5000/x:latest")]
     [InlineData("localhost:5000/x:1", "localhost:5000/x:1")]
@@ -26,7 +25,8 @@ public sealed class ImageNameTests
     [InlineData("x@" + Digest, "docker.io/library/x@" + Digest)]
     [InlineData("localhost:5000/x:1@" + Digest, "localhost:5000/x@" + Digest)]
     [InlineData("registry.example/x@" + Digest, "registry.example/x@" + Digest)]
-    public void A_name_is_spelt_out_as_Docker_reads_it(string reference, string name) => ImageName.SpellOut(reference).ShouldBe(name);
+    public void A_name_is_spelt_out_as_Docker_reads_it(string reference, string name) =>
+        ImageReference.Normalize(reference).ShouldBe(name);
 
     [Theory]
     [InlineData("registry.k8s.io", "registry.k8s.io")]
@@ -41,7 +41,7 @@ public sealed class ImageNameTests
     [InlineData("", null)]
     [InlineData(" ", null)]
     [InlineData("/library", null)]
-    public void A_registry_or_a_repository_is_read(string text, string? group) => ImageName.ReadGroup(text).ShouldBe(group);
+    public void A_registry_or_a_repository_is_read(string text, string? group) => RepositoryPrefix.Normalize(text).ShouldBe(group);
 
     [Theory]
     [InlineData("docker.io", "library/redis", true)]
@@ -51,7 +51,8 @@ public sealed class ImageNameTests
     [InlineData("docker.io/redis", "library/redis/more", false)]
     [InlineData("docker.io/re", "library/redis", false)]
     [InlineData("quay.io/redis", "library/redis", false)]
-    public void A_repository_is_in_a_group(string group, string repository, bool isIn) => ImageName.IsIn(group, "docker.io", repository).ShouldBe(isIn);
+    public void A_repository_is_in_a_group(string group, string repository, bool isIn) =>
+        RepositoryPrefix.AnyMatches([group], $"docker.io/{repository}").ShouldBe(isIn);
 
     [Theory]
     [InlineData("docker.io/library/redis:7", true)]
@@ -65,5 +66,29 @@ public sealed class ImageNameTests
     [InlineData("redis:7", false)]
     [InlineData("/redis:7", false)]
     [InlineData("", false)]
-    public void A_tag_has_a_host_a_repository_and_no_digest(string name, bool tagged) => ImageName.IsTagged(name).ShouldBe(tagged);
+    public void A_tag_has_a_host_a_repository_and_no_digest(string name, bool tagged) =>
+        (ImageReference.ParseStored(name) is { Digest: null }).ShouldBe(tagged);
+
+    [Theory]
+    [InlineData("redis", "index.docker.io/library/redis:latest", true)]
+    [InlineData("redis:7@" + Digest, "redis@" + Digest, true)]
+    [InlineData("redis:7", "redis:7@" + Digest, false)]
+    [InlineData("docker.io/my.org/app", "my.org/app", false)]
+    [InlineData("library/my.org/app", "my.org/app", false)]
+    public void References_are_equal_if_containerd_gives_them_one_name(string one, string other, bool areEqual)
+    {
+        HashSet<ImageReference> distinct = [ImageReference.Parse(one), ImageReference.Parse(other)];
+
+        distinct.Count.ShouldBe(areEqual ? 1 : 2);
+    }
+
+    [Theory]
+    [InlineData("docker.io/redis:7", "docker.io", "redis")]
+    [InlineData("build/app:1", "build", "app")]
+    [InlineData("my_host:5000/app:1", "my_host:5000", "app")]
+    public void A_stored_name_gets_no_defaults(string name, string registry, string repository) =>
+        ImageReference.ParseStored(name)!.ShouldSatisfyAllConditions(
+            image => image.Registry.ShouldBe(registry),
+            image => image.Repository.ShouldBe(repository),
+            image => image.ToString().ShouldBe(name));
 }

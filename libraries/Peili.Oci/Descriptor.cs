@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Peili.Containerd;
+namespace Peili.Oci;
 
 /// <summary>A reference to a blob, as in an OCI manifest or index.</summary>
 /// <param name="MediaType">What the blob is said to be; empty where the reference does not say.</param>

@@ -1,4 +1,4 @@
-namespace Peili.Containerd;
+namespace Peili.Oci;
 
 /// <summary>What the top level of a JSON object shows of the kind of manifest it is.</summary>
 internal sealed class ManifestForm

@@ -1,0 +1,96 @@
+using System.Runtime.InteropServices;
+
+namespace Peili.Oci;
+
+/// <summary>
+/// An operating system and a processor, in containerd's normal form: <c>x86_64</c> is <c>amd64</c>, and the base variant is empty.
+/// <see cref="Choose"/> is the one rule that picks an entry of an index.
+/// </summary>
+public sealed record Platform
+{
+    private const string LinuxOs = "linux";
+
+    /// <summary>Normalizes the fields of an index entry or a config. Without an operating system it is Linux.</summary>
+    public Platform(string? os, string? architecture, string? variant = null)
+    {
+        Os = string.IsNullOrEmpty(os) ? LinuxOs : os.ToLowerInvariant();
+        var statedArchitecture = architecture?.ToLowerInvariant() ?? "";
+        Architecture = NormalizeArchitecture(statedArchitecture);
+        Variant = NormalizeVariant(statedArchitecture, variant?.ToLowerInvariant() ?? "");
+    }
+
+    /// <summary>The platform of this machine. containerd pulls the base variant, also on a processor that could run a higher one.</summary>
+    public static Platform Node { get; } = Linux(RuntimeInformation.OSArchitecture switch
+    {
+        System.Runtime.InteropServices.Architecture.X64 => "amd64",
+        var other => other.ToString(),
+    });
+
+    /// <summary>Such as <c>linux</c>.</summary>
+    public string Os { get; }
+
+    /// <summary>Such as <c>amd64</c>.</summary>
+    public string Architecture { get; }
+
+    /// <summary>Such as <c>v3</c>; empty for the base variant of amd64 and arm64.</summary>
+    public string Variant { get; }
+
+    /// <summary>The platform of a node with this architecture.</summary>
+    public static Platform Linux(string architecture) => new(LinuxOs, architecture);
+
+    /// <summary>
+    /// Returns the entry that containerd pulls on this platform: the first of the best platform, or else the first without a platform.
+    /// Returns null if there is none.
+    /// </summary>
+    public IndexEntry? Choose(IReadOnlyList<IndexEntry> entries)
+    {
+        foreach (var accepted in ListAccepted())
+        {
+            if (entries.FirstOrDefault(entry => entry.Platform == accepted) is { } match)
+            {
+                return match;
+            }
+        }
+
+        return entries.FirstOrDefault(entry => entry.Platform is null);
+    }
+
+    /// <summary>Returns true if containerd on this platform would take an entry of the other.</summary>
+    public bool Accepts(Platform other) => ListAccepted().Contains(other);
+
+    /// <summary>Returns true if this platform's processor understands the other's, whatever its variant.</summary>
+    public bool AcceptsArchitectureOf(Platform other) =>
+        ListAccepted().Any(accepted => accepted.Os == other.Os && accepted.Architecture == other.Architecture);
+
+    /// <summary>Such as <c>linux/amd64</c> or <c>linux/arm/v7</c>.</summary>
+    public override string ToString() => Variant.Length == 0 ? $"{Os}/{Architecture}" : $"{Os}/{Architecture}/{Variant}";
+
+    private static string NormalizeArchitecture(string architecture) => architecture switch
+    {
+        "x86_64" or "x86-64" => "amd64",
+        "i386" => "386",
+        "aarch64" => "arm64",
+        "armhf" or "armel" => "arm",
+        _ => architecture,
+    };
+
+    private static string NormalizeVariant(string architecture, string variant) => architecture switch
+    {
+        "i386" => "",
+        "armhf" => "v7",
+        "armel" => "v6",
+        "amd64" or "x86_64" or "x86-64" when variant == "v1" => "",
+        "arm64" or "aarch64" when variant is "8" or "v8" or "v8.0" => "",
+        "arm" when variant == "" => "v7",
+        "arm" when variant is "5" or "6" or "7" or "8" => $"v{variant}",
+        _ => variant,
+    };
+
+    /// <summary>Lists this platform, and then the 32-bit ones that it can run, the best first.</summary>
+    private Platform[] ListAccepted() => Architecture switch
+    {
+        "amd64" => [this, new(Os, "386")],
+        "arm64" => [this, new(Os, "arm", "v8"), new(Os, "arm", "v7"), new(Os, "arm", "v6"), new(Os, "arm", "v5")],
+        _ => [this],
+    };
+}
