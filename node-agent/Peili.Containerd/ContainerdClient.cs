@@ -16,7 +16,10 @@ public sealed class ContainerdClient : IDisposable
 {
     private const string ContentPlugin = "io.containerd.content.v1";
 
-    private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_socketTimeout = TimeSpan.FromSeconds(5);
+
+    // A pipe leads through the API server and kubelet, and the first call has to open it.
+    private static readonly TimeSpan s_pipeTimeout = TimeSpan.FromMinutes(1);
 
     // A list of 100,000 blobs from a busy disk takes seconds; one that takes longer than this comes from a process that hangs.
     private static readonly TimeSpan s_listTimeout = TimeSpan.FromSeconds(30);
@@ -32,18 +35,33 @@ public sealed class ContainerdClient : IDisposable
     private readonly Events.EventsClient _events;
     private readonly Leases.LeasesClient _leases;
     private readonly Metadata _headers = new();
+    private readonly TimeSpan _callTimeout;
     private readonly TimeProvider _timeProvider;
 
-    /// <summary>Makes a client. Nothing is connected yet.</summary>
+    /// <summary>Makes a client of this machine's containerd. Nothing is connected yet.</summary>
     /// <param name="socketPath">The absolute path of containerd's socket.</param>
     /// <param name="containerdNamespace">The namespace of every call, such as <c>k8s.io</c>.</param>
     /// <param name="timeProvider">The clock of the timeouts; null for the system's.</param>
     /// <exception cref="ArgumentException">The path cannot be that of a socket, or the name not that of a namespace.</exception>
     public ContainerdClient(string socketPath, string containerdNamespace, TimeProvider? timeProvider = null)
+        : this(new SocketChannel(socketPath), containerdNamespace, s_socketTimeout, timeProvider ?? TimeProvider.System)
+    {
+    }
+
+    /// <summary>Makes a client of another machine's containerd. Nothing is connected yet.</summary>
+    /// <param name="openPipe">Opens a stream that leads to containerd's socket.</param>
+    /// <param name="containerdNamespace">The namespace of every call, such as <c>k8s.io</c>.</param>
+    public ContainerdClient(Func<CancellationToken, Task<Stream>> openPipe, string containerdNamespace)
+        : this(new SocketChannel(openPipe, s_pipeTimeout), containerdNamespace, s_pipeTimeout, TimeProvider.System)
+    {
+    }
+
+    private ContainerdClient(SocketChannel channel, string containerdNamespace, TimeSpan callTimeout, TimeProvider timeProvider)
     {
         ArgumentException.ThrowIfNullOrEmpty(containerdNamespace);
-        _timeProvider = timeProvider ?? TimeProvider.System;
-        _channel = new SocketChannel(socketPath);
+        _channel = channel;
+        _callTimeout = callTimeout;
+        _timeProvider = timeProvider;
         _version = new Api.Version.VersionClient(_channel.Calls);
         _introspection = new Introspection.IntrospectionClient(_channel.Calls);
         _images = new Images.ImagesClient(_channel.Calls);
@@ -63,14 +81,14 @@ public sealed class ContainerdClient : IDisposable
     /// <summary>Asks for the version.</summary>
     public async Task<ContainerdVersion> GetVersionAsync(CancellationToken cancellationToken = default)
     {
-        var response = await _version.VersionAsync(new Empty(), Options(s_callTimeout, cancellationToken));
+        var response = await _version.VersionAsync(new Empty(), Options(_callTimeout, cancellationToken));
         return new ContainerdVersion(response.Version, response.Revision);
     }
 
     /// <summary>Lists the plugins, those that failed to start included.</summary>
     public async Task<IReadOnlyList<ContainerdPlugin>> ListPluginsAsync(CancellationToken cancellationToken = default)
     {
-        var response = await _introspection.PluginsAsync(new PluginsRequest(), Options(s_callTimeout, cancellationToken));
+        var response = await _introspection.PluginsAsync(new PluginsRequest(), Options(_callTimeout, cancellationToken));
         return [.. response.Plugins.Select(plugin => new ContainerdPlugin(
             plugin.Type, plugin.Id, plugin.Exports, plugin.Capabilities, plugin.InitErr?.Message))];
     }
@@ -79,32 +97,20 @@ public sealed class ContainerdClient : IDisposable
     public async Task<string?> GetContentRootAsync(CancellationToken cancellationToken = default)
     {
         var request = new PluginsRequest { Filters = { $"type=={ContentPlugin}" } };
-        var response = await _introspection.PluginsAsync(request, Options(s_callTimeout, cancellationToken));
+        var response = await _introspection.PluginsAsync(request, Options(_callTimeout, cancellationToken));
         return response.Plugins.Select(plugin => plugin.Exports.GetValueOrDefault("root")).FirstOrDefault(value => value is not null);
     }
 
     /// <summary>Lists the images. Those whose target is not named by SHA-256 are left out.</summary>
-    public async Task<IReadOnlyList<Image>> ListImagesAsync(CancellationToken cancellationToken = default)
-    {
-        var response = await _images.ListAsync(new ListImagesRequest(), Options(s_callTimeout, cancellationToken));
-        var images = new List<Image>(response.Images.Count);
-        foreach (var image in response.Images)
-        {
-            if (Digest.TryParse(image.Target?.Digest, out var digest))
-            {
-                images.Add(new Image(image.Name, new Descriptor(image.Target!.MediaType, digest, image.Target.Size), image.Labels));
-            }
-        }
-
-        return images;
-    }
+    public Task<IReadOnlyList<Image>> ListImagesAsync(CancellationToken cancellationToken = default) =>
+        new ImageRecords(this).ListAsync(new ListImagesRequest(), Options(_callTimeout, cancellationToken));
 
     /// <summary>Returns an image's target; null if there is no such image, or if its target is not named by SHA-256.</summary>
     public async Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken = default)
     {
         try
         {
-            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(s_callTimeout, cancellationToken));
+            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(_callTimeout, cancellationToken));
             return Digest.TryParse(response.Image?.Target?.Digest, out var digest) ? digest : null;
         }
         catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
@@ -145,7 +151,7 @@ public sealed class ContainerdClient : IDisposable
 
     /// <summary>Asks for one committed blob; null when this namespace does not have it.</summary>
     public Task<ContentInfo?> GetContentInfoAsync(Digest digest, CancellationToken cancellationToken = default) =>
-        GetContentInfoAsync(digest, s_callTimeout, cancellationToken);
+        GetContentInfoAsync(digest, _callTimeout, cancellationToken);
 
     /// <summary>The same, with a bound of the caller's own on how long it may take.</summary>
     public async Task<ContentInfo?> GetContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken = default)
@@ -157,6 +163,35 @@ public sealed class ContainerdClient : IDisposable
 
         var info = Info.Parser.ParseFrom(bytes);
         return new ContentInfo(digest, info.Size, info.Labels);
+    }
+
+    /// <summary>Fills a buffer with a part of a blob. On containerd's own machine, <see cref="ContentStore"/> is faster.</summary>
+    /// <exception cref="InvalidDataException">The blob ends before the part does.</exception>
+    public async Task ReadContentAsync(Digest digest, long offset, Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        // containerd takes a size of 0 for the whole blob.
+        if (buffer.IsEmpty)
+        {
+            return;
+        }
+
+        var request = new ReadContentRequest { Digest = digest.ToString(), Offset = offset, Size = buffer.Length };
+        using var call = _content.Read(request, Options(_callTimeout, cancellationToken));
+        var rest = buffer;
+        await foreach (var response in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            if (!response.Data.Memory.TryCopyTo(rest))
+            {
+                throw new InvalidDataException($"containerd sent more of {digest} than was requested");
+            }
+
+            rest = rest[response.Data.Length..];
+        }
+
+        if (!rest.IsEmpty)
+        {
+            throw new InvalidDataException($"{digest} has fewer than {offset + buffer.Length} bytes");
+        }
     }
 
     /// <summary>Writes a blob. containerd verifies it, and deletes it at the next garbage collection unless something holds it.</summary>
@@ -200,7 +235,7 @@ public sealed class ContainerdClient : IDisposable
         const string Id = "peili-collect";
         try
         {
-            await _leases.CreateAsync(new LeaseRequest { Id = Id }, Options(s_callTimeout, cancellationToken));
+            await _leases.CreateAsync(new LeaseRequest { Id = Id }, Options(_callTimeout, cancellationToken));
         }
         catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
         {
@@ -218,7 +253,7 @@ public sealed class ContainerdClient : IDisposable
     {
         try
         {
-            await _content.AbortAsync(new AbortRequest { Ref = reference }, Options(s_callTimeout, cancellationToken));
+            await _content.AbortAsync(new AbortRequest { Ref = reference }, Options(_callTimeout, cancellationToken));
             return true;
         }
         catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
@@ -231,7 +266,7 @@ public sealed class ContainerdClient : IDisposable
     public async Task<string?> FindIngestAsync(string digest, CancellationToken cancellationToken = default)
     {
         var request = new ListStatusesRequest { Filters = { $"ref~=\"{digest}$\"" } };
-        return (await _content.ListStatusesAsync(request, Options(s_callTimeout, cancellationToken))).Statuses.FirstOrDefault()?.Ref;
+        return (await _content.ListStatusesAsync(request, Options(_callTimeout, cancellationToken))).Statuses.FirstOrDefault()?.Ref;
     }
 
     /// <summary>
@@ -247,13 +282,13 @@ public sealed class ContainerdClient : IDisposable
     {
         var request = new SubscribeRequest { Filters = { filters, EventSubscription.MarkerFilter } };
         var call = _events.Subscribe(request, new CallOptions(_headers, cancellationToken: cancellationToken));
-        return EventSubscription.EstablishAsync(call, PublishMarkerAsync, s_callTimeout, _timeProvider, cancellationToken);
+        return EventSubscription.EstablishAsync(call, PublishMarkerAsync, _callTimeout, _timeProvider, cancellationToken);
     }
 
     /// <summary>Sets labels of a blob and leaves its other labels unchanged. An empty value removes a label.</summary>
     /// <returns>False if the namespace does not have the blob.</returns>
     /// <exception cref="ArgumentException">There are no labels.</exception>
-    internal async Task<bool> SetContentLabelsAsync(Digest digest, Dictionary<string, string> labels, CancellationToken cancellationToken)
+    public async Task<bool> SetContentLabelsAsync(Digest digest, Dictionary<string, string> labels, CancellationToken cancellationToken)
     {
         // With an empty mask containerd replaces all labels. It then collects the image's config, and no container can be created.
         if (labels.Count == 0)
@@ -268,7 +303,7 @@ public sealed class ContainerdClient : IDisposable
         };
         try
         {
-            await _content.UpdateAsync(request, Options(s_callTimeout, cancellationToken));
+            await _content.UpdateAsync(request, Options(_callTimeout, cancellationToken));
             return true;
         }
         catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
@@ -292,7 +327,7 @@ public sealed class ContainerdClient : IDisposable
 
     /// <summary>Asks for one committed blob, as the bytes of an <see cref="Info"/>; null when this namespace does not have it.</summary>
     internal Task<ByteString?> GetRawContentInfoAsync(Digest digest, CancellationToken cancellationToken) =>
-        GetRawContentInfoAsync(digest, s_callTimeout, cancellationToken);
+        GetRawContentInfoAsync(digest, _callTimeout, cancellationToken);
 
     internal AsyncDuplexStreamingCall<WriteContentRequest, Empty> BeginWriteCall(string? lease, CancellationToken cancellationToken) =>
         _content.Write(new CallOptions(HeadersOf(lease), cancellationToken: cancellationToken));
@@ -319,7 +354,7 @@ public sealed class ContainerdClient : IDisposable
     }
 
     private async Task PublishMarkerAsync(CancellationToken cancellationToken) =>
-        await _events.PublishAsync(EventSubscription.Marker, Options(s_callTimeout, cancellationToken));
+        await _events.PublishAsync(EventSubscription.Marker, Options(_callTimeout, cancellationToken));
 
     private Metadata HeadersOf(string? lease) => lease is null ? _headers : [.. _headers, new("containerd-lease", lease)];
 

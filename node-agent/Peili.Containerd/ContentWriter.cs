@@ -38,7 +38,7 @@ internal sealed class ContentWriter : IContentWriter
         // Not containerd's own name for the blob: a pull would wait for this write.
         var reference = $"{owner?.Lease ?? "peili-fill"}-{blob.Digest.Hex}";
         _request = new WriteContentRequest { Ref = reference, Total = blob.Size, Expected = $"{blob.Digest}" };
-        if (owner is not null)
+        if (owner?.Host is not null)
         {
             _request.Labels[$"containerd.io/distribution.source.{owner.Host}"] = owner.Repository;
         }

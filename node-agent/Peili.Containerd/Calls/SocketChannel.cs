@@ -5,7 +5,9 @@ using Grpc.Net.Client;
 
 namespace Peili.Containerd.Calls;
 
-/// <summary>gRPC over a unix socket. The connection is made by the first call that needs it, and again after it broke.</summary>
+/// <summary>
+/// gRPC to a unix socket, directly or through a pipe. The connection is made by the first call that needs it, and again after it broke.
+/// </summary>
 public sealed class SocketChannel : IDisposable
 {
     private const int MaxReceiveMessageSize = 16 * 1024 * 1024;
@@ -16,8 +18,14 @@ public sealed class SocketChannel : IDisposable
     /// <param name="path">The socket's absolute path.</param>
     /// <exception cref="ArgumentException">It cannot be that of a socket; the message names it.</exception>
     public SocketChannel(string path)
+        : this(ConnectorOf(path), s_connectTimeout)
     {
-        var endPoint = EndPoint(path);
+    }
+
+    /// <param name="connect">Opens a stream that leads to the socket.</param>
+    /// <param name="connectTimeout">The maximum duration of that.</param>
+    public SocketChannel(Func<CancellationToken, Task<Stream>> connect, TimeSpan connectTimeout)
+    {
         _channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
             DisposeHttpClient = true,
@@ -29,8 +37,8 @@ public sealed class SocketChannel : IDisposable
                 AllowAutoRedirect = false,
                 ActivityHeadersPropagator = null,
                 PooledConnectionLifetime = Timeout.InfiniteTimeSpan,
-                ConnectTimeout = s_connectTimeout,
-                ConnectCallback = (_, cancellation) => ConnectAsync(path, endPoint, cancellation),
+                ConnectTimeout = connectTimeout,
+                ConnectCallback = async (_, cancellation) => await connect(cancellation),
             },
         });
         Calls = _channel.Intercept(new CallFailures());
@@ -44,6 +52,12 @@ public sealed class SocketChannel : IDisposable
 
     /// <summary>Closes the connection; calls under way end as cancelled.</summary>
     public void Dispose() => _channel.Dispose();
+
+    private static Func<CancellationToken, Task<Stream>> ConnectorOf(string path)
+    {
+        var endPoint = EndPoint(path);
+        return cancellation => ConnectAsync(path, endPoint, cancellation);
+    }
 
     private static UnixDomainSocketEndPoint EndPoint(string path)
     {
@@ -59,7 +73,7 @@ public sealed class SocketChannel : IDisposable
         }
     }
 
-    private static async ValueTask<Stream> ConnectAsync(string path, UnixDomainSocketEndPoint endPoint, CancellationToken cancellation)
+    private static async Task<Stream> ConnectAsync(string path, UnixDomainSocketEndPoint endPoint, CancellationToken cancellation)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try

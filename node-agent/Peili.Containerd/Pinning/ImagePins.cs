@@ -1,7 +1,7 @@
-using Google.Protobuf.WellKnownTypes;
+using System.Collections.ObjectModel;
 using Grpc.Core;
-using Peili.Containerd.Api;
 using Peili.Containerd.Configuration;
+using Peili.Containerd.Cri;
 using Peili.Containerd.Unpacking;
 
 namespace Peili.Containerd.Pinning;
@@ -13,10 +13,8 @@ namespace Peili.Containerd.Pinning;
 public sealed class ImagePins(ContainerdClient client)
 {
     private const string Prefix = "peili.invalid/pinned:";
-    private const string PinnedLabel = "io.cri-containerd.pinned";
-    private const string Pinned = "pinned";
 
-    private readonly Images.ImagesClient _images = new(client.Calls);
+    private readonly ImageRecords _records = new(client);
 
     /// <summary>Returns true if a release reports the label to kubelet.</summary>
     public static bool IsSupported(ReleaseNumber release) => release.ReportsPinnedImages;
@@ -27,43 +25,24 @@ public sealed class ImagePins(ContainerdClient client)
     /// <summary>Lists the targets of the pins, and whether each still has its label.</summary>
     public async Task<IReadOnlyDictionary<Digest, bool>> ListAsync(CancellationToken cancellationToken)
     {
-        var request = new ListImagesRequest { Filters = { $"name~=\"^{Prefix}\"" } };
-        var pins = new Dictionary<Digest, bool>();
-        foreach (var image in (await _images.ListAsync(request, client.SlowCall(lease: null, cancellationToken))).Images)
-        {
-            if (Digest.TryParse(image.Target?.Digest, out var digest) && image.Name == NameOf(digest))
-            {
-                pins[digest] = image.Labels.GetValueOrDefault(PinnedLabel) == Pinned;
-            }
-        }
-
-        return pins;
+        var images = await _records.ListByPrefixAsync(Prefix, cancellationToken);
+        return images.Where(image => image.Name == NameOf(image.Target.Digest))
+            .ToDictionary(image => image.Target.Digest, image => image.Labels.GetValueOrDefault(CriLabels.Pinned) == CriLabels.PinnedValue);
     }
 
     /// <summary>Pins an image.</summary>
     public Task PinAsync(Descriptor target, CancellationToken cancellationToken)
     {
-        var image = RecordOf(NameOf(target.Digest), target);
-        image.Labels[PinnedLabel] = Pinned;
-        return WriteAsync(image, $"labels.{PinnedLabel}", cancellationToken);
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal) { [CriLabels.Pinned] = CriLabels.PinnedValue };
+        return _records.PutAsync(new Image(NameOf(target.Digest), target, labels), [$"labels.{CriLabels.Pinned}"], cancellationToken);
     }
 
     /// <summary>Creates a name, or moves it.</summary>
     public Task TagAsync(string name, Descriptor target, CancellationToken cancellationToken) =>
-        WriteAsync(RecordOf(name, target), "target", cancellationToken);
+        _records.PutAsync(new Image(name, target, ReadOnlyDictionary<string, string>.Empty), ["target"], cancellationToken);
 
     /// <summary>Removes a name or a pin, if it exists. CRI keeps the image under its ID until kubelet removes it.</summary>
-    public async Task RemoveAsync(string name, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await _images.DeleteAsync(new DeleteImageRequest { Name = name }, client.SlowCall(lease: null, cancellationToken));
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            // kubelet was quicker.
-        }
-    }
+    public Task RemoveAsync(string name, CancellationToken cancellationToken) => _records.DeleteAsync(name, cancellationToken);
 
     /// <summary>Makes a manifest or index hold its children. The keys differ from containerd's own, which a pull may rewrite.</summary>
     public async Task LinkAsync(Digest parent, IEnumerable<Digest> children, CancellationToken cancellationToken)
@@ -100,21 +79,5 @@ public sealed class ImagePins(ContainerdClient client)
         }
 
         return pins.Count;
-    }
-
-    private static Api.Image RecordOf(string name, Descriptor target) =>
-        new() { Name = name, Target = new Target { MediaType = target.MediaType, Digest = target.Digest.ToString(), Size = target.Size } };
-
-    private async Task WriteAsync(Api.Image image, string field, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await _images.CreateAsync(new WriteImageRequest { Image = image }, client.SlowCall(lease: null, cancellationToken));
-        }
-        catch (RpcException exists) when (exists.StatusCode == StatusCode.AlreadyExists)
-        {
-            var request = new WriteImageRequest { Image = image, UpdateMask = new FieldMask { Paths = { field } } };
-            await _images.UpdateAsync(request, client.SlowCall(lease: null, cancellationToken));
-        }
     }
 }
