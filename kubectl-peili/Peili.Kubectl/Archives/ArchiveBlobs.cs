@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Peili.Delivery.Images;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
@@ -8,13 +7,11 @@ namespace Peili.Kubectl.Archives;
 /// <param name="folder">The folder with the layout: empty, or with a final slash.</param>
 internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
 {
-    private const int MaxJsonLength = 4 * 1024 * 1024;
-
     /// <summary>Indexes can refer to each other so often that a small archive would never be read to its end.</summary>
     private const int MaxJsonTotal = 64 * 1024 * 1024;
 
-    private readonly Dictionary<string, string> _paths = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, byte[]> _generated = new(StringComparer.Ordinal);
+    private readonly Dictionary<Digest, string> _paths = [];
+    private readonly Dictionary<Digest, byte[]> _generated = [];
     private long _jsonTotal;
 
     /// <summary>Adds a blob that is not at its place in an OCI layout.</summary>
@@ -40,12 +37,12 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
     public Stream Open(Descriptor blob) => TryOpen(blob) ?? throw new InvalidDataException($"it lacks {blob.Digest}");
 
     /// <summary>Reads a manifest, an index or a config, and verifies its digest.</summary>
-    public JsonElement ReadJson(Descriptor blob)
+    public byte[] ReadVerified(Descriptor blob)
     {
         using var stream = Open(blob);
-        var bytes = ReadSmall(stream, blob.Digest);
-        return Descriptor.Of(blob.MediaType, bytes) == blob
-            ? JsonElement.Parse(bytes)
+        var bytes = ReadSmall(stream, blob.Digest.ToString());
+        return ArchiveDescriptors.Describe(blob.MediaType, bytes) == blob
+            ? bytes
             : throw new InvalidDataException($"the content of {blob.Digest} does not match its digest");
     }
 
@@ -58,12 +55,12 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
 
     private Stream? TryOpen(Descriptor blob) => _generated.TryGetValue(blob.Digest, out var content)
         ? new MemoryStream(content, writable: false)
-        : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.Path));
+        : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.ToLayoutPath()));
 
     private byte[] ReadSmall(Stream stream, string name)
     {
         _jsonTotal += stream.Length;
-        if (stream.Length > MaxJsonLength || _jsonTotal > MaxJsonTotal)
+        if (stream.Length > Manifest.MaxLength || _jsonTotal > MaxJsonTotal)
         {
             throw new InvalidDataException($"{name} is too large: manifests and configs may have 4 MiB each, and 64 MiB together");
         }

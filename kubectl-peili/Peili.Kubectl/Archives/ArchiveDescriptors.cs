@@ -1,13 +1,16 @@
-using System.Text.Json;
-using Peili.Delivery.Images;
-using Peili.Kubernetes.Serialization;
+using System.Text.Json.Nodes;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
-/// <summary>Reads the descriptors of an archive, which may be malformed.</summary>
+/// <summary>The forms that a descriptor has in an archive.</summary>
 internal static class ArchiveDescriptors
 {
-    /// <exception cref="InvalidDataException">It is not a descriptor with a SHA-256 digest.</exception>
-    public static Descriptor ToDescriptor(this JsonElement json) => Descriptor.Read(json) ?? throw new InvalidDataException(
-        $"the descriptor of \"{ArchivePath.Printable(json.Text("digest") ?? "")}\" lacks a size or a SHA-256 digest");
+    public static Descriptor Describe(string mediaType, byte[] content) => new(mediaType, Digest.Compute(content), content.Length);
+
+    /// <summary>Returns the blob's path in an OCI layout.</summary>
+    public static string ToLayoutPath(this Descriptor blob) => $"blobs/sha256/{blob.Digest.Hex}";
+
+    public static JsonObject ToJson(this Descriptor blob) =>
+        new() { ["mediaType"] = blob.MediaType, ["digest"] = blob.Digest.ToString(), ["size"] = blob.Size };
 }

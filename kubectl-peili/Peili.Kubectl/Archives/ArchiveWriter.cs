@@ -1,10 +1,8 @@
 using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using Peili.Delivery.Images;
-using Peili.Kubernetes.Serialization;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
@@ -15,7 +13,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly string _temporary;
     private readonly FileStream _file;
     private readonly TarWriter _tar;
-    private readonly HashSet<string> _written = new(StringComparer.Ordinal);
+    private readonly HashSet<Digest> _written = [];
     private readonly JsonArray _index = [];
     private readonly JsonArray _dockerImages = [];
 
@@ -34,8 +32,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     {
         using var sha256 = SHA256.Create();
         await using var hashed = new CryptoStream(content, sha256, CryptoStreamMode.Read, leaveOpen: true);
-        await AddFileAsync(blob.Path, hashed, cancellationToken);
-        if (Descriptor.FormatDigest(sha256.Hash!) != blob.Digest)
+        await AddFileAsync(blob.ToLayoutPath(), hashed, cancellationToken);
+        if (Digest.Of(sha256.Hash) != blob.Digest)
         {
             throw new InvalidDataException($"the content of {blob.Digest} does not match its digest");
         }
@@ -44,23 +42,23 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>Names an image. Docker's classic store knows no index, and loads only <paramref name="manifest"/>.</summary>
-    public void AddImage(string name, Descriptor target, JsonElement manifest)
+    public void AddImage(string name, Descriptor target, ManifestDocument manifest)
     {
         var entry = target.ToJson();
         entry["annotations"] = new JsonObject { [OciLayout.ContainerdName] = name, [OciLayout.ReferenceName] = name };
         _index.Add((JsonNode)entry);
         _dockerImages.Add((JsonNode)new JsonObject
         {
-            ["Config"] = manifest.Field("config").ToDescriptor().Path,
+            ["Config"] = manifest.Config?.ToLayoutPath(),
             ["RepoTags"] = new JsonArray(JsonValue.Create(name)),
-            ["Layers"] = new JsonArray([.. manifest.Items("layers").Select(layer => JsonValue.Create(layer.ToDescriptor().Path))]),
+            ["Layers"] = new JsonArray([.. manifest.Layers.Select(layer => JsonValue.Create(layer.ToLayoutPath()))]),
         });
     }
 
     /// <summary>Writes the indexes, and gives the file its name. Returns its size.</summary>
     public async Task<long> CompleteAsync(CancellationToken cancellationToken)
     {
-        var index = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = Descriptor.OciIndex, ["manifests"] = _index };
+        var index = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = MediaTypes.OciIndex, ["manifests"] = _index };
         await AddJsonAsync("oci-layout", new JsonObject { ["imageLayoutVersion"] = "1.0.0" }, cancellationToken);
         await AddJsonAsync(OciLayout.IndexFile, index, cancellationToken);
         await AddJsonAsync(DockerLayout.ManifestFile, _dockerImages, cancellationToken);

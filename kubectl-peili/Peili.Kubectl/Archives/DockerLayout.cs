@@ -2,9 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Peili.Delivery.Images;
 using Peili.Kubernetes.Serialization;
-using ImageReference = Peili.Oci.ImageReference;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
@@ -21,7 +20,7 @@ internal static class DockerLayout
         foreach (var entry in JsonElement.Parse(blobs.ReadFile(ManifestFile)).Items())
         {
             var manifest = GenerateManifest(blobs, entry, layers);
-            var names = entry.Texts("RepoTags").Select(tag => ImageReference.Normalize(ArchivePath.Printable(tag)));
+            var names = entry.Texts("RepoTags").Select(ImageReference.ParseOrNull);
             if (new PlatformReader(blobs).Read(null, manifest) is not { } image)
             {
                 continue;
@@ -38,13 +37,13 @@ internal static class DockerLayout
     {
         var configPath = entry.Text("Config") ?? "";
         var configBytes = blobs.ReadFile(configPath);
-        var config = Descriptor.Of("application/vnd.oci.image.config.v1+json", configBytes);
+        var config = ArchiveDescriptors.Describe("application/vnd.oci.image.config.v1+json", configBytes);
         CheckAgainstName(config, configPath);
         blobs.Add(config, configPath);
 
-        var diffIds = JsonElement.Parse(configBytes).Field("rootfs").Texts("diff_ids");
+        var diffIds = ImageConfig.Parse(configBytes).DiffIds ?? [];
         var paths = entry.Texts("Layers");
-        if (diffIds.Length != paths.Length || !diffIds.All(Descriptor.IsDigest))
+        if (diffIds.Count != paths.Length || !diffIds.All(diffId => Digest.TryParse(diffId, out _)))
         {
             throw new InvalidDataException($"the layers in {ManifestFile} do not match the config {config.Digest}");
         }
@@ -54,7 +53,7 @@ internal static class DockerLayout
         {
             if (!known.TryGetValue(path, out var layer))
             {
-                layer = ReadLayer(blobs, path, diffId);
+                layer = ReadLayer(blobs, path, Digest.Parse(diffId));
                 known[path] = layer;
                 blobs.Add(layer, path);
             }
@@ -65,18 +64,18 @@ internal static class DockerLayout
         var json = new JsonObject
         {
             ["schemaVersion"] = 2,
-            ["mediaType"] = Descriptor.OciManifest,
+            ["mediaType"] = MediaTypes.OciManifest,
             ["config"] = config.ToJson(),
             ["layers"] = layers,
         };
         var bytes = Encoding.UTF8.GetBytes(json.ToJsonString());
-        var manifest = Descriptor.Of(Descriptor.OciManifest, bytes);
+        var manifest = ArchiveDescriptors.Describe(MediaTypes.OciManifest, bytes);
         blobs.Add(manifest, bytes);
         return manifest;
     }
 
     /// <summary>The digest of an uncompressed layer is its diffID. containerd verifies it when it stores the layer.</summary>
-    private static Descriptor ReadLayer(ArchiveBlobs blobs, string path, string diffId)
+    private static Descriptor ReadLayer(ArchiveBlobs blobs, string path, Digest diffId)
     {
         using var stream = blobs.OpenFile(path);
         var compression = Spool.Detect(stream);
@@ -86,7 +85,7 @@ internal static class DockerLayout
         }
 
         var suffix = compression == Compression.Gzip ? "+gzip" : "+zstd";
-        var layer = new Descriptor(LayerType + suffix, Descriptor.FormatDigest(SHA256.HashData(stream)), stream.Length);
+        var layer = new Descriptor(LayerType + suffix, Digest.Of(SHA256.HashData(stream)), stream.Length);
         CheckAgainstName(layer, path);
         return layer;
     }
@@ -94,8 +93,8 @@ internal static class DockerLayout
     /// <summary>Configs and compressed layers are named after their digests, which is all that reveals corruption here.</summary>
     private static void CheckAgainstName(Descriptor blob, string path)
     {
-        var expected = Descriptor.DigestPrefix + path.Split('/', ':')[^1].Split('.')[0];
-        if (Descriptor.IsDigest(expected) && expected != blob.Digest)
+        var stem = path.Split('/', ':')[^1].Split('.')[0];
+        if (Digest.TryParseHex(stem, out var expected) && expected != blob.Digest)
         {
             throw new InvalidDataException($"the content of {ArchivePath.Printable(path)} does not match its digest");
         }

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Peili.Delivery.Images;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
-using Peili.Delivery.Images;
 using Peili.Kubernetes.Serialization;
-using ImageReference = Peili.Oci.ImageReference;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
@@ -15,11 +14,11 @@ internal static class OciLayout
     public static IEnumerable<ArchiveImage> Read(ArchiveBlobs blobs) => JsonElement.Parse(blobs.ReadFile(IndexFile))
         .Items("manifests")
         .Where(entry => entry.Field("annotations").Text("io.containerd.manifest.subject") is null)
-        .Select(entry => new PlatformReader(blobs).Read(NameOf(entry.Field("annotations")), entry.ToDescriptor()))
+        .Select(entry => new PlatformReader(blobs).Read(NameOf(entry.Field("annotations")), ReadDescriptor(entry)))
         .OfType<ArchiveImage>();
 
     /// <summary>The standard's annotation is a whole name for some tools, and only a tag for others.</summary>
-    private static string? NameOf(JsonElement annotations)
+    private static ImageReference? NameOf(JsonElement annotations)
     {
         var name = annotations.Text(ContainerdName);
         if (name is null && annotations.Text(ReferenceName) is { } reference && reference.AsSpan().ContainsAny('/', ':'))
@@ -27,6 +26,19 @@ internal static class OciLayout
             name = reference;
         }
 
-        return name is null || Descriptor.IsDigest(name) ? null : ImageReference.Normalize(ArchivePath.Printable(name));
+        return ImageReference.ParseOrNull(name);
+    }
+
+    /// <exception cref="InvalidDataException">The entry has no size or no SHA-256 digest.</exception>
+    private static Descriptor ReadDescriptor(JsonElement entry)
+    {
+        var text = entry.Text("digest") ?? "";
+        var size = entry.Field("size");
+        if (Digest.TryParse(text, out var digest) && size.ValueKind == JsonValueKind.Number && size.TryGetInt64(out var bytes) && bytes >= 0)
+        {
+            return new Descriptor(entry.Text("mediaType") ?? "", digest, bytes);
+        }
+
+        throw new InvalidDataException($"the descriptor of \"{ArchivePath.Printable(text)}\" lacks a size or a SHA-256 digest");
     }
 }

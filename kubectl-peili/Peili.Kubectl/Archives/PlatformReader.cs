@@ -1,102 +1,91 @@
-using System.Text.Json;
 using Peili.Delivery.Images;
-using Peili.Kubernetes.Serialization;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
 /// <summary>Finds the complete platforms of one image. Docker and ctr save a whole index, but only some of its platforms.</summary>
 internal sealed class PlatformReader(ArchiveBlobs blobs)
 {
-    private const int MaxIndexDepth = 4;
-
-    private readonly List<ArchivePlatform> _platforms = [];
-    private readonly HashSet<string> _visited = new(StringComparer.Ordinal);
     private Descriptor? _missingPart;
     private Descriptor? _missingManifest;
 
     /// <summary>Returns null for an artifact, such as an attestation or a signature.</summary>
     /// <exception cref="InvalidDataException">No platform is complete.</exception>
-    public ArchiveImage? Read(string? name, Descriptor target)
+    public ArchiveImage? Read(ImageReference? name, Descriptor target)
     {
-        Visit(target, []);
-        if (_platforms.Count > 0)
+        var platforms = ImageWalk.FindManifests(target, platform: null, ReadDocument).Select(ReadPlatform).OfType<ArchivePlatform>().ToList();
+        if (platforms.Count > 0)
         {
-            return new ArchiveImage(name, target, _platforms);
+            return new ArchiveImage(name, target, platforms);
         }
 
-        return (_missingPart ?? _missingManifest) is { } missing
-            ? throw new InvalidDataException($"it lacks {missing.Digest}, a part of {name ?? "the image"}")
-            : null;
+        if ((_missingPart ?? _missingManifest) is { } missing)
+        {
+            throw new InvalidDataException($"it lacks {missing.Digest}, a part of {name?.ToString() ?? "the image"}");
+        }
+
+        return null;
     }
 
-    private void Visit(Descriptor blob, Descriptor[] indexes)
-    {
-        if (!_visited.Add(blob.Digest))
-        {
-            return;
-        }
+    private static bool IsContainerImage(Descriptor config, IEnumerable<Descriptor> layers) =>
+        config.MediaType is "application/vnd.oci.image.config.v1+json" or "application/vnd.docker.container.image.v1+json"
+        && layers.All(layer => layer.MediaType.Contains(".tar", StringComparison.Ordinal));
 
+    private ManifestDocument? ReadDocument(Descriptor blob)
+    {
         if (!blobs.Contains(blob))
         {
             _missingManifest ??= blob;
-            return;
+            return null;
         }
 
-        var json = blobs.ReadJson(blob);
-        if (json.Field("config").ValueKind == JsonValueKind.Object)
+        var document = ManifestDocument.ParseOrNull(blobs.ReadVerified(blob));
+        if (document is { HasUnreadableDescriptors: true })
         {
-            VisitManifest(blob, json, indexes);
-            return;
+            throw new InvalidDataException($"a descriptor in {blob.Digest} lacks a SHA-256 digest");
         }
 
-        if (indexes.Length == MaxIndexDepth)
-        {
-            throw new InvalidDataException($"its indexes are nested more than {MaxIndexDepth} deep");
-        }
-
-        foreach (var child in json.Items("manifests"))
-        {
-            Visit(child.ToDescriptor(), [.. indexes, blob]);
-        }
+        return document;
     }
 
-    private void VisitManifest(Descriptor manifest, JsonElement json, Descriptor[] indexes)
+    /// <summary>Returns null for an artifact, and for an image whose blobs are not all there.</summary>
+    private ArchivePlatform? ReadPlatform(ImageManifest manifest)
     {
-        var config = json.Field("config").ToDescriptor();
-        Descriptor[] layers = [.. json.Items("layers").Select(layer => layer.ToDescriptor())];
-        var isImage = config.MediaType is "application/vnd.oci.image.config.v1+json" or "application/vnd.docker.container.image.v1+json";
-        if (!isImage || !layers.All(layer => layer.MediaType.Contains(".tar", StringComparison.Ordinal)))
+        var layers = manifest.Document.Layers;
+        if (manifest.Document.Config is not { } config || !IsContainerImage(config, layers))
         {
-            return;
+            return null;
         }
 
-        if (layers.Prepend(config).FirstOrDefault(part => !blobs.Contains(part)) is { } missing)
+        foreach (var part in layers.Prepend(config))
         {
-            _missingPart ??= missing;
-            return;
+            if (!blobs.Contains(part))
+            {
+                _missingPart ??= part;
+                return null;
+            }
         }
 
-        var settings = blobs.ReadJson(config);
-        var os = ArchivePath.Printable(settings.Text("os") ?? "");
-        var architecture = ArchivePath.Printable(settings.Text("architecture") ?? "");
-        if (os == "unknown")
+        var settings = ImageConfig.Parse(blobs.ReadVerified(config));
+        var platform = settings.Platform ?? Platform.Linux(architecture: "");
+        if (platform.Os == "unknown")
         {
-            return;
+            return null;
         }
 
-        var diffIds = settings.Field("rootfs").Texts("diff_ids");
-        if (diffIds.Length != layers.Length || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second)))
+        var diffIds = settings.DiffIds ?? [];
+        if (diffIds.Count != layers.Count || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second)))
         {
-            throw new InvalidDataException($"the manifest {manifest.Digest} and its config list different layers");
+            throw new InvalidDataException($"the manifest {manifest.Step.Descriptor.Digest} and its config list different layers");
         }
 
-        _platforms.Add(new ArchivePlatform(os, architecture, indexes, manifest, config, layers));
+        return new ArchivePlatform(platform, new ImageContent(manifest.Step.Indexes, manifest.Step.Descriptor, config, layers));
     }
 
     /// <summary>The diffID of a compressed layer is known only when containerd unpacks it.</summary>
     private bool MayHave(Descriptor layer, string diffId)
     {
         using var content = blobs.Open(layer);
-        return layer.Digest == diffId || Spool.Detect(content) != Compression.None;
+        return layer.Digest == Digest.ParseOrNull(diffId) || Spool.Detect(content) != Compression.None;
     }
 }

@@ -42,7 +42,7 @@ internal static class ImageRemoval
         try
         {
             await using var pipe = await ContainerdPipe.OpenAsync(client, target, cancellationToken);
-            await new NodeImages(pipe).RemoveOwnAsync(cancellationToken);
+            await new InstalledImages(pipe).RemoveAllAsync(cancellationToken);
             return null;
         }
         catch (DeliveryException exception)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Install;
 
@@ -14,14 +15,14 @@ internal sealed class ReleaseImage
     private readonly ImageArchive _archive;
     private readonly Dictionary<Descriptor, byte[]> _changed = [];
 
-    public ReleaseImage(ImageArchive archive, ArchivePlatform platform)
+    public ReleaseImage(ImageArchive archive, ImageContent original)
     {
         _archive = archive;
-        var config = AddChanged(platform.Config, [.. ReadAll(platform.Config), (byte)'\n']);
-        var manifest = JsonNode.Parse(ReadAll(platform.Manifest))!;
+        var config = AddChanged(original.Config, [.. ReadAll(original.Config), (byte)'\n']);
+        var manifest = JsonNode.Parse(ReadAll(original.Manifest))!;
         manifest["config"] = config.ToJson();
-        var target = AddChanged(platform.Manifest, Encoding.UTF8.GetBytes(manifest.ToJsonString()));
-        Content = new ImageContent(Index: null, target, config, platform.Layers);
+        var target = AddChanged(original.Manifest, Encoding.UTF8.GetBytes(manifest.ToJsonString()));
+        Content = new ImageContent(Indexes: [], target, config, original.Layers);
     }
 
     public ImageContent Content { get; }
@@ -38,7 +39,7 @@ internal sealed class ReleaseImage
 
     private Descriptor AddChanged(Descriptor original, byte[] content)
     {
-        var changed = Descriptor.Of(original.MediaType, content);
+        var changed = ArchiveDescriptors.Describe(original.MediaType, content);
         _changed[changed] = content;
         return changed;
     }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Peili.Delivery;
 using Peili.Kubectl.Archives;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Install;
 
@@ -38,7 +39,7 @@ internal sealed class ReleaseImages : IDisposable
     {
         get
         {
-            var digests = _images.ToDictionary(image => image.Key, image => image.Value.Content.Target.Digest);
+            var digests = _images.ToDictionary(image => image.Key, image => image.Value.Content.Target.Digest.ToString());
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(_images.Keys.Select(key => digests[key]))));
             return new OwnImages($"{Version}-{Convert.ToHexStringLower(hash)[..TagHashLength]}", digests);
         }
@@ -85,7 +86,7 @@ internal sealed class ReleaseImages : IDisposable
     {
         foreach (var image in archive.Images)
         {
-            if (Path.GetFileName(image.Name ?? "").Split(':') is not [var program, var tag] || !OwnImages.Programs.Contains(program))
+            if (image.Name is not { BaseName: var program, Tag: { } tag, Digest: null } || !OwnImages.Programs.Contains(program))
             {
                 continue;
             }
@@ -95,9 +96,13 @@ internal sealed class ReleaseImages : IDisposable
                 throw new IOException($"{path} has {image.Name}, and this plugin installs {Version}. Use the plugin of the same release");
             }
 
-            foreach (var platform in image.Platforms.Where(platform => platform.Os == "linux"))
+            foreach (var (platform, content) in image.Platforms)
             {
-                _images[OwnImages.KeyOf(program, platform.Architecture)] = new ReleaseImage(archive, platform);
+                // containerd runs the base variant on every node.
+                if (platform == Platform.Linux(platform.Architecture))
+                {
+                    _images[OwnImages.KeyOf(program, platform.Architecture)] = new ReleaseImage(archive, content);
+                }
             }
         }
     }

@@ -71,8 +71,10 @@ internal sealed class Seeder(ApiClient client, ReleaseImages release, Steps step
     private async Task CopyAsync(PipeTarget target, Action<int> count, CancellationToken cancellationToken)
     {
         await using var pipe = await ContainerdPipe.OpenAsync(client, target, cancellationToken);
-        var node = new NodeImages(pipe);
-        await node.ProbeAsync(cancellationToken);
+        var installed = new InstalledImages(pipe);
+
+        // A node whose containerd does not respond counts as untouched.
+        await installed.ListAsync(cancellationToken);
         lock (_touched)
         {
             _touched.Add(target);
@@ -81,13 +83,14 @@ internal sealed class Seeder(ApiClient client, ReleaseImages release, Steps step
         // First the note by which uninstall finds the images, whatever interrupts the copy.
         await client.PatchAsync(CoreKinds.Node, target.Node.Key, OwnImages.NoteSocket(target.Socket), cancellationToken);
         var sent = 0L;
+        var importer = new ImageImporter(pipe, Count);
         foreach (var program in OwnImages.Programs)
         {
             var image = release.Get(program, target.Node.Architecture);
-            await node.ImportAsync(release.Names.NameOf(program), image.Content, image.ReadAsync, Count, cancellationToken);
+            await importer.ImportAsync(release.Names.NameOf(program), image.Content, image.ReadAsync, cancellationToken);
         }
 
-        await node.UnpinAllButAsync(release.Names, cancellationToken);
+        await installed.UnpinAllButAsync(release.Names, cancellationToken);
         steps.Report($"{target.Node.Name} has the images ({ByteCount.Format(sent)} sent)");
 
         void Count(int bytes)

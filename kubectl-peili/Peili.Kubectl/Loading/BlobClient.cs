@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.NodeAgent.Loading;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 

@@ -1,10 +1,8 @@
-using System.Text.Json;
 using Peili.Crds;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Archives;
-using Peili.Kubernetes.Serialization;
+using Peili.Oci;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Loading;
@@ -12,33 +10,22 @@ namespace Peili.Kubectl.Loading;
 /// <summary>Writes loaded images from their nodes into an archive.</summary>
 internal sealed class ImageDownloader(Installation installation, ArchiveWriter archive, Progress progress)
 {
-    private const int MaxManifestLength = 4 * 1024 * 1024;
-
     public async Task DownloadAsync(LoadedImage image, CancellationToken cancellationToken)
     {
         var content = image.Spec.Content ?? throw new LoadException($"the first upload of {image.Spec.Image} is not complete");
-        var target = new Descriptor(content.MediaType, content.Digest, content.TargetSize);
+        var target = new Descriptor(content.MediaType, ParseDigest(content.Digest), content.TargetSize);
         progress.Say($"saving {image.Spec.Image}");
         await using var agent = await ConnectAsync(image, target, cancellationToken);
-        var manifests = new List<JsonElement>();
-        var pending = new Queue<Descriptor>([target]);
-        var listed = content.Manifests.ToHashSet(StringComparer.Ordinal);
-        while (pending.TryDequeue(out var blob))
-        {
-            var json = await AddManifestAsync(agent, blob, cancellationToken);
-            foreach (var child in json.Items("manifests").Where(child => listed.Remove(child.Text("digest") ?? "")))
-            {
-                pending.Enqueue(child.ToDescriptor());
-            }
 
-            if (json.Field("config").ValueKind == JsonValueKind.Object)
-            {
-                manifests.Add(json);
-            }
-        }
+        // An index may list further platforms, which were not loaded.
+        var loaded = content.Manifests.Select(ParseDigest).Append(target.Digest).ToHashSet();
+        var manifests = await ImageWalk.FindManifestsAsync(
+            target,
+            platform: null,
+            async blob => loaded.Contains(blob.Digest) ? await AddManifestAsync(agent, blob, cancellationToken) : null);
 
-        var parts = manifests.SelectMany(manifest => manifest.Items("layers").Prepend(manifest.Field("config"))).ToList();
-        foreach (var (position, part) in parts.Select(part => part.ToDescriptor()).Index().Where(part => !archive.Contains(part.Item)))
+        var parts = manifests.SelectMany(manifest => manifest.Document.Children).ToList();
+        foreach (var (position, part) in parts.Index().Where(part => !archive.Contains(part.Item)))
         {
             progress.Count(position, parts.Count);
             await agent.GetAsync(
@@ -47,9 +34,13 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
                 cancellationToken);
         }
 
-        var first = manifests.Count > 0 ? manifests[0] : throw new LoadException($"{image.Spec.Image} has no manifest");
-        archive.AddImage(image.Spec.Image, target, first);
+        var first = manifests.FirstOrDefault(manifest => manifest.Document.Config is not null)
+            ?? throw new LoadException($"{image.Spec.Image} has no manifest");
+        archive.AddImage(image.Spec.Image, target, first.Document);
     }
+
+    private static Digest ParseDigest(string text) => Digest.ParseOrNull(text)
+        ?? throw new LoadException($"spec.content of the LoadedImage has \"{ArchivePath.Printable(text)}\", which is no SHA-256 digest");
 
     private static async Task<byte[]> ReadManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
     {
@@ -59,12 +50,12 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
 
         async Task ReadAsync(HttpContent body, CancellationToken token)
         {
-            await body.LoadIntoBufferAsync(MaxManifestLength, token);
+            await body.LoadIntoBufferAsync(Manifest.MaxLength, token);
             bytes = await body.ReadAsByteArrayAsync(token);
         }
     }
 
-    private async Task<JsonElement> AddManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
+    private async Task<ManifestDocument> AddManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
     {
         var bytes = await ReadManifestAsync(agent, manifest, cancellationToken);
         if (!archive.Contains(manifest))
@@ -72,7 +63,7 @@ internal sealed class ImageDownloader(Installation installation, ArchiveWriter a
             await archive.AddBlobAsync(manifest, new MemoryStream(bytes), cancellationToken);
         }
 
-        return JsonElement.Parse(bytes);
+        return ManifestDocument.Parse(bytes);
     }
 
     /// <summary>Connects to the first node that delivers the manifest. The status may still list a node that has just gone.</summary>

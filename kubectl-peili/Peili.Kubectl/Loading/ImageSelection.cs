@@ -1,8 +1,7 @@
 using Peili.Crds;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Common;
-using ImageReference = Peili.Oci.ImageReference;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 
@@ -29,18 +28,18 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
             throw new LoadException("no RegistryMirror has spec.mode Mirror, so no node can store an image");
         }
 
-        var tagged = images.Where(image => ImageReference.ParseStored(image.Name) is { Digest: null }).ToList();
-        var untagged = images.ExceptBy(tagged.Select(image => image.Target.Digest), image => image.Target.Digest, StringComparer.Ordinal);
+        var tagged = images.Where(image => image.Name is { Digest: null }).ToList();
+        var untagged = images.ExceptBy(tagged.Select(image => image.Target.Digest), image => image.Target.Digest);
         List<ArchiveImage> all = [.. tagged, .. untagged.Select(image => image with { Name = null })];
         var named = Rename(all, newName).DistinctBy(image => (image.Name, image.Target.Digest)).ToList();
-        if (named.GroupBy(image => image.Name, StringComparer.Ordinal).FirstOrDefault(same => same.Count() > 1) is { } ambiguous)
+        if (named.GroupBy(image => image.Name).FirstOrDefault(same => same.Count() > 1) is { } ambiguous)
         {
             throw new LoadException($"several images would be named {ambiguous.Key}. Save and load them one by one");
         }
 
-        if (named.Find(image => !LoadedImageNames.IsValid(image.Name!)) is { } invalid)
+        if (named.Find(image => !LoadedImageNames.IsValid(image.Name!.ToString())) is { } invalid)
         {
-            throw new LoadException($"{invalid.Name} is not a valid name with a tag. Use --as {SuggestedPrefix}/NAME:TAG, in lower case");
+            throw InvalidName(invalid.Name!.ToString());
         }
 
         CheckPrefixes(named);
@@ -50,23 +49,24 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
     /// <summary>Describes an image for its LoadedImage.</summary>
     public static LoadedContent ContentOf(ArchiveImage image) => new()
     {
-        Digest = image.Target.Digest,
+        Digest = image.Target.Digest.ToString(),
         MediaType = MediaTypeOf(image),
         TargetSize = (int)image.Target.Size,
         Size = image.Blobs.Sum(blob => blob.Size),
-        Manifests = [.. image.Platforms.SelectMany(platform => platform.Indexes.Append(platform.Manifest))
-            .Select(manifest => manifest.Digest).Except([image.Target.Digest], StringComparer.Ordinal)],
+        Manifests = [.. image.Platforms.SelectMany(platform => platform.Content.Indexes.Append(platform.Content.Manifest))
+            .Select(manifest => manifest.Digest).Except([image.Target.Digest]).Select(digest => digest.ToString())],
         Platforms = [.. image.Platforms.Select(PlatformOf).Distinct(StringComparer.Ordinal)],
     };
 
     private static string MediaTypeOf(ArchiveImage image) => image.Target.MediaType switch
     {
-        "" when image.Platforms[0].Indexes.Count > 0 => Descriptor.OciIndex,
-        "" => Descriptor.OciManifest,
+        "" when image.Platforms[0].Content.Indexes.Count > 0 => MediaTypes.OciIndex,
+        "" => MediaTypes.OciManifest,
         var stated => stated,
     };
 
-    private static string PlatformOf(ArchivePlatform platform) => $"{platform.Os}/{platform.Architecture}";
+    /// <summary>Leaves out the variant, which a Node does not report.</summary>
+    private static string PlatformOf(ArchivePlatform image) => ArchivePath.Printable($"{image.Platform.Os}/{image.Platform.Architecture}");
 
     /// <summary>Agents run only on these platforms, so the others would only fill the budget.</summary>
     private static ArchiveImage KeepNodePlatforms(ArchiveImage image)
@@ -78,13 +78,20 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
             + "and Peili's nodes are linux/amd64 or linux/arm64");
     }
 
+    private static string ShortNameOf(ImageReference name) => $"{name.BaseName}:{name.Tag}";
+
+    private ImageReference ParseName(string text) => ImageReference.ParseOrNull(text) ?? throw InvalidName(text);
+
+    private LoadException InvalidName(string name) =>
+        new($"{name} is not a valid name with a tag. Use --as {SuggestedPrefix}/NAME:TAG, in lower case");
+
     private IEnumerable<ArchiveImage> Rename(List<ArchiveImage> images, string? newName)
     {
         var isSingle = images.DistinctBy(image => image.Target.Digest).Count() == 1;
         if (newName is not null && !newName.EndsWith('/'))
         {
             return isSingle
-                ? [images[0] with { Name = ImageReference.Normalize(newName) }]
+                ? [images[0] with { Name = ParseName(newName) }]
                 : throw new UsageException(
                     $"the archive has several images, so --as needs a prefix with a final slash, such as {SuggestedPrefix}/");
         }
@@ -98,12 +105,12 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
 
         return newName is null
             ? images
-            : images.Select(image => image with { Name = ImageReference.Normalize(newName + Path.GetFileName(image.Name)) });
+            : images.Select(image => image with { Name = ParseName(newName + ShortNameOf(image.Name!)) });
     }
 
     private void CheckPrefixes(List<ArchiveImage> images)
     {
-        var refused = images.Select(image => image.Name!).Where(name => !LoadedImageNames.IsAllowed(Prefixes, name)).ToList();
+        var refused = images.Select(image => image.Name!).Where(name => !LoadedImageNames.IsAllowed(Prefixes, name.ToString())).ToList();
         if (refused.Count == 0)
         {
             return;
@@ -112,14 +119,14 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         var message = $"no RegistryMirror allows loading {string.Join(", ", refused)}.";
         if (Prefixes.Count > 0)
         {
-            var newName = $"{SuggestedPrefix}/{(images.Count == 1 ? Path.GetFileName(refused[0]) : "")}";
+            var newName = $"{SuggestedPrefix}/{(images.Count == 1 ? ShortNameOf(refused[0]) : "")}";
             message += $"\nLoad it under another name, and use that name in your pods:\n  {command} --as {newName}";
         }
 
         message += "\nTo keep the name, allow it. Whoever may load can then replace this image on every node:";
         foreach (var mirror in Mirroring)
         {
-            var prefixes = mirror.Spec.LoadedImages.Prefixes.Union(refused.Select(LoadedImageNames.RepositoryOf), StringComparer.Ordinal);
+            var prefixes = mirror.Spec.LoadedImages.Prefixes.Union(refused.Select(name => name.QualifiedRepository), StringComparer.Ordinal);
             var patch = "{\"spec\":{\"loadedImages\":{\"prefixes\":[\"" + string.Join("\",\"", prefixes) + "\"]}}}";
             message += $"\n  {kubectl} patch registrymirror {mirror.Key.Name} --type=merge -p '{patch}'";
         }

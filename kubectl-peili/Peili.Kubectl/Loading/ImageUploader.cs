@@ -1,9 +1,9 @@
 using Peili.Crds;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Archives;
 using Peili.Kubernetes.Rest;
+using Peili.Oci;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Loading;
@@ -23,7 +23,7 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
     public async Task<LoadedImage> UploadAsync(ArchiveImage image, int? copies, CancellationToken cancellationToken)
     {
         var content = ImageSelection.ContentOf(image);
-        var request = new UploadRequest(installation.Client, image.Name!, content);
+        var request = new UploadRequest(installation.Client, image.Name!.ToString(), content);
         using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var heartbeat = Task.CompletedTask;
         try
@@ -37,7 +37,7 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
             await using var agent = await BlobClient.OpenAsync(installation, node, request.Token, cancellationToken);
             var sent = await SendMissingAsync(agent, image, cancellationToken);
             var committed = await request.CommitAsync(copies, cancellationToken);
-            var layers = image.Platforms.SelectMany(platform => platform.Layers).DistinctBy(layer => layer.Digest).ToList();
+            var layers = image.Platforms.SelectMany(platform => platform.Content.Layers).DistinctBy(layer => layer.Digest).ToList();
             progress.WriteLine($"{image.Name}: sent {layers.Count(sent.Contains)} of {layers.Count} layers "
                 + $"({ByteCount.Format(sent.Sum(blob => blob.Size))} of {ByteCount.Format(content.Size)}) to {node}");
             return committed;
@@ -71,7 +71,7 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
     /// <summary>Takes one round for each level: index, manifests, and then configs and layers.</summary>
     private async Task<HashSet<Descriptor>> SendMissingAsync(BlobClient agent, ArchiveImage image, CancellationToken cancellationToken)
     {
-        var blobs = image.Blobs.ToDictionary(blob => blob.Digest, StringComparer.Ordinal);
+        var blobs = image.Blobs.ToDictionary(blob => blob.Digest.ToString(), StringComparer.Ordinal);
         var sent = new HashSet<Descriptor>();
         while (true)
         {

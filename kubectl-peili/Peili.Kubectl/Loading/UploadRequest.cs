@@ -5,8 +5,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
-using Peili.Delivery.Images;
 using Peili.Kubernetes.Rest;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 
@@ -20,7 +20,7 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     /// <summary>The secret that the agent wants with each request. Only its digest is in the cluster.</summary>
     public string Token { get; } = RandomNumberGenerator.GetHexString(64);
 
-    private string TokenDigest => Descriptor.FormatDigest(SHA256.HashData(Encoding.UTF8.GetBytes(Token)));
+    private string TokenDigest => Digest.Compute(Encoding.UTF8.GetBytes(Token)).ToString();
 
     /// <summary>Asks the operator for the upload. It replaces another upload of the name.</summary>
     public async Task<LoadedImage> BeginAsync(CancellationToken cancellationToken)

@@ -1,68 +1,77 @@
 using Grpc.Core;
-using Grpc.Net.Client;
+using Peili.Containerd;
 using Peili.Delivery.Pipes;
 using Peili.Kubernetes.Rest;
 
 namespace Peili.Delivery.Images;
 
-/// <summary>gRPC to the containerd of a node, through a pipe pod that lives as long as this object.</summary>
-internal sealed class ContainerdPipe : IAsyncDisposable
+/// <summary>The containerd of a node, in kubelet's namespace.</summary>
+/// <param name="node">The node's name.</param>
+/// <param name="connect">Opens a stream to containerd's socket.</param>
+/// <param name="pod">The pod behind <paramref name="connect"/>. It is disposed with this object.</param>
+internal sealed class ContainerdPipe(string node, Func<CancellationToken, Task<Stream>> connect, IAsyncDisposable? pod = null)
+    : IAsyncDisposable
 {
-    private const int MaxMessageSize = 16 * 1024 * 1024;
-    private static readonly TimeSpan s_callTimeout = TimeSpan.FromMinutes(1);
+    public string Node => node;
 
-    private readonly PipePod _pod;
-    private readonly GrpcChannel _channel;
+    public ContainerdClient Client { get; } = new(connect, "k8s.io");
 
-    private ContainerdPipe(PipePod pod, string node)
+    /// <summary>Starts a pipe pod on the node.</summary>
+    /// <exception cref="DeliveryException">The pod does not start.</exception>
+    public static async Task<ContainerdPipe> OpenAsync(ApiClient client, PipeTarget target, CancellationToken cancellationToken)
     {
-        _pod = pod;
-        Node = node;
-        _channel = GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
-        {
-            DisposeHttpClient = true,
-            MaxReceiveMessageSize = MaxMessageSize,
-            HttpHandler = new SocketsHttpHandler
-            {
-                UseProxy = false,
-                ActivityHeadersPropagator = null,
-                ConnectCallback = async (_, cancellationToken) => await pod.ConnectAsync(cancellationToken),
-            },
-        });
+        var pod = await PipePod.StartAsync(client, target, cancellationToken);
+        return new ContainerdPipe(target.Node.Name, pod.ConnectAsync, pod);
     }
 
-    public string Node { get; }
-
-    public ChannelBase Channel => _channel;
-
-    /// <exception cref="DeliveryException">The pod does not start.</exception>
-    public static async Task<ContainerdPipe> OpenAsync(ApiClient client, PipeTarget target, CancellationToken cancellationToken) =>
-        new(await PipePod.StartAsync(client, target, cancellationToken), target.Node.Name);
-
-    /// <summary>The options of a call in kubelet's namespace of containerd.</summary>
-    public static CallOptions Options(CancellationToken cancellationToken) =>
-        new(new Metadata { { "containerd-namespace", "k8s.io" } }, DateTime.UtcNow + s_callTimeout, cancellationToken);
-
-    /// <summary>Runs calls, and reports their failure with the node's name.</summary>
+    /// <summary>Awaits a call of <see cref="Client"/>, and reports its failure with the action and the node's name.</summary>
     /// <exception cref="DeliveryException">containerd or the way to it failed.</exception>
-    public async Task<T> RunAsync<T>(string action, Func<Task<T>> calls, CancellationToken cancellationToken)
+    public async Task ExplainAsync(string action, Task call)
     {
         try
         {
-            return await calls();
+            await call;
         }
-        catch (RpcException exception)
+        catch (IOException failure) when (failure.InnerException is DeliveryException source)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            var rejection = exception.Status.DebugException?.InnerException as ApiException;
-            var reason = exception.StatusCode == StatusCode.DeadlineExceeded ? "containerd does not respond" : exception.Status.Detail;
-            throw new DeliveryException($"cannot {action} on {Node}: {rejection?.Message ?? reason}", exception);
+            // A write has failed because its source has.
+            throw new DeliveryException(source.Message, failure);
         }
+        catch (Exception failure) when (failure is (RpcException or IOException or InvalidDataException) and not DeliveryException)
+        {
+            throw new DeliveryException($"cannot {action} on {node}: {ReasonOf(failure)}", failure);
+        }
+    }
+
+    /// <inheritdoc cref="ExplainAsync(string, Task)"/>
+    public async Task<T> ExplainAsync<T>(string action, Task<T> call)
+    {
+        await ExplainAsync(action, (Task)call);
+        return await call;
     }
 
     public async ValueTask DisposeAsync()
     {
-        _channel.Dispose();
-        await _pod.DisposeAsync();
+        Client.Dispose();
+        if (pod is not null)
+        {
+            await pod.DisposeAsync();
+        }
+    }
+
+    private static string ReasonOf(Exception failure)
+    {
+        var call = failure as RpcException ?? failure.InnerException as RpcException;
+        if (call is null || call.StatusCode == StatusCode.Cancelled)
+        {
+            return failure.Message;
+        }
+
+        if (call.Status.DebugException?.InnerException is ApiException rejection)
+        {
+            return rejection.Message;
+        }
+
+        return call.StatusCode == StatusCode.DeadlineExceeded ? "containerd does not respond" : call.Status.Detail;
     }
 }

@@ -1,3 +1,5 @@
+using Peili.Oci;
+
 namespace Peili.Delivery.Images;
 
 /// <summary>Fills a buffer with a part of a blob, from an archive or from a node.</summary>

@@ -4,6 +4,7 @@ using Peili.Delivery.Pipes;
 using Peili.Flavors;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Oci;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Resources;
@@ -40,7 +41,7 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
 
         await DeleteLeftoversOnceAsync(cancellationToken);
         await using var pipe = await ContainerdPipe.OpenAsync(client, TargetOf(node), cancellationToken);
-        var target = new NodeImages(pipe);
+        var target = new ImageImporter(pipe, onSent: _ => { });
         var failure = NoSource(node, plan);
 
         // The node itself comes first: an earlier attempt may have ended after the copy.
@@ -51,7 +52,7 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
                 await using var other = source == node ? null : await ContainerdPipe.OpenAsync(client, TargetOf(source), cancellationToken);
                 foreach (var image in plan.Images)
                 {
-                    await CopyAsync(image, source, new NodeImages(other ?? pipe), target, cancellationToken);
+                    await CopyAsync(image, source, new ImageReader(other ?? pipe), target, cancellationToken);
                 }
             }
             catch (DeliveryException exception)
@@ -62,7 +63,7 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
 
             if (plan.Own is not null)
             {
-                await target.UnpinAllButAsync(plan.Own, cancellationToken);
+                await new InstalledImages(pipe).UnpinAllButAsync(plan.Own, cancellationToken);
             }
 
             return source.Name;
@@ -78,17 +79,16 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
         : $"no reachable {node.Architecture} node has them. Run kubectl peili install again, with images for {node.Architecture}");
 
     private static async Task CopyAsync(
-        WantedImage image, Node holder, NodeImages source, NodeImages target, CancellationToken cancellationToken)
+        WantedImage image, Node holder, ImageReader source, ImageImporter target, CancellationToken cancellationToken)
     {
-        var found = await source.FindAsync(image.Name, cancellationToken)
-            ?? throw new DeliveryException($"{holder.Name} lacks {image.Name}");
-        var content = await ImageContent.ReadAsync(found, holder.Architecture, source.Content.ReadAsync, cancellationToken);
-        if (content.Target.Digest != image.Digest && content.Config.Digest != image.Digest)
+        var content = await source.ResolveAsync(image.Name, Platform.Linux(holder.Architecture), cancellationToken);
+        var wanted = Digest.ParseOrNull(image.Digest);
+        if (content.Target.Digest != wanted && content.Config.Digest != wanted)
         {
-            throw new DeliveryException($"{image.Name} on {holder.Name} is {found.Digest} instead of {image.Digest}");
+            throw new DeliveryException($"{image.Name} on {holder.Name} is {content.Target.Digest} instead of {image.Digest}");
         }
 
-        await target.ImportAsync(image.Name, content, source.Content.ReadAsync, sent: _ => { }, cancellationToken);
+        await target.ImportAsync(image.Name, content, source.ReadAsync, cancellationToken);
     }
 
     /// <summary>An earlier leader may have ended during a copy. That copy is still due, so this runs before the first one.</summary>

@@ -2,9 +2,9 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.NodeAgent.Tests.Support;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Tests.Archives;
 
@@ -63,7 +63,7 @@ public sealed class ImageArchiveTests
         using var archive = await OpenAsync(TestArchive.OldDocker(new byte[1024]));
 
         Describe(archive).ShouldBe("docker.io/library/old:1 amd64");
-        archive.Images[0].Platforms[0].Layers.Count.ShouldBe(2);
+        archive.Images[0].Platforms[0].Content.Layers.Count.ShouldBe(2);
         await RefusesAsync(TestArchive.OldDocker(new byte[1024], "../../layer.tar"), "leads outside the archive");
         await RefusesAsync(TestArchive.OldDocker(new byte[1024], "/layer.tar"), "leads outside the archive");
         await RefusesAsync(TestArchive.OldDocker(new byte[1024], "layer.tar"), "loop");
@@ -175,11 +175,11 @@ public sealed class ImageArchiveTests
         foreach (var blob in archive.Images.SelectMany(image => image.Blobs))
         {
             using var content = archive.Open(blob);
-            Descriptor.FormatDigest(SHA256.HashData(content)).ShouldBe(blob.Digest);
+            Digest.Of(SHA256.HashData(content)).ShouldBe(blob.Digest);
         }
 
-        return string.Join(
-            ", ", archive.Images.Select(image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Architecture))}"));
+        return string.Join(", ", archive.Images.Select(
+            image => $"{image.Name} {string.Join('+', image.Platforms.Select(one => one.Platform.Architecture))}"));
     }
 
     private static byte[] Compress(string compression, byte[] bytes)

@@ -40,9 +40,25 @@ public sealed class ImageSelectionTests
         content.Size.ShouldBe(1303 + 555 + 352 + 110 + 111);
     }
 
+    [Theory]
+    [InlineData("x86_64", "linux/amd64")]
+    [InlineData("aarch64", "linux/arm64")]
+    public async Task Architecture_is_read_as_containerd_reads_it(string architecture, string platform)
+    {
+        var bytes = TestArchive.OldDocker(new byte[1024], architecture: architecture);
+        using var archive = await ImageArchive.OpenAsync(new MemoryStream(bytes), "standard input", TestContext.Current.CancellationToken);
+
+        ImageSelection.ContentOf(Select(archive, $"{Domain}/")[0]).Platforms.ShouldBe([platform]);
+    }
+
     private static async Task<IReadOnlyList<ArchiveImage>> SelectAsync(string sample, string? newName)
     {
         using var archive = await ImageArchive.OpenAsync(TestArchive.Sample(sample), TestContext.Current.CancellationToken);
+        return Select(archive, newName);
+    }
+
+    private static IReadOnlyList<ArchiveImage> Select(ImageArchive archive, string? newName)
+    {
         var mirror = new RegistryMirror { Metadata = new ObjectMeta { Name = "default" } };
         return new ImageSelection("load x", "kubectl", [mirror]).Select(archive.Images, newName);
     }

@@ -1,8 +1,8 @@
 using System.Formats.Tar;
 using System.Text;
 using System.Text.Json.Nodes;
-using Peili.Delivery.Images;
 using Peili.LocalCluster;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Tests.Archives;
 
@@ -44,13 +44,13 @@ internal static class TestArchive
     }
 
     /// <summary>As Docker 20.10 to 24 write it: a folder for each layer, and a link for a layer that occurs again.</summary>
-    public static byte[] OldDocker(byte[] layer, string linkTarget = "../one/layer.tar")
+    public static byte[] OldDocker(byte[] layer, string linkTarget = "../one/layer.tar", string architecture = "amd64")
     {
-        var diffId = Descriptor.Of("", layer).Digest;
+        var diffId = Digest.Compute(layer).ToString();
         var rootfs = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray(diffId, diffId) };
         var config = Encoding.UTF8.GetBytes(
-            new JsonObject { ["os"] = "linux", ["architecture"] = "amd64", ["rootfs"] = rootfs }.ToJsonString());
-        var configName = $"{Descriptor.Of("", config).Digest[7..]}.json";
+            new JsonObject { ["os"] = "linux", ["architecture"] = architecture, ["rootfs"] = rootfs }.ToJsonString());
+        var configName = $"{Digest.Compute(config).Hex}.json";
         var manifest = $$"""[{"Config":"{{configName}}","RepoTags":["old:1"],"Layers":["one/layer.tar","two/layer.tar"]}]""";
         return Pack(
             [new(configName, config), new("one/layer.tar", layer), new("manifest.json", Encoding.UTF8.GetBytes(manifest))],

@@ -1,9 +1,8 @@
-using System.Text.Json;
-using Peili.Delivery.Images;
 using Peili.Kubectl.Archives;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Tests.Support;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Tests.Archives;
 
@@ -28,8 +27,8 @@ public sealed class ToolArchiveTests : IDisposable
 
         using var archive = await ImageArchive.OpenAsync(_directory.PathOf("out"), Token);
 
-        archive.Images.ShouldHaveSingleItem().Name.ShouldBe(name);
-        archive.Images[0].Platforms.ShouldHaveSingleItem().Layers.Count.ShouldBe(2);
+        (archive.Images.ShouldHaveSingleItem().Name?.ToString()).ShouldBe(name);
+        archive.Images[0].Platforms.ShouldHaveSingleItem().Content.Layers.Count.ShouldBe(2);
     }
 
     [Fact]
@@ -42,7 +41,7 @@ public sealed class ToolArchiveTests : IDisposable
 
         using var archive = await ImageArchive.OpenAsync(_directory.PathOf("out"), Token);
 
-        archive.Images.ShouldHaveSingleItem().Platforms.ShouldHaveSingleItem().Layers.Count.ShouldBe(2);
+        archive.Images.ShouldHaveSingleItem().Platforms.ShouldHaveSingleItem().Content.Layers.Count.ShouldBe(2);
     }
 
     [Theory]
@@ -59,8 +58,9 @@ public sealed class ToolArchiveTests : IDisposable
                 await writer.AddBlobAsync(blob, source.Open(blob), Token);
             }
 
-            using var manifest = await JsonDocument.ParseAsync(source.Open(image.Target), cancellationToken: Token);
-            writer.AddImage(Name, image.Target, manifest.RootElement);
+            using var manifest = new MemoryStream();
+            await source.Open(image.Target).CopyToAsync(manifest, Token);
+            writer.AddImage(Name, image.Target, ManifestDocument.Parse(manifest.ToArray()));
             await writer.CompleteAsync(Token);
         }
 
@@ -72,7 +72,8 @@ public sealed class ToolArchiveTests : IDisposable
     {
         await using (var writer = new ArchiveWriter(_directory.PathOf("saved.tar")))
         {
-            await Should.ThrowAsync<InvalidDataException>(() => writer.AddBlobAsync(Descriptor.Of("", [1]), new MemoryStream([2]), Token));
+            var blob = ArchiveDescriptors.Describe("", [1]);
+            await Should.ThrowAsync<InvalidDataException>(() => writer.AddBlobAsync(blob, new MemoryStream([2]), Token));
         }
 
         Directory.GetFileSystemEntries(_directory.Path).ShouldBeEmpty();
