@@ -83,7 +83,7 @@ internal static class LoadCommand
 
         foreach (var image in uploaded)
         {
-            if (await NameAdmission.CheckAsync(installation, image.Spec.Image, cancellationToken) is { } warning)
+            if (await NameAdmission.CheckAsync(installation, LoadedImageNames.Parse(image.Spec.Image), cancellationToken) is { } warning)
             {
                 progress.WriteLine($"warning: {warning}");
             }

@@ -124,7 +124,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
         // Agents do not search for an image that the RegistryMirror excludes.
         var isCounted = copies is { Digest: not null, IsSample: false } || WithoutPolicies(copies) == PullObstacle.NoHolder;
-        var tag = AgentImage.Split(':')[^1];
+        var tag = ImageReference.ParseOrNull(AgentImage)?.Tag ?? "";
         var sources = Nodes.Where(node => node.Architecture == group.Architecture && !node.IsUnreachable && OwnImages.TagOn(node) == tag)
             .Where(node => !isCounted || copies.Copies.Any(copy => copy.Node == node.Name)).ToList();
         return sources switch

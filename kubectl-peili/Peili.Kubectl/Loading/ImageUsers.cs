@@ -10,10 +10,15 @@ internal static class ImageUsers
     /// <summary>Lists those whose template or newest pod names the image, by its tag or by its digest.</summary>
     public static IEnumerable<string> Of(LoadedImage image, WorkloadListing workloads)
     {
-        var byDigest = ImageReference.Normalize($"{image.Spec.Image}@{image.Spec.Content?.Digest}");
+        if (ImageReference.ParseStored(image.Spec.Image) is not { } byTag)
+        {
+            return [];
+        }
+
+        var byDigest = Digest.TryParse(image.Spec.Content?.Digest, out var digest) ? byTag.WithDigest(digest) : null;
         return workloads.Sources
             .Where(source => new[] { source.Origin, source.NewestPod }.SelectMany(pod => pod?.PodSpec?.ListImages() ?? [])
-                .Any(use => ImageReference.Normalize(use.Image) is var name && (name == image.Spec.Image || name == byDigest)))
+                .Any(use => ImageReference.TryParse(use.Image, out var name) && (name == byTag || name == byDigest)))
             .Select(source => $"{source.Kind} {source.Namespace}/{source.Name}")
             .Distinct(StringComparer.Ordinal);
     }

@@ -11,10 +11,10 @@ namespace Peili.Kubectl.Loading;
 internal static class NameAdmission
 {
     /// <summary>Returns a warning; null if the dry run shows no obstacle to this valid name.</summary>
-    public static async Task<string?> CheckAsync(Installation installation, string name, CancellationToken cancellationToken)
+    public static async Task<string?> CheckAsync(Installation installation, ImageReference name, CancellationToken cancellationToken)
     {
         var inNamespace = installation.ContextNamespace;
-        var host = name.Split('/')[0];
+        var host = name.Registry;
 
         // Pod Security admits this pod at every level.
         var json = $$$"""
@@ -35,7 +35,7 @@ internal static class NameAdmission
             var pod = JsonSerializer.Deserialize(json, CoreKinds.RawPod.TypeInfo)!;
             var admitted = await installation.Client.DryRunCreateAsync(CoreKinds.RawPod, pod, cancellationToken);
             var image = admitted.Field("spec").Items("containers").FirstOrDefault(item => item.Text("name") == "loaded").Text("image");
-            return image is null || ImageReference.Normalize(image) == name
+            return image is null || ImageReference.ParseOrNull(image) == name
                 ? null
                 : $"admission rewrites {name} to {image} in the namespace {inNamespace}, so pods there miss the loaded image. "
                     + $"Exempt {host} from that policy, or load the image under the rewritten name";

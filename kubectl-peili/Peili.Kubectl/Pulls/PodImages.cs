@@ -10,8 +10,8 @@ namespace Peili.Kubectl.Pulls;
 
 /// <summary>The node and the images of a pod.</summary>
 /// <param name="Node">The node that it is scheduled to.</param>
-/// <param name="Images">The images of its containers and volumes, as containerd resolves them.</param>
-internal sealed record PodImages(string Node, IReadOnlyList<string> Images)
+/// <param name="Images">The images of its containers and volumes, without those whose name is not valid.</param>
+internal sealed record PodImages(string Node, IReadOnlyList<ImageReference> Images)
 {
     private static readonly string[] s_containerFields = ["initContainers", "containers", "ephemeralContainers"];
 
@@ -32,11 +32,15 @@ internal sealed record PodImages(string Node, IReadOnlyList<string> Images)
             .Concat(Items(spec, "volumes").Select(volume => volume?["image"]?["reference"]));
         return new PodImages(
             (string?)spec?["nodeName"] ?? throw new IOException($"pod {key} is not scheduled to a node yet"),
-            [.. images.OfType<JsonNode>().Select(image => ImageReference.Normalize((string)image!))]);
+            [.. images.Select(image => ImageReference.ParseOrNull((string?)image)).OfType<ImageReference>()]);
     }
 
     /// <summary>Returns true if a pull's image is one of the pod's.</summary>
-    public bool Contains(string image) => Images.Contains(ImageReference.Normalize(image), StringComparer.OrdinalIgnoreCase);
+    public bool Contains(string image) => ImageReference.TryParse(image, out var pulled) && Images.Any(own => IsSame(own, pulled));
+
+    /// <summary>An agent may report a host in another case than the pod has it.</summary>
+    private static bool IsSame(ImageReference own, ImageReference pulled) =>
+        own.HasSameRepository(pulled) && own.Digest == pulled.Digest && (own.Digest is not null || own.Tag == pulled.Tag);
 
     private static JsonArray Items(JsonNode? spec, string field) => spec?[field] as JsonArray ?? [];
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Serialization;
+using Peili.Oci;
 
 namespace Peili.Delivery.Pipes;
 
@@ -16,11 +17,16 @@ internal static class CarrierImages
     /// </summary>
     public static IEnumerable<string> Of(ApiObject node) =>
         from image in node.Field("status").Items("images")
-        let name = image.Items("names").Select(name => name.GetString() ?? "")
-            .Where(name => name.Contains('/') && !name.Contains("<none>", StringComparison.Ordinal))
-            .OrderBy(name => !name.Contains('@')).FirstOrDefault()
+        let name = ChooseName(image)
         where name is not null
         let size = image.Field("sizeBytes") is { ValueKind: JsonValueKind.Number } bytes ? bytes.GetInt64() : 0
         orderby OwnImages.IsOwn(name), !name.Contains("pause", StringComparison.Ordinal), size
         select name;
+
+    /// <summary>Prefers a name by digest. Returns null if the image has only its ID, or names such as <c>&lt;none&gt;</c>.</summary>
+    private static string? ChooseName(JsonElement image)
+    {
+        var names = image.Texts("names").Select(ImageReference.ParseStored).OfType<ImageReference>();
+        return names.OrderBy(name => name.Digest is null).FirstOrDefault()?.ToString();
+    }
 }
