@@ -6,7 +6,7 @@ namespace Peili.Containerd.Tests;
 /// <summary>Keeps the assumptions about containerd in one folder, where a maintainer can check them against a new release.</summary>
 public sealed partial class BehaviorTableTests
 {
-    private static readonly string s_table = Checkout.PathOf("node-agent/Peili.Containerd/Behavior");
+    private static readonly string s_table = Checkout.PathOf("libraries/Peili.Containerd/Behavior");
 
     [Fact]
     public void Every_row_links_to_a_line_of_a_containerd_tag()
@@ -21,7 +21,8 @@ public sealed partial class BehaviorTableTests
     public void Releases_are_compared_only_in_the_table()
     {
         var comparisons =
-            from file in Directory.GetFiles(Checkout.PathOf("node-agent"), "*.cs", SearchOption.AllDirectories)
+            from folder in new[] { "node-agent", "libraries/Peili.Containerd" }
+            from file in Directory.GetFiles(Checkout.PathOf(folder), "*.cs", SearchOption.AllDirectories)
             where Path.GetDirectoryName(file) != s_table && Path.GetFileName(file) != "ReleaseNumber.cs"
             from line in File.ReadLines(file).Index()
             where !line.Item.TrimStart().StartsWith("//", StringComparison.Ordinal) && Comparison().IsMatch(line.Item)
