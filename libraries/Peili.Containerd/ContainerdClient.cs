@@ -288,7 +288,7 @@ public sealed class ContainerdClient : IDisposable
     /// <summary>Sets labels of a blob and leaves its other labels unchanged. An empty value removes a label.</summary>
     /// <returns>False if the namespace does not have the blob.</returns>
     /// <exception cref="ArgumentException">There are no labels.</exception>
-    public async Task<bool> SetContentLabelsAsync(Digest digest, Dictionary<string, string> labels, CancellationToken cancellationToken)
+    public async Task<bool> SetContentLabelsAsync(Digest digest, IDictionary<string, string> labels, CancellationToken cancellationToken)
     {
         // With an empty mask containerd replaces all labels. It then collects the image's config, and no container can be created.
         if (labels.Count == 0)

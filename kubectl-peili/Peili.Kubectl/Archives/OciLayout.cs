@@ -34,7 +34,8 @@ internal static class OciLayout
     {
         var text = entry.Text("digest") ?? "";
         var size = entry.Field("size");
-        if (Digest.TryParse(text, out var digest) && size.ValueKind == JsonValueKind.Number && size.TryGetInt64(out var bytes) && bytes >= 0)
+        if (Digest.TryParse(text, out var digest)
+            && size.ValueKind == JsonValueKind.Number && size.TryGetInt64(out var bytes) && bytes >= 0)
         {
             return new Descriptor(entry.Text("mediaType") ?? "", digest, bytes);
         }

@@ -13,7 +13,8 @@ internal sealed class PlatformReader(ArchiveBlobs blobs)
     /// <exception cref="InvalidDataException">No platform is complete.</exception>
     public ArchiveImage? Read(ImageReference? name, Descriptor target)
     {
-        var platforms = ImageWalk.FindManifests(target, platform: null, ReadDocument).Select(ReadPlatform).OfType<ArchivePlatform>().ToList();
+        var manifests = ImageWalk.FindManifests(target, platform: null, ReadDocument);
+        var platforms = manifests.Select(ReadPlatform).OfType<ArchivePlatform>().ToList();
         if (platforms.Count > 0)
         {
             return new ArchiveImage(name, target, platforms);

@@ -124,9 +124,10 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         }
 
         message += "\nTo keep the name, allow it. Whoever may load can then replace this image on every node:";
+        var repositories = refused.ConvertAll(name => name.QualifiedRepository);
         foreach (var mirror in Mirroring)
         {
-            var prefixes = mirror.Spec.LoadedImages.Prefixes.Union(refused.Select(name => name.QualifiedRepository), StringComparer.Ordinal);
+            var prefixes = mirror.Spec.LoadedImages.Prefixes.Union(repositories, StringComparer.Ordinal);
             var patch = "{\"spec\":{\"loadedImages\":{\"prefixes\":[\"" + string.Join("\",\"", prefixes) + "\"]}}}";
             message += $"\n  {kubectl} patch registrymirror {mirror.Key.Name} --type=merge -p '{patch}'";
         }

@@ -47,7 +47,8 @@ public sealed class ImageCopyTests
         blobs[content.Manifest.Digest].Labels.Keys
             .ShouldBe(["containerd.io/gc.ref.content.config", "containerd.io/gc.ref.content.l.0"], ignoreOrder: true);
         blobs[content.Layers[0].Digest].Labels.ShouldBeEmpty();
-        (await target.Client.ListImagesAsync(Token)).Single(record => record.Name == Name).Labels.Keys.ShouldBe(["io.cri-containerd.image"]);
+        var records = await target.Client.ListImagesAsync(Token);
+        records.Single(record => record.Name == Name).Labels.Keys.ShouldBe(["io.cri-containerd.image"]);
         (await new LeaseClient(target.Client).ListAsync(Token)).ShouldBeEmpty();
     }
 
