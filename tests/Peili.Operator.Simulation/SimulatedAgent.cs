@@ -59,6 +59,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>Its loaded images; null as in agents before 0.4.0.</summary>
     public LoadingStatus? Loading { get; set; }
 
+    /// <summary>Its last list of loaded images. It holds each copy that it is to keep at once.</summary>
+    public LoadRequest LoadList { get; private set; } = new();
+
     /// <summary>Goes up when the members would hear of a change.</summary>
     public uint StatusVersion => (uint)_version;
 
@@ -69,6 +72,14 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     {
         change(this);
         Interlocked.Increment(ref _version);
+    }
+
+    public void Load(LoadRequest request)
+    {
+        var copies = request.Images.Where(image => image.Keep).Select(image => image.Digest).Distinct()
+            .Select(digest => new LoadedCopy { Digest = digest, State = CopyState.Held });
+        LoadList = request;
+        Loading = new LoadingStatus { Version = request.Version, Copies = { copies } };
     }
 
     public StatusReply Answer(Loaded loaded, int alive)

@@ -193,7 +193,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 agent.Change(each => each.Staged = StageRequest.Parser.ParseFrom(body));
                 return new StageReply();
             case AgentMethods.Load:
-                agent.Change(each => each.Loading = new LoadingStatus { Version = LoadRequest.Parser.ParseFrom(body).Version });
+                agent.Change(each => each.Load(LoadRequest.Parser.ParseFrom(body)));
                 return new LoadReply();
             case AgentMethods.Acquire:
                 agent.Orders.Add("Acquire");

@@ -28,7 +28,7 @@ public sealed class AbandonedUploadTests(SharedControlPlane shared)
             await Eventually.IsTrueAsync(
                 async () =>
                 {
-                    scene.Time.Leap(AbandonedUploads.Timeout / 20);
+                    scene.Time.Advance(AbandonedUploads.Timeout / 20);
                     var images = await scene.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), Cancellation);
                     return images.Items is [{ Spec: { Upload: null, Content: not null } }];
                 },
@@ -55,10 +55,10 @@ public sealed class AbandonedUploadTests(SharedControlPlane shared)
                 [{"op": "copy", "from": "/spec/upload/content", "path": "/spec/content"}, {"op": "remove", "path": "/spec/upload"}]
                 """;
             await scene.KubectlAsync("patch", "loadedimage", blank.Key.Name, "--type=json", "-p", Commit);
-            await abandoned.WithdrawAsync([outdated], Cancellation);
+            await abandoned.WithdrawAsync(outdated, Cancellation);
             scene.Time.Leap(AbandonedUploads.Timeout);
 
-            var refusal = await Should.ThrowAsync<ApiException>(() => abandoned.WithdrawAsync([outdated], Cancellation));
+            var refusal = await Should.ThrowAsync<ApiException>(() => abandoned.WithdrawAsync(outdated, Cancellation));
 
             refusal.IsConflict.ShouldBeTrue(refusal.Message);
             (await scene.Client.GetAsync(CrdKinds.LoadedImage, blank.Key, Cancellation)).ShouldNotBeNull();

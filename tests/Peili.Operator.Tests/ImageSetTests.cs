@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Agents;
+using Peili.Operator.Cluster;
 using Peili.Operator.Images;
 using Peili.Operator.Tests.Support;
 
@@ -91,7 +94,7 @@ public sealed class ImageSetTests(SharedControlPlane shared)
             "the pulls are repeated");
 
         kubelets.Registry[Image] = '2';
-        scene.Time.Leap(TimeSpan.FromHours(1));
+        scene.Time.Advance(TimeSpan.FromHours(1));
         await StatusAsync(scene, status => status.Images[0].Digest == $"sha256:{new string('2', 64)}" && status.Nodes.Ready == 3);
         new[] { "a", "b", "full" }.ShouldAllBe(name => scene.Agents.Of(name).Images[Image] == '2');
         await scene.EventAsync("TagMoved", "test");
@@ -99,6 +102,34 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         await scene.KubectlAsync("delete", "imageset", "test");
         await Eventually.IsTrueAsync(
             async () => (await scene.KubectlAsync("get", "configmap", "-n", OperatorScene.Namespace, "peili-pull", "--ignore-not-found", "-o", "name")).Length == 0, "nothing is left of it");
+    }
+
+    [Fact]
+    public async Task Complete_set_causes_no_reconcile_until_a_node_loses_its_image()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await using var kubelets = new SimulatedKubelets(scene.Client, scene.Agents);
+        kubelets.Registry[Image] = '1';
+        var agent = await scene.AddNodeAsync("a");
+        await scene.ApplyAsync("default");
+        await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray(Image) });
+        await StatusAsync(scene, status => IsReady(status) && status.Nodes is { Ready: 1, Pulling: 0 });
+        var pods = scene.Services.GetRequiredService<ClusterCache>().Pods;
+        await Eventually.IsTrueAsync(() => pods.Items.Count == 0, "the pod is gone");
+
+        // Makes the minutely query of the agent due now, and keeps the next one out of the test.
+        scene.Time.Stop();
+        scene.Time.Leap(TimeSpan.FromMinutes(1));
+        var reports = scene.Services.GetRequiredService<AgentReports>();
+        await Eventually.IsTrueAsync(() => reports.Of("a")?.AskedAt == scene.Time.GetUtcNow(), "the agent is queried");
+        await scene.AdvanceAsync(seconds: 7);
+        using var counts = new ReconcileCounts(scene);
+        await scene.AdvanceAsync(seconds: 6);
+        counts.Of("imageset").ShouldBe(0);
+
+        scene.Time.Resume();
+        agent.Change(each => each.Images.Clear());
+        await Eventually.IsTrueAsync(() => !agent.Images.IsEmpty, "the node pulls the image again");
     }
 
     [Fact]
@@ -236,7 +267,7 @@ public sealed class ImageSetTests(SharedControlPlane shared)
 
         // A check of the tag, and a pull by the other node. Nothing was repeated before.
         kubelets.Registry[Image] = '2';
-        scene.Time.Leap(TimeSpan.FromHours(1));
+        scene.Time.Advance(TimeSpan.FromHours(1));
         await StatusAsync(scene, status => ByDigest('2').EndsWith(status.Images[0].Digest, StringComparison.Ordinal) && status.Nodes is { Ready: 2, Pulling: 0, Failed: 0 });
         scene.Agents.All.ShouldAllBe(agent => agent.Images.ContainsKey(ByDigest('2')));
         kubelets.AllPods.ShouldBe(4);

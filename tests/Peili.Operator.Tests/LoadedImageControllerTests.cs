@@ -1,25 +1,129 @@
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.Containerd.Tests.Support;
-using Peili.Operator.Loading;
+using Peili.Crds;
+using Peili.Operator.Agents;
+using Peili.Operator.Cluster;
 using Peili.Operator.Tests.Support;
 
 namespace Peili.Operator.Tests;
 
+/// <summary>LoadedImages on a real API server, with simulated agents.</summary>
 public sealed class LoadedImageControllerTests(SharedControlPlane shared)
 {
+    private static readonly LoadedContent s_content = new()
+    {
+        Digest = $"sha256:{1:x64}",
+        MediaType = "application/vnd.oci.image.manifest.v1+json",
+        TargetSize = 1,
+        Size = 1,
+        Platforms = ["linux/amd64"],
+    };
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
     [Fact]
-    public async Task Without_images_it_is_idle_until_an_agent_reports_outdated_names()
+    public async Task Agent_that_returns_after_the_last_unload_gets_an_empty_list()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        var controller = scene.Services.GetRequiredService<LoadedImageController>();
         var agent = await scene.AddNodeAsync("returning");
         await scene.ApplyAsync("default");
-        await Eventually.IsTrueAsync(() => controller.IsIdle, "the controller is idle");
+        await scene.MirrorsAsync();
 
         agent.Change(each => each.Loading = new LoadingStatus { Version = 7 });
 
         await Eventually.IsTrueAsync(() => agent.Loading!.Version == 0, "the agent has an empty list");
-        await Eventually.IsTrueAsync(() => controller.IsIdle, "the controller is idle again");
     }
+
+    [Fact]
+    public async Task Refused_status_of_one_image_does_not_skip_the_others()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        using var counts = new ReconcileCounts(scene);
+        var first = ImageOf("a");
+        var second = ImageOf("b");
+        using (scene.Api.Refuse(write => write.Path.EndsWith($"/{first.Key.Name}/status", StringComparison.Ordinal) ? "not this" : null))
+        {
+            await scene.Client.CreateAsync(CrdKinds.LoadedImage, first, Cancellation);
+            await scene.Client.CreateAsync(CrdKinds.LoadedImage, second, Cancellation);
+
+            await Eventually.IsTrueAsync(() => HasStatusAsync(scene, second), "the second image has a status");
+            await Eventually.IsTrueAsync(() => counts.Of("loadedimage", "error") > 0, "the failure is measured");
+            (await HasStatusAsync(scene, first)).ShouldBeFalse();
+        }
+
+        await Eventually.IsTrueAsync(() => HasStatusAsync(scene, first), "the refused status is written again");
+    }
+
+    [Fact]
+    public async Task Stored_image_causes_no_reconcile_while_nodes_and_agents_report_nothing_new()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var agent = await StoreAsync(scene, ImageOf("app"));
+        await SettleAsync(scene);
+        var cache = scene.Services.GetRequiredService<ClusterCache>();
+        var reports = scene.Services.GetRequiredService<AgentReports>();
+        using var counts = new ReconcileCounts(scene);
+
+        agent.Change(each => each.Loading = new LoadingStatus(each.Loading!) { Room = 123 });
+        await scene.KubectlAsync("annotate", "node", agent.Node, "heartbeat=1");
+        await Eventually.IsTrueAsync(() => reports.Of(agent.Node)?.Reply?.Loading?.Room == 123, "the operator has the report");
+        await Eventually.IsTrueAsync(
+            () => cache.Nodes.Items.Values.All(node => node.Metadata.Annotations!.ContainsKey("heartbeat")), "the operator has the node");
+        await scene.AdvanceAsync(seconds: 11);
+
+        counts.Of("loadedimage").ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Copy_of_a_silent_node_is_replaced_when_its_grace_ends()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var image = ImageOf("app");
+        var keeper = await StoreAsync(scene, image);
+        var other = await scene.AddNodeAsync("other");
+        other.Change(each => each.Loading = new LoadingStatus());
+        await Eventually.IsTrueAsync(() => other.LoadList.Images is [{ Keep: false }], "the other node resolves the name");
+        scene.Time.Stop();
+
+        keeper.IsUp = false;
+        await Eventually.IsTrueAsync(async () => await StatusAsync(scene, image) is { Copies: 0 }, "the copy does not count");
+        await scene.AdvanceAsync(seconds: 22);
+        other.LoadList.Images.ShouldHaveSingleItem().Keep.ShouldBeFalse();
+        await scene.AdvanceAsync(seconds: 9);
+
+        await Eventually.IsTrueAsync(() => other.LoadList.Images is [{ Keep: true }], "the other node is to keep a copy");
+        scene.Time.Resume();
+    }
+
+    private static LoadedImage ImageOf(string repository)
+    {
+        var image = LoadedImage.Of($"local.peili.invalid/{repository}:1");
+        return image with { Spec = image.Spec with { Content = s_content, Copies = 1 } };
+    }
+
+    private static async Task<LoadedImageStatus?> StatusAsync(OperatorScene scene, LoadedImage image) =>
+        (await scene.Client.GetAsync(CrdKinds.LoadedImage, image.Key, Cancellation))!.Status;
+
+    /// <summary>The API server gives a new object a status without conditions.</summary>
+    private static async Task<bool> HasStatusAsync(OperatorScene scene, LoadedImage image) =>
+        await StatusAsync(scene, image) is { Conditions.Count: > 0 };
+
+    /// <summary>Creates the image and a node with its copy, and returns that node's agent.</summary>
+    private static async Task<SimulatedAgent> StoreAsync(OperatorScene scene, LoadedImage image)
+    {
+        var agent = await scene.AddNodeAsync("keeper");
+        agent.Change(each => each.Loading = new LoadingStatus());
+        var prefixes = new JsonObject { ["prefixes"] = new JsonArray("local.peili.invalid") };
+        await scene.ApplyAsync("default", new JsonObject { ["loadedImages"] = prefixes });
+        await scene.MirrorsAsync();
+        await scene.Client.CreateAsync(CrdKinds.LoadedImage, image, Cancellation);
+        var cached = scene.Services.GetRequiredService<ClusterCache>().LoadedImages;
+        await Eventually.IsTrueAsync(() => cached.Items.GetValueOrDefault(image.Key)?.Status is { Copies: 1 }, "the image is stored");
+        return agent;
+    }
+
+    /// <summary>A list that was sent is checked once more after ten seconds.</summary>
+    private static Task SettleAsync(OperatorScene scene) => scene.AdvanceAsync(seconds: 12);
 }

@@ -19,9 +19,6 @@ internal sealed class AgentReports
     /// <summary>Raised when a node's sandbox image or its copies of the images for new nodes have changed.</summary>
     public Action? BootstrapChanged { get; set; }
 
-    /// <summary>Raised when an agent reports that it has loaded names.</summary>
-    public Action? LoadedNamesReported { get; set; }
-
     /// <summary>The members as one of the agents sees them, by node name.</summary>
     public IReadOnlyDictionary<string, Member> Members => _members;
 
@@ -51,11 +48,6 @@ internal sealed class AgentReports
             || !Equals(before?.Reply?.BootstrapImages, report.Reply?.BootstrapImages))
         {
             BootstrapChanged?.Invoke();
-        }
-
-        if (report is { IsReachable: true, Reply.Loading.Version: not 0 })
-        {
-            LoadedNamesReported?.Invoke();
         }
     }
 

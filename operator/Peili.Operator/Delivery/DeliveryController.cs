@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Peili.Delivery;
+using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
-using Peili.Kubernetes.Queues;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
@@ -12,24 +12,17 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Delivery;
 
 /// <summary>Brings the agent's image to nodes that cannot pull it. Events of the Node report each attempt.</summary>
-internal sealed partial class DeliveryController(
+internal sealed class DeliveryController(
     ClusterCache cache,
     ClusterWriter writer,
     AgentAddresses agents,
     ImageCopier copier,
     EventRecorder events,
     OperatorOptions options,
-    TimeProvider time,
-    ILogger<DeliveryController> logger)
+    TimeProvider time) : IEntityController<Node>
 {
-    /// <summary>Each copy passes through the API server twice.</summary>
-    private const int Workers = 8;
-
     /// <summary>After a copy, the cache and kubelet need a moment to show its effect.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromSeconds(30);
-
-    /// <summary>The plugin labels the first nodes just after it has written the ConfigMap.</summary>
-    private static readonly TimeSpan s_labelDelay = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan s_firstBackoff = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_maxBackoff = TimeSpan.FromMinutes(5);
@@ -38,64 +31,45 @@ internal sealed partial class DeliveryController(
 
     private NamespacedName ImagesKey => new(options.Namespace, OwnImages.ConfigMap);
 
-    /// <summary>Works until the token fires.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public async Task<ReconciliationResult<Node>> ReconcileAsync(Node node, CancellationToken cancellationToken)
     {
-        using var queue = new WorkQueue<string>(time);
-        cache.Nodes.Subscribe(key => queue.Add(key.Name));
-        cache.Pods.Subscribe(key => EnqueueIfStuck(cache.Pods.Items.GetValueOrDefault(key)));
-        cache.Mirrors.Subscribe(_ => cache.Pods.Items.Values.ToList().ForEach(EnqueueIfStuck));
-        cache.ConfigMaps.Subscribe(key =>
-        {
-            foreach (var node in key == ImagesKey ? cache.Nodes.Items.Keys : [])
-            {
-                queue.AddAfter(node.Name, s_labelDelay);
-            }
-        });
-        await queue.RunAsync(Workers, ReconcileAsync, (node, exception) => LogFailed(node, exception.Message), cancellationToken);
-
-        void EnqueueIfStuck(Pod? pod)
-        {
-            if (pod is { IsAgent: true, LacksImage: true, Spec.NodeName: { } node })
-            {
-                queue.Add(node);
-            }
-        }
-    }
-
-    private async Task<TimeSpan?> ReconcileAsync(string name, CancellationToken cancellationToken)
-    {
-        var node = cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name));
-        var last = _attempts.GetValueOrDefault(name);
+        var last = _attempts.GetValueOrDefault(node.Name);
         var wait = last?.NotBefore - time.GetUtcNow();
-        if (node is null || PlanFor(node) is not { } plan)
+        var plan = PlanFor(node);
+        if (wait > TimeSpan.Zero && (plan is null || SubjectOf(plan) == last!.Subject))
         {
-            if (wait > TimeSpan.Zero)
-            {
-                return wait;
-            }
-
-            _attempts.TryRemove(name, out _);
-            return null;
+            return ReconciliationResult<Node>.Success(node, wait);
         }
 
-        var subject = $"{plan.Images[0]} {plan.Sources.Count > 0}";
-        if (last?.Subject == subject && wait > TimeSpan.Zero)
+        if (plan is null)
         {
-            return wait;
+            _attempts.TryRemove(node.Name, out _);
+            return ReconciliationResult<Node>.Success(node);
         }
 
-        var pause = s_settleTime;
-        var failures = 0;
-        if (!await TryDeliverAsync(node, plan, cancellationToken))
+        var subject = SubjectOf(plan);
+        if (await TryDeliverAsync(node, plan, cancellationToken) is { } error)
         {
-            failures = last?.Subject == subject ? last.Failures + 1 : 1;
-            pause = TimeSpan.FromSeconds(Math.Min(s_firstBackoff.TotalSeconds * Math.Pow(2, failures - 1), s_maxBackoff.TotalSeconds));
+            // The queue retries at once, and that reconcile waits for the end of this longer backoff.
+            var failures = last?.Subject == subject ? last.Failures + 1 : 1;
+            _attempts[node.Name] = new Attempt(subject, failures, time.GetUtcNow() + BackoffAfter(failures));
+            return ReconciliationResult<Node>.Failure(node, error);
         }
 
-        _attempts[name] = new Attempt(subject, failures, time.GetUtcNow() + pause);
-        return pause;
+        _attempts[node.Name] = new Attempt(subject, Failures: 0, time.GetUtcNow() + s_settleTime);
+        return ReconciliationResult<Node>.Success(node, s_settleTime);
     }
+
+    public Task<ReconciliationResult<Node>> DeletedAsync(Node node, CancellationToken cancellationToken)
+    {
+        _attempts.TryRemove(node.Name, out _);
+        return Task.FromResult(ReconciliationResult<Node>.Success(node));
+    }
+
+    private static string SubjectOf(DeliveryPlan plan) => $"{plan.Images[0]} {plan.Sources.Count > 0}";
+
+    private static TimeSpan BackoffAfter(int failures) =>
+        TimeSpan.FromSeconds(Math.Min(s_firstBackoff.TotalSeconds * Math.Pow(2, failures - 1), s_maxBackoff.TotalSeconds));
 
     private DeliveryPlan? PlanFor(Node node)
     {
@@ -110,7 +84,8 @@ internal sealed partial class DeliveryController(
         return DeliveryPlan.For(node, mirror.Spec.Agent, own, cache.Nodes.Items.Select(entry => entry.Value), cache.AgentPodOn);
     }
 
-    private async Task<bool> TryDeliverAsync(Node node, DeliveryPlan plan, CancellationToken cancellationToken)
+    /// <summary>Returns the cause of a failure; null if the node has the images now.</summary>
+    private async Task<string?> TryDeliverAsync(Node node, DeliveryPlan plan, CancellationToken cancellationToken)
     {
         var images = string.Join(" and ", plan.Images.Select(image => image.Name));
         try
@@ -129,19 +104,15 @@ internal sealed partial class DeliveryController(
             }
 
             events.Record(Kinds.Node, node, isWarning: false, EventReasons.ImagesDelivered, "Deliver", $"Copied {images} from {source}.");
-            return true;
+            return null;
         }
         catch (Exception exception) when (exception is DeliveryException or ApiException)
         {
-            LogFailed(node.Name, exception.Message);
             events.Record(
                 Kinds.Node, node, isWarning: true, EventReasons.DeliveryFailed, "Deliver", $"Cannot copy {images}: {exception.Message}.");
-            return false;
+            return exception.Message;
         }
     }
-
-    [LoggerMessage(EventId = 900, Level = LogLevel.Warning, Message = "Copying images to {Node} failed, retrying: {Reason}")]
-    private partial void LogFailed(string node, string reason);
 
     /// <summary>The last attempt for a node. The subject changes with the image, and when the first source appears.</summary>
     private sealed record Attempt(string Subject, int Failures, DateTimeOffset NotBefore);

@@ -146,6 +146,8 @@ internal static class OperatorHost
         services.AddSingleton<ImageSetController>();
         services.AddSingleton<LoadRequests>();
         services.AddSingleton<AbandonedUploads>();
+        services.AddSingleton<LoadInputs>();
+        services.AddSingleton<LoadPlanner>();
         services.AddSingleton<LoadedImageController>();
         services.AddSingleton<StartupTaint>();
         services.AddSingleton<NodeCleanup>();
@@ -156,8 +158,14 @@ internal static class OperatorHost
         services.AddSingleton<DeliveryController>();
         services.AddSingleton<Remediation>();
         services.AddSingleton<MissingPods>();
+        services.AddSingleton<MirrorAgents>();
+        services.AddSingleton<MirrorObserver>();
+        services.AddSingleton<MirrorStatusWriter>();
         services.AddSingleton<MirrorController>();
         services.AddSingleton<InstallationController>();
+        services.AddSingleton<ControllerQueues>();
+        services.AddSingleton<ControllerRunner>();
+        services.AddSingleton<Watches>();
         services.AddSingleton<Controllers>();
         services.AddSingleton<LeaderState>();
         services.AddSingleton<Leadership>();

@@ -22,9 +22,9 @@ internal sealed class OperatorMetrics : IDisposable
     private readonly MetricScrapes _scrapes;
 
     public OperatorMetrics(
-        OperatorMeter meter, ClusterCache cache, Controllers controllers, LeaderState leadership, IServiceProvider services)
+        OperatorMeter meter, ClusterCache cache, ControllerQueues queues, LeaderState leadership, IServiceProvider services)
     {
-        Add(meter.Meter, cache, controllers, leadership);
+        Add(meter.Meter, cache, queues, leadership);
         _provider = MetricScrapes.AddTo(Sdk.CreateMeterProviderBuilder()
             .AddMeter(OperatorMeter.Name)
             .AddView(instrument => meter.Has(instrument) ? new MetricStreamConfiguration { CardinalityLimit = MostSeries } : MetricStreamConfiguration.Drop)).Build();
@@ -36,7 +36,7 @@ internal sealed class OperatorMetrics : IDisposable
 
     public void Dispose() => _provider.Dispose();
 
-    private static void Add(Meter meter, ClusterCache cache, Controllers controllers, LeaderState leadership)
+    private static void Add(Meter meter, ClusterCache cache, ControllerQueues queues, LeaderState leadership)
     {
         var version = typeof(OperatorMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
         meter.CreateObservableGauge(
@@ -45,12 +45,12 @@ internal sealed class OperatorMetrics : IDisposable
         meter.CreateObservableGauge("peili.operator.synced", () => cache.HasSynced ? 1 : 0, description: "1 if this replica has loaded the cluster's objects.");
         meter.CreateObservableGauge(
             "peili.operator.queue.depth",
-            () => controllers.Queues.Select(queue => new Measurement<long>(queue.Queue.Count, new KeyValuePair<string, object?>("controller", queue.Controller))),
+            () => queues.All.Select(queue => new Measurement<long>(queue.Items.Count, LabelOf(queue))),
             "{item}",
             "Objects that are queued for a reconcile, by controller.");
         meter.CreateObservableGauge(
             "peili.operator.queue.age",
-            () => controllers.Queues.Select(queue => new Measurement<double>(queue.Queue.OldestAge.TotalSeconds, new KeyValuePair<string, object?>("controller", queue.Controller))),
+            () => queues.All.Select(queue => new Measurement<double>(queue.Items.OldestAge.TotalSeconds, LabelOf(queue))),
             "s",
             "Time that the oldest queued object has waited, by controller.");
         meter.CreateObservableGauge("peili.operator.nodes", () => CountNodes(cache), "{node}", "Selected nodes by flavor, by verdict, and by whether they are ready.");
@@ -80,6 +80,8 @@ internal sealed class OperatorMetrics : IDisposable
 
     private static string IsReady(IReadOnlyList<Kubernetes.Models.Condition> conditions) =>
         conditions.Any(condition => condition is { Type: "Ready", Status: "True" }) ? "true" : "false";
+
+    private static KeyValuePair<string, object?> LabelOf(ControllerQueue queue) => new("controller", queue.Name);
 
     /// <summary>As the agents' metrics have it.</summary>
     private static string LabelOf(Verdict verdict) => verdict == Verdict.NeedsConfiguration ? "needs_configuration" : verdict.ToString().ToLowerInvariant();

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -13,11 +14,12 @@ namespace Peili.Operator.Images;
 
 /// <summary>
 /// Has nodes pull what they lack of their ImageSets: observes a set, lets <see cref="SetPlanner"/> decide, and carries that out.
-/// Its queue has one worker, so the nodes' reports do not change while a set is planned.
+/// The shared item exchanges lists and reports with the agents. The queue has one worker, so no report changes during a plan.
 /// </summary>
 internal sealed class ImageSetController(
     ClusterCache cache,
     ClusterWriter writer,
+    ControllerQueues queues,
     ApiClient client,
     PullPodCreator creator,
     RegistryOnlyPulls registryOnly,
@@ -28,16 +30,10 @@ internal sealed class ImageSetController(
     AgentAddresses addresses,
     EventRecorder events,
     OperatorOptions options,
-    TimeProvider time)
+    TimeProvider time) : IEntityController<ImageSet>, ISharedReconciler
 {
-    /// <summary>The queue's item that exchanges the list of images with the agents. No ImageSet has this name.</summary>
-    public const string WatchKey = "(agents)";
-
     /// <summary>Refused writes are reported in the set's status, and in no RegistryMirror's.</summary>
     private const string NoMirror = "";
-
-    /// <summary>Without an event, backoffs end and checks become due at most this late.</summary>
-    private static readonly TimeSpan s_resync = TimeSpan.FromSeconds(5);
 
     /// <summary>Between the pods of different sets on a node. By default kubelet allows five pulls a second.</summary>
     private static readonly TimeSpan s_pausePerImage = TimeSpan.FromSeconds(0.5);
@@ -45,47 +41,33 @@ internal sealed class ImageSetController(
     private readonly Dictionary<string, PullHistory> _histories = new(StringComparer.Ordinal);
     private readonly WrittenStatuses _written = new();
 
-    /// <summary>Called when the agents have reported a change.</summary>
-    public Action NodesChanged { get; set; } = static () => { };
+    /// <summary>The sets that are not at rest. While there is one, the agents' lists and reports have timeouts, too.</summary>
+    private readonly HashSet<string> _active = new(StringComparer.Ordinal);
 
-    /// <summary>The interval of reconciles while something happens: 1 s, and 2 s with 5,000 nodes.</summary>
+    public string SharedSubject => "every ImageSet";
+
+    /// <summary>The interval of reconciles while nodes stage or pull: 1 s, and 2 s with 5,000 nodes.</summary>
     private TimeSpan Period => TimeSpan.FromMilliseconds(Math.Max(1000, cache.Nodes.Items.Count * 0.4));
 
-    public static string SubjectOf(string name) => name == WatchKey ? "every ImageSet" : $"ImageSet {name}";
-
-    /// <summary>Returns the time after which to reconcile the item again; null for a set that is gone.</summary>
-    public async Task<TimeSpan?> ReconcileAsync(NamespacedName key, CancellationToken cancellationToken)
+    public void EnqueueAll()
     {
-        if (key.Name == WatchKey)
+        foreach (var set in cache.ImageSets.Items.Keys)
         {
-            return cache.ImageSets.HasSynced ? await WatchAsync(cancellationToken) : Period;
+            queues.ImageSets.AddSoon(set.Name);
         }
-
-        if (cache.ImageSets.Items.GetValueOrDefault(key) is not { Metadata.DeletionTimestamp: null } set)
-        {
-            _histories.Remove(key.Name);
-            _written.Remove(key.Name);
-            staging.Remove(key.Name);
-            return null;
-        }
-
-        set = _written.Complete(set);
-        if (ImageSetValidation.Validate(set) is { Count: > 0 } errors)
-        {
-            staging.Remove(key.Name);
-            await KeepStatusAsync(set, SetStatusReport.Of(set, errors, time.GetUtcNow()), cancellationToken);
-            return null;
-        }
-
-        var selected = set.Spec.Workloads is { } selector ? workloads.Select(selector) : SelectedWorkloads.None;
-        return selected is null ? Period : await ReconcileAsync(Observe(set, selected), cancellationToken);
     }
 
-    private async Task<TimeSpan> WatchAsync(CancellationToken cancellationToken)
+    public async Task<TimeSpan?> ReconcileSharedAsync(CancellationToken cancellationToken)
     {
+        // The item is enqueued again when the sets are listed.
+        if (!cache.ImageSets.HasSynced)
+        {
+            return null;
+        }
+
         if (await watched.TellAsync(cancellationToken))
         {
-            NodesChanged();
+            EnqueueAll();
         }
 
         registryOnly.Expire((set, node) => cache.Pods.Items.ContainsKey(new NamespacedName(options.Namespace, PullPod.NameOf(set, node))));
@@ -96,10 +78,68 @@ internal sealed class ImageSetController(
             await writer.DeleteAsync(Kinds.ConfigMap, program, cancellationToken);
         }
 
-        return cache.ImageSets.Items.Count > 0 ? Period : s_resync;
+        return _active.Count > 0 || !registryOnly.IsEmpty ? Period : null;
     }
 
-    private async Task<TimeSpan> ReconcileAsync(SetObservation seen, CancellationToken cancellationToken)
+    public async Task<ReconciliationResult<ImageSet>> ReconcileAsync(ImageSet set, CancellationToken cancellationToken)
+    {
+        if (set.Metadata.DeletionTimestamp is not null)
+        {
+            return await DeletedAsync(set, cancellationToken);
+        }
+
+        set = _written.Complete(set);
+        if (ImageSetValidation.Validate(set) is { Count: > 0 } errors)
+        {
+            Stop(set.Key.Name);
+            await KeepStatusAsync(set, SetStatusReport.Of(set, errors, time.GetUtcNow()), cancellationToken);
+            return ReconciliationResult<ImageSet>.Success(set);
+        }
+
+        var selected = set.Spec.Workloads is { } selector ? workloads.Select(selector) : SelectedWorkloads.None;
+        if (selected is null)
+        {
+            // The workloads are not listed yet.
+            return ReconciliationResult<ImageSet>.Success(set, Period);
+        }
+
+        var seen = Observe(set, selected);
+        var actions = await PlanAndActAsync(seen, cancellationToken);
+        return ReconciliationResult<ImageSet>.Success(set, Schedule(seen, actions));
+    }
+
+    public Task<ReconciliationResult<ImageSet>> DeletedAsync(ImageSet set, CancellationToken cancellationToken)
+    {
+        _histories.Remove(set.Key.Name);
+        _written.Remove(set.Key.Name);
+        Stop(set.Key.Name);
+        return Task.FromResult(ReconciliationResult<ImageSet>.Success(set));
+    }
+
+    /// <summary>Ends a set's staging. The shared item sends the agents their shorter lists.</summary>
+    private void Stop(string set)
+    {
+        _active.Remove(set);
+        staging.Remove(set);
+        queues.ImageSets.AddSoon(ControllerQueue.SharedKey);
+    }
+
+    /// <summary>Returns the time until the set's next reconcile, and keeps the shared item running while the set is active.</summary>
+    private TimeSpan Schedule(SetObservation seen, SetActions actions)
+    {
+        if (SetDeadlines.IsAtRest(seen, actions))
+        {
+            _active.Remove(seen.Set.Key.Name);
+            return SetDeadlines.UntilNextCheck(seen.Set.Spec, actions.Status, time.GetUtcNow());
+        }
+
+        _active.Add(seen.Set.Key.Name);
+        queues.ImageSets.AddAfter(ControllerQueue.SharedKey, Period);
+        var isStaging = actions.History.Staged.Values.Any(images => images.Any(image => !image.IsOver));
+        return isStaging || actions.History.Pods.Count > 0 || actions.Create.Count > 0 ? Period : SetDeadlines.Resolution;
+    }
+
+    private async Task<SetActions> PlanAndActAsync(SetObservation seen, CancellationToken cancellationToken)
     {
         var set = seen.Set;
         var history = _histories.GetValueOrDefault(set.Key.Name) ?? new PullHistory();
@@ -126,8 +166,7 @@ internal sealed class ImageSetController(
         }
 
         await creator.CreateAsync(set, actions.Create.Select(pod => pod.Node), actions.History, cancellationToken);
-        var isStaging = actions.History.Staged.Values.Any(images => images.Any(image => !image.IsOver));
-        return isStaging || actions.History.Pods.Count > 0 || actions.Create.Count > 0 ? Period : s_resync;
+        return actions;
     }
 
     private SetObservation Observe(ImageSet set, SelectedWorkloads selectedWorkloads)

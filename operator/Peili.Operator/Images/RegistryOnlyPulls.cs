@@ -11,6 +11,8 @@ internal sealed class RegistryOnlyPulls(TimeProvider time)
 
     private readonly Dictionary<string, Dictionary<string, Entry>> _byNode = new(StringComparer.Ordinal);
 
+    public bool IsEmpty => _byNode.Count == 0;
+
     /// <summary>Replaces the references of a set on a node, for the pod that it is about to create.</summary>
     public void Set(string set, string node, IReadOnlyList<string> references)
     {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Peili.Crds;
+using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -12,7 +13,10 @@ using Peili.Operator.Resources;
 
 namespace Peili.Operator.Installation;
 
-/// <summary>Keeps what all RegistryMirrors have in common: CA, keys, seeds, the agents' service and account, and Pod Security of the namespace.</summary>
+/// <summary>
+/// Keeps what all RegistryMirrors have in common: CA, keys, seeds, the agents' service and account, and Pod Security. Its one entity
+/// is the operator's Namespace.
+/// </summary>
 internal sealed partial class InstallationController(
     ClusterCache cache,
     ClusterWriter writer,
@@ -23,67 +27,86 @@ internal sealed partial class InstallationController(
     EventRecorder events,
     OperatorOptions options,
     TimeProvider time,
-    ILogger<InstallationController> logger)
+    ILogger<InstallationController> logger) : IEntityController<ApiObject>
 {
-    /// <summary>The one item of its queue.</summary>
-    public const string Key = "installation";
-
     private static readonly TimeSpan s_rotationPeriod = TimeSpan.FromDays(90);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan s_betweenLooks = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_whileRotating = TimeSpan.FromSeconds(1);
 
-    /// <summary>Brings everything to where it should be. What fails keeps nothing else waiting, but what is made of it.</summary>
-    /// <returns>After what time to look again.</returns>
-    public async Task<TimeSpan?> ReconcileAsync(CancellationToken cancellationToken)
+    /// <summary>Rotations and renewals of certificates are due by the calendar, which no timer follows across weeks.</summary>
+    private static readonly TimeSpan s_expiryCheckInterval = TimeSpan.FromMinutes(10);
+
+    private volatile bool _isRotating;
+
+    /// <summary>True while a rotation is due or under way. Then each report of an agent, also a failed query, can end a step.</summary>
+    public bool IsRotating => _isRotating;
+
+    public async Task<ReconciliationResult<ApiObject>> ReconcileAsync(ApiObject ownNamespace, CancellationToken cancellationToken)
     {
-        var failures = new List<Exception>();
-        var again = s_betweenLooks;
-        await TryAsync(async () => again = await KeepTrustAsync(cancellationToken) ? s_whileRotating : s_betweenLooks);
-        await TryAsync(() => KeepMetricsTokenAsync(cancellationToken));
-
-        // A node that outlived its RegistryMirror is cleaned up by a pod, which needs the account.
-        if (cache.Mirrors.Items.Count > 0 || cache.Nodes.Items.Values.Any(node => node.Mirror is not null))
-        {
-            await TryAsync(() => applied.KeepAsync(Kinds.ServiceAccount, Manifest.Read("serviceaccount.yaml").Named(options.Namespace), cache.ServiceAccounts, cancellationToken));
-            await TryAsync(() => KeepSeedsAsync(cancellationToken));
-            await TryAsync(() => AdmitAgentsAsync(cancellationToken));
-            await TryAsync(() => applied.KeepAsync(Kinds.Service, Manifest.Read("service.yaml").Named(options.Namespace), cache.Services, cancellationToken));
-            if (cache.Mirrors.Items.Values.Any(mirror => mirror.Spec.Metrics.Mode == MetricsMode.Node))
-            {
-                await TryAsync(() => applied.KeepAsync(
-                    Kinds.Service, Manifest.Read("metricsservice.yaml").Named(options.Namespace, null, ("app.kubernetes.io/component", "agent-metrics")), cache.Services, cancellationToken));
-            }
-        }
-
-        return failures is [var first, ..] ? throw first : again;
-
-        // A server that is in trouble is left alone.
-        async Task TryAsync(Func<Task> step)
+        Exception? firstFailure = null;
+        foreach (var step in StepsFor(ownNamespace))
         {
             try
             {
-                await step();
+                await step(cancellationToken);
             }
             catch (Exception exception)
                 when (exception is ApiException { IsTransient: false } or InvalidDataException or CryptographicException)
             {
-                failures.Add(exception);
+                // The steps are independent. Only a server that is in trouble ends the reconcile.
+                firstFailure ??= exception;
             }
+        }
+
+        return firstFailure is null
+            ? ReconciliationResult<ApiObject>.Success(ownNamespace, s_expiryCheckInterval)
+            : ReconciliationResult<ApiObject>.Failure(ownNamespace, firstFailure.Message, firstFailure);
+    }
+
+    /// <summary>Kubernetes has deleted everything in the Namespace.</summary>
+    public Task<ReconciliationResult<ApiObject>> DeletedAsync(ApiObject ownNamespace, CancellationToken cancellationToken) =>
+        Task.FromResult(ReconciliationResult<ApiObject>.Success(ownNamespace));
+
+    private IEnumerable<Func<CancellationToken, Task>> StepsFor(ApiObject ownNamespace)
+    {
+        yield return KeepTrustAsync;
+        yield return KeepMetricsTokenAsync;
+
+        // A node that outlived its RegistryMirror is cleaned up by a pod, which needs the account.
+        if (cache.Mirrors.Items.Count == 0 && cache.Nodes.Items.Values.All(node => node.Mirror is null))
+        {
+            yield break;
+        }
+
+        yield return KeepServiceAccountAsync;
+        yield return KeepSeedsAsync;
+        yield return token => AdmitAgentsAsync(ownNamespace, token);
+        yield return KeepServiceAsync;
+        if (cache.Mirrors.Items.Values.Any(mirror => mirror.Spec.Metrics.Mode == MetricsMode.Node))
+        {
+            yield return KeepMetricsServiceAsync;
         }
     }
 
-    /// <summary>Keeps CA and keys, gives the agents theirs, and rotates them.</summary>
-    /// <returns>Whether to look again soon.</returns>
-    private async Task<bool> KeepTrustAsync(CancellationToken cancellationToken)
-    {
-        if (await TrustAsync(cancellationToken) is not { } trust)
-        {
-            return true;
-        }
+    private Task KeepServiceAccountAsync(CancellationToken cancellationToken) => applied.KeepAsync(
+        Kinds.ServiceAccount, Manifest.Read("serviceaccount.yaml").Named(options.Namespace), cache.ServiceAccounts, cancellationToken);
 
-        credentials.Follow(trust);
-        return await RotateAsync(trust, await KeepAgentSecretAsync(trust, cancellationToken), cancellationToken);
+    private Task KeepServiceAsync(CancellationToken cancellationToken) =>
+        applied.KeepAsync(Kinds.Service, Manifest.Read("service.yaml").Named(options.Namespace), cache.Services, cancellationToken);
+
+    private Task KeepMetricsServiceAsync(CancellationToken cancellationToken)
+    {
+        var service = Manifest.Read("metricsservice.yaml").Named(options.Namespace, null, ("app.kubernetes.io/component", "agent-metrics"));
+        return applied.KeepAsync(Kinds.Service, service, cache.Services, cancellationToken);
+    }
+
+    /// <summary>Keeps CA and keys, gives the agents theirs, and rotates them.</summary>
+    private async Task KeepTrustAsync(CancellationToken cancellationToken)
+    {
+        if (await TrustAsync(cancellationToken) is { } trust)
+        {
+            credentials.Follow(trust);
+            await RotateAsync(trust, await KeepAgentSecretAsync(trust, cancellationToken), cancellationToken);
+        }
     }
 
     private async Task<Trust?> TrustAsync(CancellationToken cancellationToken)
@@ -146,10 +169,9 @@ internal sealed partial class InstallationController(
     }
 
     /// <summary>Agents use the host's network and paths, which only the level privileged admits.</summary>
-    private async Task AdmitAgentsAsync(CancellationToken cancellationToken)
+    private async Task AdmitAgentsAsync(ApiObject ours, CancellationToken cancellationToken)
     {
         if (cache.Mirrors.Items.Values.Any(mirror => mirror.Spec.PodSecurity == PodSecurityMode.Apply && MirrorState.MayChange(mirror))
-            && cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace)) is { } ours
             && ours.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) != PodSecurity.Privileged)
         {
             var labels = new JsonObject { [PodSecurity.Enforce] = PodSecurity.Privileged };
@@ -161,21 +183,23 @@ internal sealed partial class InstallationController(
     }
 
     /// <summary>Begins a rotation when it is time or asked for, and goes on with one when every agent has loaded what is there.</summary>
-    /// <returns>Whether one is going on.</returns>
-    private async Task<bool> RotateAsync(Trust trust, AgentSecret secret, CancellationToken cancellationToken)
+    private async Task RotateAsync(Trust trust, AgentSecret secret, CancellationToken cancellationToken)
     {
         var standing = cache.Secrets.Items[new NamespacedName(options.Namespace, Trust.SecretName)];
         var asked = standing.Metadata.Annotations?.GetValueOrDefault(Trust.RotateAnnotation) ?? "";
         var now = time.GetUtcNow();
-        if (trust.Step == RotationStep.None && asked == trust.Rotated && now - trust.Since < s_rotationPeriod)
+
+        // Set before the reports are read, so that a later one causes another reconcile.
+        _isRotating = trust.Step != RotationStep.None || asked != trust.Rotated || now - trust.Since >= s_rotationPeriod;
+        if (!_isRotating)
         {
-            return false;
+            return;
         }
 
         if (Waiting(secret, now) is { Count: > 0 } waiting)
         {
             LogWaiting(trust.Step, waiting[0], waiting.Count);
-            return trust.Step != RotationStep.None;
+            return;
         }
 
         var next = trust.Advanced(now, asked);
@@ -195,7 +219,6 @@ internal sealed partial class InstallationController(
                 RotationStep.Use => "All agents trust the new CA and have the new key; both are in use now",
                 _ => "Removed the old CA and the old key",
             });
-        return true;
     }
 
     /// <summary>The nodes whose agents have not loaded the Secret yet. One that does not answer for long reads it when it comes back.</summary>

@@ -24,9 +24,14 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
     /// <summary>True if its copies need no replacement.</summary>
     public bool Stays => !Node.IsLeaving && !(Silence >= s_grace);
 
+    /// <summary>The time until the copies of a silent node are replaced; null if it responds, or that time is over.</summary>
+    public TimeSpan? RemainingGrace => Silence < s_grace ? s_grace - Silence : null;
+
     public LoadedCopy? CopyOf(string digest) => Status.Copies.FirstOrDefault(copy => copy.Digest == digest);
 
     public bool Holds(string digest) => IsReachable && CopyOf(digest)?.State == CopyState.Held;
+
+    public bool IsCopying(string digest) => IsReachable && IsReady && CopyOf(digest) is null or { State: CopyState.Copying };
 
     public bool CanTake(string name, LoadedContent content) => IsReachable && IsReady
         && content.Platforms.Contains(Node.Platform, StringComparer.Ordinal) && LoadedImageNames.IsAllowed(Limits.Prefixes, name);

@@ -16,8 +16,8 @@ internal sealed class LoadRequests(AgentAddresses addresses, AgentClient agents,
 
     private Dictionary<string, Call> _calls = new(StringComparer.Ordinal);
 
-    /// <summary>The nodes whose last call failed.</summary>
-    public IEnumerable<string> Failed => _calls.Where(call => call.Value.Error is not null).Select(call => call.Key);
+    /// <summary>The time after which to send again; null if the reports of all agents that respond show their lists.</summary>
+    public TimeSpan? RepeatAfter { get; private set; }
 
     /// <summary>Returns the error of the last call to a node; null if it succeeded.</summary>
     public string? ErrorOf(string node) => _calls.GetValueOrDefault(node)?.Error;
@@ -29,6 +29,7 @@ internal sealed class LoadRequests(AgentAddresses addresses, AgentClient agents,
         var shared = new Dictionary<LoadedImagesSpec, LoadRequest>();
         var calls = new Dictionary<string, Call>(StringComparer.Ordinal);
         var due = new List<(LoadNode Node, LoadRequest Request, Call Call)>();
+        RepeatAfter = null;
         foreach (var node in nodes.Where(node => node.IsReachable))
         {
             var request = involved.Contains(node.Name) ? RequestOf(plan, node) : SharedRequestOf(node);
@@ -36,6 +37,11 @@ internal sealed class LoadRequests(AgentAddresses addresses, AgentClient agents,
             // The report may be older than the last call, so it counts only if that call had the same list.
             var call = _calls.GetValueOrDefault(node.Name) ?? new Call(node.Status.Version, DateTimeOffset.MinValue);
             var isInDoubt = call.Error is not null || node.Status.Version != request.Version;
+            if (call.Version != request.Version || isInDoubt)
+            {
+                RepeatAfter = s_repeat;
+            }
+
             if (call.Version != request.Version || (isInDoubt && now - call.At >= s_repeat))
             {
                 call = new Call(request.Version, now);

@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Operator.Agents;
 using Peili.Operator.Common;
@@ -15,6 +16,10 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
 
     public int Count { get; private set; }
 
+    /// <summary>True if containerd sends its pulls to the agent of this reply.</summary>
+    public static bool IsMirroring(StatusReply reply) => reply.NotReady.Length == 0
+        && reply.Check?.Verdict != nameof(Verdict.NeedsConfiguration) && reply.Registries.All(registry => registry.State == "Mirrored");
+
     public void Add(Node node, AgentReport? report)
     {
         Count++;
@@ -29,8 +34,7 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
         {
             AddFailure(node, "its agent does not respond");
         }
-        else if (reply.NotReady.Length > 0 || reply.Check?.Verdict == nameof(Verdict.NeedsConfiguration)
-            || reply.Registries.Any(registry => registry.State != "Mirrored"))
+        else if (!IsMirroring(reply))
         {
             AddFailure(node, "it does not mirror");
         }

@@ -3,6 +3,7 @@ using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
+using Peili.Operator.Common;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Nodes;
@@ -21,7 +22,8 @@ internal sealed class NodeController(
         var again = await taint.SettleAsync(node, assignment, owner?.Spec.StartupTaint ?? StartupTaintMode.Remove, report, cancellationToken);
         if (!NodeLabels.Match(node, assignment))
         {
-            return ReconciliationResult<Node>.Success(node, Sooner(again, await reassignment.ReassignAsync(node, assignment, cancellationToken)));
+            var retry = await reassignment.ReassignAsync(node, assignment, cancellationToken);
+            return ReconciliationResult<Node>.Success(node, Deadlines.Earliest(again, retry));
         }
 
         if (owner is null)
@@ -33,7 +35,7 @@ internal sealed class NodeController(
         reassignment.Forget(node.Name);
         try
         {
-            again = Sooner(again, await statuses.UpdateAsync(node, assignment, report, cancellationToken));
+            again = Deadlines.Earliest(again, await statuses.UpdateAsync(node, assignment, report, cancellationToken));
         }
         finally
         {
@@ -53,8 +55,6 @@ internal sealed class NodeController(
         await ForgetAsync(node.Name, cancellationToken);
         return ReconciliationResult<Node>.Success(node);
     }
-
-    private static TimeSpan? Sooner(TimeSpan? one, TimeSpan? other) => one is null || other < one ? other : one;
 
     private Task ForgetAsync(string name, CancellationToken cancellationToken)
     {

@@ -38,10 +38,10 @@ internal sealed partial class NodeReassignment(
     /// <returns>When to look again; null for when something changes.</returns>
     public async Task<TimeSpan?> ReassignAsync(Node node, NodeAssignment assignment, CancellationToken cancellationToken)
     {
-        // The labels were written, and the informer has not seen it yet.
+        // The labels were written, and the informer has not seen it yet. Its event enqueues the node.
         if (_labelled.TryGetValue(node.Name, out var version) && version == node.Metadata.ResourceVersion)
         {
-            return s_retry;
+            return null;
         }
 
         if (node is { Mirror: { } deserted, Flavor: NodeCleanup.Flavor })
@@ -68,7 +68,8 @@ internal sealed partial class NodeReassignment(
             {
                 // Its pod goes with this, and what it wrote is cleaned up after it.
                 await NodeLabels.SetAsync(writer, node, left, NodeCleanup.Flavor, cancellationToken);
-                return Written(node, s_retry);
+                RememberWrite(node);
+                return null;
             }
 
             // The next agent goes on with the files of this one.
@@ -79,7 +80,8 @@ internal sealed partial class NodeReassignment(
         }
 
         await NodeLabels.SetAsync(writer, node, assignment.Mirror, assignment.Mirror is null ? null : assignment.Flavor.Name, cancellationToken);
-        return Written(node, null);
+        RememberWrite(node);
+        return null;
     }
 
     /// <summary>Tells the agent that its node is to be mirrored, and in which zone it is.</summary>
@@ -144,11 +146,10 @@ internal sealed partial class NodeReassignment(
         return null;
     }
 
-    private TimeSpan? Written(Node node, TimeSpan? again)
+    private void RememberWrite(Node node)
     {
         _leavingSince.TryRemove(node.Name, out _);
         _labelled[node.Name] = node.Metadata.ResourceVersion!;
-        return again;
     }
 
     /// <summary>

@@ -123,7 +123,7 @@ internal sealed class OperatorScene : IAsyncDisposable
     public async Task AdvanceAsync(int seconds)
     {
         const int stepsPerSecond = 4;
-        var queues = Services.GetRequiredService<Controllers>().Queues.Select(entry => entry.Queue).ToArray();
+        var queues = Services.GetRequiredService<ControllerQueues>().All.Select(queue => queue.Items).ToArray();
         for (var step = 0; step < seconds * stepsPerSecond; step++)
         {
             Time.Advance(TimeSpan.FromSeconds(1) / stepsPerSecond);
@@ -331,7 +331,7 @@ internal sealed class OperatorScene : IAsyncDisposable
         [
             $"apis/apps/v1/namespaces/{Namespace}/daemonsets", $"apis/coordination.k8s.io/v1/namespaces/{Namespace}/leases",
             .. new[] { "events", "secrets", "configmaps", "services", "serviceaccounts", "pods" }.Select(kind => $"api/v1/namespaces/{Namespace}/{kind}"),
-            "apis/peili.dev/v1alpha1/nodemirrorstatuses", "apis/peili.dev/v1alpha1/imagesets",
+            "apis/peili.dev/v1alpha1/nodemirrorstatuses", "apis/peili.dev/v1alpha1/imagesets", "apis/peili.dev/v1alpha1/loadedimages",
         ];
         foreach (var path in left)
         {
