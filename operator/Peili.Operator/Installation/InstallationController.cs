@@ -87,13 +87,13 @@ internal sealed partial class InstallationController(
         }
     }
 
-    private Task KeepServiceAccountAsync(CancellationToken cancellationToken) => applied.KeepAsync(
+    private Task<ApiObject> KeepServiceAccountAsync(CancellationToken cancellationToken) => applied.KeepAsync(
         Kinds.ServiceAccount, Manifest.Read("serviceaccount.yaml").Named(options.Namespace), cache.ServiceAccounts, cancellationToken);
 
-    private Task KeepServiceAsync(CancellationToken cancellationToken) =>
+    private Task<ApiObject> KeepServiceAsync(CancellationToken cancellationToken) =>
         applied.KeepAsync(Kinds.Service, Manifest.Read("service.yaml").Named(options.Namespace), cache.Services, cancellationToken);
 
-    private Task KeepMetricsServiceAsync(CancellationToken cancellationToken)
+    private Task<ApiObject> KeepMetricsServiceAsync(CancellationToken cancellationToken)
     {
         var service = Manifest.Read("metricsservice.yaml").Named(options.Namespace, null, ("app.kubernetes.io/component", "agent-metrics"));
         return applied.KeepAsync(Kinds.Service, service, cache.Services, cancellationToken);
