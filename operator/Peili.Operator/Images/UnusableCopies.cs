@@ -1,7 +1,6 @@
 using Peili.Crds;
 using Peili.Oci;
 using Peili.Operator.Common;
-using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Images;
 
