@@ -7,15 +7,19 @@ internal static class HealthyTargets
 {
     private const double Margin = 1.15;
 
+    /// <summary>
+    /// A pull from a peer needs mostly the processor, and its control mostly waits, so the ratio grows on a slower processor.
+    /// These are the higher figures of docs/performance.md.
+    /// </summary>
     private static readonly Dictionary<string, (string What, double Expected)> s_rows = new(StringComparer.Ordinal)
     {
-        ["healthy.peer.serial.ratio"] = ("12 images that a peer has, in turn", 0.32),
-        ["healthy.peer.parallel.ratio"] = ("12 images that a peer has, at once", 0.50),
-        ["healthy.always.serial.ratio"] = ("12 images that the node has, in turn", 0.48),
-        ["healthy.always.parallel.ratio"] = ("12 images that the node has, at once", 1.21),
-        ["healthy.cold.serial.ratio"] = ("12 images that no node has, in turn", 0.82),
+        ["healthy.peer.serial.ratio"] = ("12 images that a peer has, in turn", 0.47),
+        ["healthy.peer.parallel.ratio"] = ("12 images that a peer has, at once", 0.97),
+        ["healthy.always.serial.ratio"] = ("12 images that the node has, in turn", 0.51),
+        ["healthy.always.parallel.ratio"] = ("12 images that the node has, at once", 1.52),
+        ["healthy.cold.serial.ratio"] = ("12 images that no node has, in turn", 0.87),
         ["healthy.cold.parallel.ratio"] = ("12 images that no node has, at once", 1.06),
-        ["healthy.twenty.ratio"] = ("20 at once, half private, from a peer and again", 0.40),
+        ["healthy.twenty.ratio"] = ("20 at once, half private, from a peer and again", 0.72),
     };
 
     /// <summary>Returns the median of the rounds' ratios, with its target.</summary>
