@@ -69,8 +69,19 @@ internal static class DescriptorReader
         return new Platform(os, architecture, variant);
     }
 
-    /// <summary>Moves from a property's name to its value, if it has this name.</summary>
-    private static bool MoveTo(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) => reader.ValueTextEquals(name) && reader.Read();
+    /// <summary>Moves from a property's name to its value, if it has this name. No tool escapes the letters of these names.</summary>
+    private static bool MoveTo(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) => reader.ValueSpan.SequenceEqual(name) && reader.Read();
 
-    private static string? ReadText(ref Utf8JsonReader reader) => reader.TokenType == JsonTokenType.String ? reader.GetString() : null;
+    /// <summary>Returns a string or a property's name. Returns null for another token, and for a text that is not valid Unicode.</summary>
+    public static string? ReadText(ref Utf8JsonReader reader)
+    {
+        try
+        {
+            return reader.TokenType is JsonTokenType.String or JsonTokenType.PropertyName ? reader.GetString() : null;
+        }
+        catch (InvalidOperationException)
+        {
+            return null;
+        }
+    }
 }

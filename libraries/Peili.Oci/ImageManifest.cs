@@ -14,7 +14,12 @@ public sealed record ImageManifest(WalkStep Step, ManifestDocument Document)
             return true;
         }
 
-        // Without an index containerd pulls anything, and only the processor decides.
-        return Step.Indexes.Count > 0 ? node.Accepts(config.Platform) : node.AcceptsArchitectureOf(config.Platform);
+        // Without an index containerd pulls any variant.
+        if (Step.Indexes.Count == 0)
+        {
+            return config.Platform.Os == node.Os && config.Platform.Architecture == node.Architecture;
+        }
+
+        return config.Platform == node;
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Json;
 
 namespace Peili.Oci;
@@ -15,8 +14,8 @@ public static class Manifest
 
     private const int MaxMediaTypeLength = 255;
 
-    private static readonly SearchValues<byte> s_mediaTypeCharacters =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$&-^_.+/"u8);
+    private static readonly SearchValues<char> s_mediaTypeCharacters =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$&-^_.+/");
 
     private static readonly JsonReaderOptions s_options = new() { MaxDepth = 64 };
 
@@ -118,18 +117,11 @@ public static class Manifest
             return null;
         }
 
-        foreach (var known in MediaTypes.Manifests)
-        {
-            if (reader.ValueTextEquals(known))
-            {
-                return known;
-            }
-        }
+        var text = DescriptorReader.ReadText(ref reader) ?? "";
+        var isValid = text.Length <= MaxMediaTypeLength && text.AsSpan().Count('/') == 1
+            && !text.AsSpan().ContainsAnyExcept(s_mediaTypeCharacters);
 
-        var value = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
-        return value.Length is > 0 and <= MaxMediaTypeLength && value.Count((byte)'/') == 1
-            && !value.ContainsAnyExcept(s_mediaTypeCharacters)
-            ? reader.GetString()
-            : null;
+        // Thousands of descriptors share the strings of the known types.
+        return isValid ? Array.Find(MediaTypes.Manifests, known => known == text) ?? text : null;
     }
 }

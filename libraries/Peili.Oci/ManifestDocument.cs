@@ -45,17 +45,9 @@ public sealed class ManifestDocument
             return null;
         }
 
-        try
-        {
-            var document = new ManifestDocument(mediaType);
-            document.Read(json);
-            return document;
-        }
-        catch (InvalidOperationException)
-        {
-            // Thrown for a string that is not valid Unicode.
-            return null;
-        }
+        var document = new ManifestDocument(mediaType);
+        document.Read(json);
+        return document;
     }
 
     private void Read(ReadOnlySpan<byte> json)
@@ -64,7 +56,7 @@ public sealed class ManifestDocument
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            var name = reader.GetString();
+            var name = DescriptorReader.ReadText(ref reader);
             reader.Read();
             if (name == "config" && reader.TokenType == JsonTokenType.StartObject)
             {

@@ -39,28 +39,12 @@ public sealed record Platform
     public static Platform Linux(string architecture) => new(LinuxOs, architecture);
 
     /// <summary>
-    /// Returns the entry that containerd pulls on this platform: the first of the best platform, or else the first without a platform.
+    /// Returns the entry that containerd runs on this platform: the first of exactly this platform, or else the first without one.
     /// Returns null if there is none.
     /// </summary>
-    public IndexEntry? Choose(IReadOnlyList<IndexEntry> entries)
-    {
-        foreach (var accepted in ListAccepted())
-        {
-            if (entries.FirstOrDefault(entry => entry.Platform == accepted) is { } match)
-            {
-                return match;
-            }
-        }
-
-        return entries.FirstOrDefault(entry => entry.Platform is null);
-    }
-
-    /// <summary>Returns true if containerd on this platform would take an entry of the other.</summary>
-    public bool Accepts(Platform other) => ListAccepted().Contains(other);
-
-    /// <summary>Returns true if this platform's processor understands the other's, whatever its variant.</summary>
-    public bool AcceptsArchitectureOf(Platform other) =>
-        ListAccepted().Any(accepted => accepted.Os == other.Os && accepted.Architecture == other.Architecture);
+    /// <remarks>containerd's older way to pull also falls back to 32 bits. Its transfer service does not, and nor does Peili.</remarks>
+    public IndexEntry? Choose(IReadOnlyList<IndexEntry> entries) =>
+        entries.FirstOrDefault(entry => entry.Platform == this) ?? entries.FirstOrDefault(entry => entry.Platform is null);
 
     /// <summary>Such as <c>linux/amd64</c> or <c>linux/arm/v7</c>.</summary>
     public override string ToString() => Variant.Length == 0 ? $"{Os}/{Architecture}" : $"{Os}/{Architecture}/{Variant}";
@@ -84,13 +68,5 @@ public sealed record Platform
         "arm" when variant == "" => "v7",
         "arm" when variant is "5" or "6" or "7" or "8" => $"v{variant}",
         _ => variant,
-    };
-
-    /// <summary>Lists this platform, and then the 32-bit ones that it can run, the best first.</summary>
-    private Platform[] ListAccepted() => Architecture switch
-    {
-        "amd64" => [this, new(Os, "386")],
-        "arm64" => [this, new(Os, "arm", "v8"), new(Os, "arm", "v7"), new(Os, "arm", "v6"), new(Os, "arm", "v5")],
-        _ => [this],
     };
 }

@@ -41,7 +41,7 @@ public sealed class ImageResolverTests
         var fewer = await Should.ThrowAsync<InvalidDataException>(() => ResolveAsync(AddImage(config: """{"rootfs":{"diff_ids":[]}}""")));
         fewer.Message.ShouldBe("the image has 1 layers and 0 diffIDs");
         await Should.ThrowAsync<InvalidDataException>(() => ResolveAsync(AddImage(size: -1)));
-        await Should.ThrowAsync<InvalidDataException>(() => ResolveAsync(AddImage(mediaType: "\\ud800")));
+        await Should.ThrowAsync<NotSupportedException>(() => ResolveAsync(AddImage(mediaType: "\\ud800")));
     }
 
     [Fact]

@@ -99,7 +99,7 @@ public sealed class ImageCopyTests
     [InlineData("arm64 x86_64", 1)]
     [InlineData("amd64/v3 amd64", 1)]
     [InlineData("386 amd64/v1 amd64", 1)]
-    [InlineData("arm64 386", 1)]
+    [InlineData("arm64 386", null)]
     [InlineData("amd64/v3 arm64", null)]
     public async Task Platform_is_the_one_that_containerd_chooses(string platforms, int? chosen)
     {
