@@ -19,7 +19,8 @@ public sealed class LayerLabelsTests
         var before = (await client.GetContentInfoAsync(image.Target, Cancellation))!.Labels;
 
         await new LayerLabels(client).UpdateAsync(image.Target, [], [], Cancellation);
-        await Should.ThrowAsync<ArgumentException>(() => client.SetContentLabelsAsync(image.Target, [], Cancellation));
+        var noLabels = new Dictionary<string, string>(StringComparer.Ordinal);
+        await Should.ThrowAsync<ArgumentException>(() => client.SetContentLabelsAsync(image.Target, noLabels, Cancellation));
 
         before.ShouldNotBeEmpty();
         (await client.GetContentInfoAsync(image.Target, Cancellation))!.Labels.ShouldBe(before, ignoreOrder: true);

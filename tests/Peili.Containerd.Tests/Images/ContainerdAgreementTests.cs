@@ -77,25 +77,25 @@ public sealed class ContainerdAgreementTests
         await using var registry = await RecordingRegistry.StartAsync(containerd);
         using var cri = new CriClient(containerd.Socket);
         var random = new Random(Seed);
-        var pulledImages = 0;
+        var knownIds = new HashSet<string>(StringComparer.Ordinal);
         for (var round = 0; round < 60; round++)
         {
             var index = DrawIndex(random, registry, depth: 2);
 
             var failure = await Record.ExceptionAsync(() => cri.PullImageAsync($"registry.test/app@{index.Digest}"));
 
-            var expectedId = PredictImageId(index, registry);
+            // CRI records the ID of the image that it has chosen, also if it then fails to compute the size of a nested index.
+            var names = (await containerd.CtrAsync("images", "list", "--quiet")).Split('\n');
+            var chosenId = names.SingleOrDefault(name => Digest.TryParse(name, out _) && !knownIds.Contains(name));
             var context = $"round {round}: {Encoding.UTF8.GetString(registry.Read(index.Digest))}: {failure?.Message}";
-            (failure is null).ShouldBe(expectedId is not null, context);
-            if (expectedId is not null)
+            chosenId.ShouldBe(PredictImageId(index, registry)?.ToString(), context);
+            if (chosenId is not null)
             {
-                // CRI names the image that it will run by its ID. Every drawn config is unique.
-                (await containerd.CtrAsync("images", "list", "--quiet")).ShouldContain($"{expectedId}", Case.Sensitive, context);
-                pulledImages++;
+                knownIds.Add(chosenId);
             }
         }
 
-        pulledImages.ShouldBeInRange(15, 55);
+        knownIds.Count.ShouldBeInRange(15, 55);
     }
 
     private static Digest? PredictImageId(Descriptor index, RecordingRegistry registry)
