@@ -14,12 +14,7 @@ public sealed record ImageManifest(WalkStep Step, ManifestDocument Document)
             return true;
         }
 
-        // Without an index containerd pulls any variant.
-        if (Step.Indexes.Count == 0)
-        {
-            return config.Platform.Os == node.Os && config.Platform.Architecture == node.Architecture;
-        }
-
-        return config.Platform == node;
+        // containerd pulls any variant of a manifest that no index describes, except that containerd 2 refuses one inside of an index.
+        return config.Platform.Os == node.Os && config.Platform.Architecture == node.Architecture;
     }
 }

@@ -143,6 +143,9 @@ public sealed class ContainerdAgreementTests
     private static Descriptor DrawImage(Random random, RecordingRegistry registry, string platform)
     {
         var config = ToJson(platform);
+
+        // Only containerd 2 reads the variant of a config.
+        config.Remove("variant");
         config["author"] = $"{random.NextInt64():x}";
         config["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray() };
         var manifest = new JsonObject
