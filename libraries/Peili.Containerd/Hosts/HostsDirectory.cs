@@ -252,7 +252,7 @@ public sealed class HostsDirectory
         {
             try
             {
-                changes.Add(EditedFile.Apply(_files, edit.File));
+                changes.Add(Write(edit.File));
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
@@ -271,6 +271,20 @@ public sealed class HostsDirectory
         }
 
         return failures.Count == 0 ? changes : throw new IOException(string.Join("; ", failures.Select(failure => failure.Message)), failures[0]);
+    }
+
+    private HostsChange Write(FileEdit edit)
+    {
+        try
+        {
+            return EditedFile.Apply(_files, edit);
+        }
+        catch (IOException full) when (HostsWithdrawal.OnlyRestoresPort(edit))
+        {
+            // A restart on a full disk must not take the node out of the mirror.
+            _files.Overwrite(EditedFile.TargetOf(edit.Path), edit.Wanted.Bytes);
+            return new HostsChange(edit.Path, HostsAction.Written, $"it was overwritten in place: {full.Message}");
+        }
     }
 
     /// <summary>Replaces the agent's port in our part of every file with one that nobody can listen on.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Peili.Containerd.Hosts;
 
@@ -8,11 +9,24 @@ namespace Peili.Containerd.Hosts;
 /// </summary>
 /// <param name="agent">The agent's registry listener.</param>
 /// <param name="files">The disk.</param>
-internal sealed class HostsWithdrawal(Uri agent, FileOperations files)
+internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
 {
     private readonly string _url = agent.GetLeftPart(UriPartial.Authority);
 
     private string ClosedUrl => $"{agent.Scheme}://{agent.Host}:{new string('0', $"{agent.Port}".Length)}";
+
+    /// <summary>Returns true if an edit changes nothing but withdrawn ports. It then needs neither a backup nor room on the disk.</summary>
+    public static bool OnlyRestoresPort(FileEdit edit)
+    {
+        if (edit.Current is not { } current || current.Bytes.Length != edit.Wanted.Bytes.Length)
+        {
+            return false;
+        }
+
+        var wanted = Encoding.Latin1.GetString(edit.Wanted.Bytes);
+        var restored = ClosedPort().Replace(Encoding.Latin1.GetString(current.Bytes), port => wanted.Substring(port.Index, port.Length));
+        return restored == wanted;
+    }
 
     /// <summary>Edits one file. Returns null if our part of it does not name the agent.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
@@ -47,6 +61,9 @@ internal sealed class HostsWithdrawal(Uri agent, FileOperations files)
 
         return new HostsChange(existing.File, HostsAction.Written, backupFailure);
     }
+
+    [GeneratedRegex(":0+[\"/]", RegexOptions.NonBacktracking)]
+    private static partial Regex ClosedPort();
 
     /// <summary>Files of 0.2.0 to 0.4.0 also name the agent with a path, and headers for containerd 2 escape an IPv6 address.</summary>
     private string Close(string section)

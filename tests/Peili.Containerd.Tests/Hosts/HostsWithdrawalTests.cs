@@ -96,6 +96,25 @@ public sealed class HostsWithdrawalTests : IDisposable
         _certs.Snapshot().ShouldBe(before);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Full_disk_does_not_keep_a_restarted_agent_out_of_the_files(bool wasFullAtStop)
+    {
+        _certs.Write("quay.test/hosts.toml", "server = \"https://quay.test\"\n[host.\"https://cache.test\"]\n");
+        var before = _certs.Snapshot();
+        var settings = new HostsSettings { Registries = [HostsDirectory.Default], Hosts = [CertsDirectory.SecretEntry] };
+        _certs.Configure(settings);
+        var configured = _certs.Snapshot();
+        _certs.Open(wasFullAtStop ? new FakeFullDisk() : null).Withdraw(s_agent);
+
+        _certs.Open(new FakeFullDisk()).Configure(settings);
+
+        _certs.Snapshot().ShouldBe(configured);
+        _certs.Cleanup();
+        _certs.Snapshot().ShouldBe(before);
+    }
+
     private sealed class FakeFullDisk : FileOperations
     {
         public override void Write(string path, ReadOnlySpan<byte> content, UnixFileMode mode) =>
