@@ -26,7 +26,7 @@ internal sealed class Logins(AgentOptions options, TimeProvider time) : IDisposa
     /// <summary>Returns the refusal of a request's secret in the last minute; null if there is none.</summary>
     public HostAnswer? FindRefusal(ProbeRequest request) =>
         request.Credentials.HasSecret && _refused.TryGet(KeyOf(request), out var refusal)
-            && time.GetElapsedTime(refusal.At) < s_retryInterval
+            && time.GetElapsedTime(refusal.At) < s_retryInterval && (refusal.OnlyFor is null || refusal.OnlyFor == request.Path)
             ? refusal.Answer
             : null;
 
@@ -64,7 +64,10 @@ internal sealed class Logins(AgentOptions options, TimeProvider time) : IDisposa
 
         if (answer is { Outcome: HostOutcome.Refused, IsBlockedByPolicy: false, Status: not 405 })
         {
-            _refused.Set(KeyOf(request), new Refusal(answer with { IsRemembered = true }, AccountOf(request), time.GetTimestamp()));
+            // Behind a successful login, a 403 may block one image only.
+            var onlyFor = answer is { Status: 403, IsFromLogin: false } ? request.Path : null;
+            var refusal = new Refusal(answer with { IsRemembered = true }, AccountOf(request), time.GetTimestamp(), onlyFor);
+            _refused.Set(KeyOf(request), refusal);
         }
 
         return answer;
@@ -84,5 +87,5 @@ internal sealed class Logins(AgentOptions options, TimeProvider time) : IDisposa
     private static string? AccountOf(ProbeRequest request) =>
         request.Credentials.HasSecret ? $"{request.Registry} {request.Credentials.UserName}" : null;
 
-    private sealed record Refusal(HostAnswer Answer, string? Account, long At);
+    private sealed record Refusal(HostAnswer Answer, string? Account, long At, RegistryPath? OnlyFor);
 }

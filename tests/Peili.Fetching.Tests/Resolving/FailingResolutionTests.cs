@@ -171,6 +171,18 @@ public sealed class FailingResolutionTests
     });
 
     [Fact]
+    public Task A_blocked_tag_does_not_refuse_the_other_tags_of_its_repository() =>
+        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        {
+            scene.Last.Failure = 403;
+            await node.PullAsync(Private, s_owner, ":blocked");
+            scene.Last.Set(Reachability.Rejected);
+
+            (await node.PullAsync(Private, s_owner)).Outcome.ShouldBe(ResolutionOutcome.Nodes);
+            (await node.PullAsync(Private, s_owner, ":blocked")).Outcome.ShouldBe(ResolutionOutcome.Registry);
+        });
+
+    [Fact]
     public Task A_request_for_the_password_does_not_end_an_outage_behind_the_login() =>
         new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
         {
