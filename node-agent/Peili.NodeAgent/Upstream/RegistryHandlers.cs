@@ -11,11 +11,11 @@ internal static class RegistryHandlers
 {
     private const int MaxHeaderKibibytes = 32;
 
-    /// <summary>Shorter than the time after which NAT gateways silently drop an idle connection.</summary>
-    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>A change of DNS or of the node's trust store counts after this time.</summary>
-    private static readonly TimeSpan s_lifetime = TimeSpan.FromMinutes(5);
+    /// <summary>
+    /// A change of DNS or of the node's trust store counts after this time; until then a former server can name an old tag.
+    /// It is what cluster DNS caches for, and shorter than the time after which NAT gateways silently drop an idle connection.
+    /// </summary>
+    private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(30);
 
     /// <param name="proxy">containerd's proxies; null for none.</param>
     /// <param name="time">The clock.</param>
@@ -35,7 +35,6 @@ internal static class RegistryHandlers
             ActivityHeadersPropagator = null,
             MaxResponseHeadersLength = MaxHeaderKibibytes,
             ConnectTimeout = UpstreamOptions.MaxSilenceTimeout,
-            PooledConnectionIdleTimeout = s_idleTimeout,
             PooledConnectionLifetime = s_lifetime,
             ConnectCallback = async (context, cancellationToken) =>
             {
