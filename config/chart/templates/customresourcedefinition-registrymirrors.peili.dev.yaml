@@ -186,8 +186,8 @@ spec:
                 properties:
                   pullCredentials:
                     description: >-
-                      Use lets the agent obtain the credentials of a pull from containerd, and probe the registry with them. They stay in the
-                      agent's memory, for that pull. With Ignore the agent never sees them, and probes anonymously. Defaults to Use.
+                      Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
+                      memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
                     type: string
                     enum:
                     - Use
@@ -1611,8 +1611,8 @@ spec:
                 properties:
                   pullCredentials:
                     description: >-
-                      Use lets the agent obtain the credentials of a pull from containerd, and probe the registry with them. They stay in the
-                      agent's memory, for that pull. With Ignore the agent never sees them, and probes anonymously. Defaults to Use.
+                      Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
+                      memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
                     type: string
                     enum:
                     - Use

@@ -8,8 +8,8 @@ public sealed record UpstreamSpec
     private const string DefaultSilenceTimeout = "30s";
 
     /// <summary>
-    /// Use lets the agent obtain the credentials of a pull from containerd, and probe the registry with them. They stay in the agent's
-    /// memory, for that pull. With Ignore the agent never sees them, and probes anonymously. Defaults to Use.
+    /// Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
+    /// memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
     /// </summary>
     public PullCredentialsMode PullCredentials { get; init; }
 

@@ -12,7 +12,7 @@ internal static class UpstreamArguments
 
     private static readonly Option<Word<bool>> s_pullCredentials = WordOption.Create(
         "--pull-credentials",
-        "Obtain the credentials of a pull from containerd and probe the registry with them (Use), or probe anonymously (Ignore).",
+        "Obtain the credentials of a pull from containerd and ask the registry with them (Use), or ask anonymously (Ignore).",
         true,
         ("Use", true), ("Ignore", false));
 
