@@ -1,9 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Peili.AgentApi.Security;
 
@@ -35,7 +32,12 @@ public sealed class AgentClient : IDisposable
     /// <summary>What the agent says of itself and of its node.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
     public Task<StatusReply> StatusAsync(IPEndPoint agent, CancellationToken cancellationToken) =>
-        CallAsync(agent, AgentMethods.Status, new StatusRequest(), StatusReply.Parser, cancellationToken);
+        StatusAsync(agent, new StatusRequest(), cancellationToken);
+
+    /// <summary>The same with a request that may ask for the node's inventory.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
+    public Task<StatusReply> StatusAsync(IPEndPoint agent, StatusRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.Status, request, StatusReply.Parser, cancellationToken);
 
     /// <summary>The members that the agent knows.</summary>
     /// <param name="agent">Its peer endpoint.</param>
@@ -107,17 +109,8 @@ public sealed class AgentClient : IDisposable
         UseCookies = false,
         UseProxy = false,
         ActivityHeadersPropagator = null,
-        SslOptions = new SslClientAuthenticationOptions
-        {
-            EnabledSslProtocols = SslProtocols.Tls13,
-
-            // Made once: a callback that returns the certificate has its chain built for each connection.
-            ClientCertificateContext = credentials.Context,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            AllowRenegotiation = false,
-            AllowTlsResume = false,
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) => credentials.Refuse(certificate, chain, _time.GetUtcNow()) is null,
-        },
+        SslOptions = PeerHandshake.ForClient(
+            credentials, (certificate, intermediates) => credentials.Refuse(certificate, intermediates, _time.GetUtcNow()) is null),
     };
 
     private Task<T> CallAsync<T>(IPEndPoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken token)
