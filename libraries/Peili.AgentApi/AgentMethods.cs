@@ -30,6 +30,9 @@ public static class AgentMethods
     /// <summary>The most images of a <see cref="StageRequest"/>.</summary>
     public const int MaxStagedImages = 1000;
 
+    /// <summary>The most names of an <see cref="Inventory"/>. A pulled image usually has two: its tag and its digest.</summary>
+    public const int MaxInventoryImages = 2000;
+
     /// <summary>The content type of requests and replies.</summary>
     public const string ContentType = "application/x-protobuf";
 

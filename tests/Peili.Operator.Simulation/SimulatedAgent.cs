@@ -1,14 +1,20 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
+using Peili.Oci;
 
 namespace Peili.Operator.Tests.Support;
 
 /// <summary>What the agent of one node would answer. Stands in for a real one where there is no containerd; it keeps the orders it gets.</summary>
 internal sealed class SimulatedAgent(string node, IPAddress address)
 {
+    private const long ImageSize = 1_500_000;
+
     private int _version;
+    private int _calls;
+    private (DateTimeOffset At, uint Version) _lastQuery;
 
     public string Node => node;
 
@@ -39,6 +45,12 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>Whether it is of a release that knows ImageSets.</summary>
     public bool KnowsImages { get; set; } = true;
 
+    /// <summary>False as in agents before 0.5.0.</summary>
+    public bool HasInventory { get; set; } = true;
+
+    /// <summary>The state of the layers of every image that its node has.</summary>
+    public LayerState Layers { get; set; }
+
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 
@@ -68,6 +80,36 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>How often it was asked for its status.</summary>
     public int Asked { get; set; }
 
+    /// <summary>The number of calls that it has answered, without those that only time has made due.</summary>
+    public int Calls => _calls;
+
+    /// <summary>Counts a call. The operator reads the member table all the time, and every status after an interval.</summary>
+    public void Count(string method, DateTimeOffset now, TimeSpan statusInterval)
+    {
+        var isPeriodic = method == AgentMethods.Members;
+        if (method == AgentMethods.Status)
+        {
+            // The operator measures from before its last call, which may have taken seconds.
+            isPeriodic = _lastQuery.Version == StatusVersion && now - _lastQuery.At >= statusInterval * 0.9;
+            _lastQuery = (now, StatusVersion);
+        }
+
+        if (!isPeriodic)
+        {
+            Interlocked.Increment(ref _calls);
+        }
+    }
+
+    /// <summary>Takes a list of images. Only a whole list changes what it announces.</summary>
+    public void Watch(WatchRequest request)
+    {
+        Watched = request;
+        if (!request.Partial)
+        {
+            Interlocked.Increment(ref _version);
+        }
+    }
+
     public void Change(Action<SimulatedAgent> change)
     {
         change(this);
@@ -82,7 +124,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         Loading = new LoadingStatus { Version = request.Version, Copies = { copies } };
     }
 
-    public StatusReply Answer(Loaded loaded, int alive)
+    public StatusReply Answer(StatusRequest request, Loaded loaded, int alive)
     {
         Asked++;
         var reply = new StatusReply
@@ -102,6 +144,11 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
         ReportImages(reply);
+        if (request.WantsInventory && KnowsImages && HasInventory)
+        {
+            reply.Inventory = ReadInventory(request.KnownInventory);
+        }
+
         reply.Registries.Add(new RegistryState { Host = "_default", State = IsReleased ? "Released" : "Mirrored" });
         if (Verdict == "NeedsConfiguration")
         {
@@ -119,15 +166,31 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         return reply;
     }
 
+    private Inventory ReadInventory(ulong known)
+    {
+        var inventory = new Inventory();
+        inventory.Images.AddRange(Images.ToArray().OrderBy(image => image.Key, StringComparer.Ordinal).Select(image => new InventoryImage
+        {
+            Name = ImageReference.Normalize(image.Key),
+            Digest = $"sha256:{new string(image.Value, 64)}",
+            Size = ImageSize,
+            Layers = Layers,
+        }).DistinctBy(image => image.Name, StringComparer.Ordinal));
+        inventory.Version = BitConverter.ToUInt64(SHA256.HashData(inventory.ToByteArray()));
+        return inventory.Version == known ? new Inventory { Version = known } : inventory;
+    }
+
     private void ReportImages(StatusReply reply)
     {
         var (watched, staged) = (Watched, Staged);
-        var digests = new byte[watched.Images.Count * 32];
-        foreach (var (position, image) in watched.Images.Index())
+        var listed = watched.Partial ? [] : watched.Images;
+        var digests = new byte[listed.Count * 32];
+        foreach (var (position, image) in listed.Index())
         {
             var isHere = Images.TryGetValue(image, out var digit);
             digests.AsSpan(position * 32, 32).Fill(isHere ? Convert.ToByte($"{digit}{digit}", 16) : default);
-            reply.WatchedSizes.Add(isHere ? 1_500_000L : 0);
+            reply.WatchedSizes.Add(isHere ? ImageSize : 0);
+            reply.WatchedLayers.Add(isHere ? Layers : LayerState.Complete);
         }
 
         (reply.Watched, reply.WatchedDigests) = (watched.Version, UnsafeByteOperations.UnsafeWrap(digests));

@@ -13,6 +13,7 @@ using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Agents;
 using Peili.Operator.Installation;
 using Peili.Operator.Resources;
 
@@ -31,6 +32,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
     private volatile PeerCredentials? _credentials;
     private volatile Loaded _loaded = new();
     private volatile Tuple<byte[], WatchRequest>? _lastWatch;
+    private long _bytes;
 
     private SimulatedAgents(ApiClient client, string inNamespace, int port)
     {
@@ -57,6 +59,9 @@ internal sealed class SimulatedAgents : IAsyncDisposable
     }
 
     public int Port { get; }
+
+    /// <summary>The size of all requests and replies so far, without the member table.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>The operator's.</summary>
     public string Namespace { get; }
@@ -170,7 +175,13 @@ internal sealed class SimulatedAgents : IAsyncDisposable
         var body = new byte[http.Request.ContentLength ?? 0];
         await http.Request.Body.ReadExactlyAsync(body);
         await Task.Delay(agent.Hesitation, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        agent.Count(http.Request.Path.Value!, Time.GetUtcNow(), AgentPoller.CounterInterval(_agents.Count));
         var reply = Answer(agent, http.Request.Path.Value!, body).ToByteArray();
+        if (http.Request.Path != AgentMethods.Members)
+        {
+            Interlocked.Add(ref _bytes, body.Length + reply.Length);
+        }
+
         http.Response.ContentLength = reply.Length;
         await http.Response.Body.WriteAsync(reply);
     }
@@ -180,14 +191,14 @@ internal sealed class SimulatedAgents : IAsyncDisposable
         switch (method)
         {
             case AgentMethods.Status:
-                return agent.Answer(_loaded, _agents.Count(other => other.Value.IsUp));
+                return agent.Answer(StatusRequest.Parser.ParseFrom(body), _loaded, _agents.Count(other => other.Value.IsUp));
             case AgentMethods.Members:
                 return Members(MembersRequest.Parser.ParseFrom(body).Known);
             case AgentMethods.SetNode:
                 agent.Change(each => each.Zone = SetNodeRequest.Parser.ParseFrom(body).Zone);
                 return new SetNodeReply();
             case AgentMethods.Watch:
-                agent.Change(each => each.Watched = Shared(body));
+                agent.Watch(Shared(body));
                 return new WatchReply();
             case AgentMethods.Stage:
                 agent.Change(each => each.Staged = StageRequest.Parser.ParseFrom(body));

@@ -265,9 +265,11 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         var status = await StatusAsync(scene, status => IsReady(status) && status.Nodes is { Wanted: 2, Pulling: 0, Failed: 0 });
         status.Images[0].ShouldSatisfyAllConditions(image => image.AdmittedAs.ShouldBe(ByDigest('1')), image => image.Digest.ShouldBe(ByDigest('1').Split('@')[1]));
 
-        // A check of the tag, and a pull by the other node. Nothing was repeated before.
+        // A check of the tag, and a pull by the other node. Nothing was repeated before. After a leap of the operator's clock, a pod
+        // that its kubelet has not seen yet would count as stuck.
         kubelets.Registry[Image] = '2';
-        scene.Time.Advance(TimeSpan.FromHours(1));
+        const string Backdate = """[{"op": "add", "path": "/status/images/0/checkedAt", "value": "2000-01-01T00:00:00Z"}]""";
+        await scene.KubectlAsync("patch", "imageset", "test", "--subresource=status", "--type=json", "-p", Backdate);
         await StatusAsync(scene, status => ByDigest('2').EndsWith(status.Images[0].Digest, StringComparison.Ordinal) && status.Nodes is { Ready: 2, Pulling: 0, Failed: 0 });
         scene.Agents.All.ShouldAllBe(agent => agent.Images.ContainsKey(ByDigest('2')));
         kubelets.AllPods.ShouldBe(4);
@@ -282,7 +284,7 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         await scene.ApplyAsync("default");
         foreach (var name in new[] { "a", "b", "c" })
         {
-            (await scene.AddNodeAsync(name)).Differs = reply => reply.WatchedLayers.Add(AgentApi.LayerState.NoSource);
+            (await scene.AddNodeAsync(name)).Layers = AgentApi.LayerState.NoSource;
         }
 
         await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray("redis:7"), ["copies"] = 1 });
@@ -292,7 +294,7 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         (status.Nodes.Ready, IsReady(status)).ShouldBe((0, false));
         status.Images[0].Message.ShouldContain($"content fetch docker.io/library/redis@sha256:{new string('1', 64)} ");
 
-        scene.Agents.All.First(agent => !agent.Images.IsEmpty).Change(agent => agent.Differs = null);
+        scene.Agents.All.First(agent => !agent.Images.IsEmpty).Change(agent => agent.Layers = AgentApi.LayerState.Complete);
         await StatusAsync(scene, status => status.Images is [{ Nodes: 1, Reason: "" }] && IsReady(status));
         kubelets.AllPods.ShouldBe(2);
 

@@ -4,7 +4,8 @@ using Peili.NodeAgent.Upstream;
 namespace Peili.NodeAgent.Control;
 
 /// <summary>Has the members hear when the status of this node changes, so that the operator need not ask every node all the time.</summary>
-internal sealed class ChangeTeller(NodeStatus status, RegistryHealth health, ClusterOverlay overlay, TimeProvider time)
+internal sealed class ChangeTeller(
+    NodeStatus status, InventoryReport inventory, RegistryHealth health, ClusterOverlay overlay, TimeProvider time)
 {
     /// <summary>A status that flutters is told of this often at most.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
@@ -19,7 +20,8 @@ internal sealed class ChangeTeller(NodeStatus status, RegistryHealth health, Clu
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             var now = status.ReadEssentials();
-            if (outages.TryAnnounce(health.Snapshot(), () => node.GetMembers().Count) || !now.Equals(told))
+            var hasOtherImages = inventory.TryAnnounce();
+            if (outages.TryAnnounce(health.Snapshot(), () => node.GetMembers().Count) || hasOtherImages || !now.Equals(told))
             {
                 told = now;
                 node.TellOfChange();

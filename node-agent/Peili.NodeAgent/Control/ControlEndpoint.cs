@@ -17,6 +17,7 @@ namespace Peili.NodeAgent.Control;
 internal sealed partial class ControlEndpoint(
     NodeStatus status,
     WatchedImages images,
+    InventoryReport inventory,
     ImageStager stager,
     LoadKeeper loading,
     RegistryOnlyImages registryOnly,
@@ -67,7 +68,7 @@ internal sealed partial class ControlEndpoint(
 
     private async Task<IMessage> AnswerAsync(string method, byte[] body) => method switch
     {
-        AgentMethods.Status => status.Read(),
+        AgentMethods.Status => Status(StatusRequest.Parser.ParseFrom(body)),
         AgentMethods.Members => Members(MembersRequest.Parser.ParseFrom(body)),
         AgentMethods.SetNode => SetNode(SetNodeRequest.Parser.ParseFrom(body)),
         AgentMethods.Acquire => Acquire(),
@@ -76,6 +77,13 @@ internal sealed partial class ControlEndpoint(
         AgentMethods.Load => await loading.LoadAsync(LoadRequest.Parser.ParseFrom(body)),
         _ => await ReleaseAsync(),
     };
+
+    private StatusReply Status(StatusRequest request)
+    {
+        var reply = status.Read();
+        reply.Inventory = inventory.Answer(request);
+        return reply;
+    }
 
     private StageReply Stage(StageRequest request)
     {

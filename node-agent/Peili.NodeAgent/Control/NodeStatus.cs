@@ -76,6 +76,7 @@ internal sealed class NodeStatus(
         status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        images.ReportPartialVersion(status);
         loading.AddRoomTo(status);
         status.Grants = grants.Read();
         if (status.Grants?.NodeCredentials is [_, ..] registries)

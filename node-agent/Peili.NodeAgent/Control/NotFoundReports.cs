@@ -4,8 +4,8 @@ using Peili.NodeAgent.Resolving;
 namespace Peili.NodeAgent.Control;
 
 /// <summary>
-/// Remembers the images of ImageSets that their registry did not have for a pull. That is only a hint for the operator: the pull may
-/// have lacked credentials. Thread-safe.
+/// Remembers the images that their registry did not have for a pull. That is only a hint for the operator: the pull may have lacked
+/// credentials. Thread-safe.
 /// </summary>
 internal sealed class NotFoundReports
 {
@@ -15,22 +15,43 @@ internal sealed class NotFoundReports
     private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<string, long> _timestamps = new(StringComparer.Ordinal);
+    private readonly InventoryReport _inventory;
     private readonly TimeProvider _time;
 
-    public NotFoundReports(KeptImages kept, TimeProvider time)
+    public NotFoundReports(KeptImages kept, InventoryReport inventory, TimeProvider time)
     {
+        _inventory = inventory;
         _time = time;
-        kept.NotFound = name => _timestamps[name] = time.GetTimestamp();
+        kept.NotFound = Add;
     }
 
-    /// <summary>Returns those of the references that were reported lately.</summary>
-    public IEnumerable<string> Select(IEnumerable<string> references)
+    /// <summary>Returns the recent reports: first those of watched images, as the operator has written them.</summary>
+    /// <param name="references">The watched images.</param>
+    /// <param name="names">containerd's name for each of them.</param>
+    public IEnumerable<string> Select(IReadOnlyList<string> references, IReadOnlyList<string> names)
     {
         foreach (var expired in _timestamps.Where(report => _time.GetElapsedTime(report.Value) > s_lifetime))
         {
             _timestamps.TryRemove(expired);
         }
 
-        return _timestamps.IsEmpty ? [] : references.Where(image => _timestamps.ContainsKey(ImageReference.Normalize(image))).Take(MaxReported);
+        if (_timestamps.IsEmpty)
+        {
+            return [];
+        }
+
+        var watched = references.Where((_, position) => _timestamps.ContainsKey(names[position]));
+        var others = _timestamps.Keys.Except(names, StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        return watched.Concat(others).Take(MaxReported);
+    }
+
+    /// <summary>An operator that reads the inventory names only this node's images, so any other image may belong to an ImageSet.</summary>
+    private void Add(string name, bool isWatched)
+    {
+        var hasRoom = _timestamps.Count < MaxReported || _timestamps.ContainsKey(name);
+        if (isWatched || (_inventory.IsWanted && hasRoom))
+        {
+            _timestamps[name] = _time.GetTimestamp();
+        }
     }
 }

@@ -140,6 +140,8 @@ internal static class AgentHost
         services.AddSingleton<LinkProbe>();
         services.AddLoadedImages();
         services.AddSingleton<NodeChecker>();
+        services.AddSingleton<HeldImages>();
+        services.AddSingleton<InventoryReport>();
         services.AddSingleton<NotFoundReports>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<NodeStatus>();

@@ -11,12 +11,12 @@ internal sealed class KeptImages
     private volatile HashSet<string> _names = [];
     private volatile HashSet<string> _watched = [];
 
-    /// <summary>Called with an image of an ImageSet that the registry did not have for a pull.</summary>
-    public Action<string>? NotFound { get; set; }
+    /// <summary>Called with an image that the registry did not have for a pull, and with whether it is watched.</summary>
+    public Action<string, bool>? NotFound { get; set; }
 
     /// <summary>Replaces the images. Names are containerd's.</summary>
     /// <param name="names">The images that are kept.</param>
-    /// <param name="watched">All images of ImageSets.</param>
+    /// <param name="watched">The images of ImageSets that the operator has named to this node.</param>
     public void Set(IEnumerable<string> names, IEnumerable<string> watched) =>
         (_names, _watched) = (names.ToHashSet(StringComparer.Ordinal), watched.ToHashSet(StringComparer.Ordinal));
 
@@ -27,11 +27,5 @@ internal sealed class KeptImages
     public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
 
     /// <summary>Records that the registry did not have an image for a pull.</summary>
-    public void ReportNotFound(ContentRequest question)
-    {
-        if (IsWatched(question))
-        {
-            NotFound?.Invoke(question.QualifiedName);
-        }
-    }
+    public void ReportNotFound(ContentRequest question) => NotFound?.Invoke(question.QualifiedName, IsWatched(question));
 }

@@ -46,7 +46,7 @@ internal sealed class NodeAdmission(
     /// <summary>Returns true if an ImageSet draws conclusions from the error of a pull of this image.</summary>
     public bool IsWatched(ContentRequest question) => kept.IsWatched(question) || registryOnly.Contains(question);
 
-    /// <summary>Reports an image of an ImageSet that its registry does not have.</summary>
+    /// <summary>Reports an image that its registry does not have. It may belong to an ImageSet.</summary>
     public void OnAnswer(ProbeRequest request, HostAnswer answer)
     {
         if (VerdictOf(answer) == RegistryVerdict.Missing)

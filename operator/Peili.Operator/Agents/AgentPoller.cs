@@ -36,6 +36,9 @@ internal sealed partial class AgentPoller(
     /// <summary>Ends when every agent there was has been asked once.</summary>
     public Task AskedAll => _askedAll.Task;
 
+    /// <summary>Only ImageSets need them. Without one, agents do not announce their pulls.</summary>
+    private bool WantsInventories => cache.ImageSets.Items.Count > 0;
+
     /// <summary>How old an answer may become, for its counters: a minute, and in large clusters as long as 10 answers a second take.</summary>
     public static TimeSpan CounterInterval(int nodes) => TimeSpan.FromSeconds(Math.Max(60, nodes / 10));
 
@@ -80,12 +83,19 @@ internal sealed partial class AgentPoller(
     {
         var before = reports.Of(node);
         var member = reports.Members.GetValueOrDefault(node);
-        var report = new AgentReport { AskedAt = time.GetUtcNow(), Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0) };
+        var request = new StatusRequest { WantsInventory = WantsInventories, KnownInventory = before?.Inventory?.Version ?? 0 };
+        var report = new AgentReport
+        {
+            AskedAt = time.GetUtcNow(),
+            Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
+            Inventory = before?.Inventory,
+            WasAskedForInventory = request.WantsInventory,
+        };
         try
         {
             var reply = member is null or { State: "Alive" }
-                ? await s_asking.ExecuteAsync(async token => await agents.StatusAsync(agent, token), cancellationToken)
-                : await agents.StatusAsync(agent, cancellationToken);
+                ? await s_asking.ExecuteAsync(async token => await agents.StatusAsync(agent, request, token), cancellationToken)
+                : await agents.StatusAsync(agent, request, cancellationToken);
             reply.Loaded = Shared(reply.Loaded);
 
             // Old when it would be read, and much of it in the middle of a cold start; who looks at the page has it asked for.
@@ -96,7 +106,7 @@ internal sealed partial class AgentPoller(
             }
 
             report = reply.NodeName == node
-                ? report with { Reply = reply, Images = HeldImage.Extract(reply) }
+                ? WithReply(report, reply)
                 : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} belongs to another node, {reply.NodeName}" };
         }
         catch (AgentUnreachableException exception)
@@ -108,6 +118,13 @@ internal sealed partial class AgentPoller(
 
         DateTimeOffset Since() => before?.UnreachableSince ?? report.AskedAt;
     }
+
+    private AgentReport WithReply(AgentReport report, StatusReply reply) => report with
+    {
+        Reply = reply,
+        Images = ListedImage.Extract(reply, reports.Pool),
+        Inventory = NodeInventory.Extract(reply, report.Inventory, reports.Pool),
+    };
 
     /// <summary>All agents have loaded the same, but for a moment: it is kept once.</summary>
     private Loaded? Shared(Loaded? loaded) => loaded is not null && loaded.Equals(_loaded) ? _loaded : _loaded = loaded;
@@ -155,11 +172,13 @@ internal sealed partial class AgentPoller(
             reports.Remove(gone);
         }
 
-        return nodes.Where(node => IsDue(node.Name, nodes.Length)).Select(node => (node.Name, Agent: addresses.Of(node))).Where(node => node.Agent is not null)
+        var wantsInventories = WantsInventories;
+        return nodes.Where(node => IsDue(node.Name, nodes.Length, wantsInventories))
+            .Select(node => (node.Name, Agent: addresses.Of(node))).Where(node => node.Agent is not null)
             .Select(node => (node.Name, node.Agent!));
     }
 
-    private bool IsDue(string node, int nodes)
+    private bool IsDue(string node, int nodes, bool wantsInventory)
     {
         if (reports.Of(node) is not { } report)
         {
@@ -169,6 +188,7 @@ internal sealed partial class AgentPoller(
         var age = time.GetUtcNow() - report.AskedAt;
         var member = reports.Members.GetValueOrDefault(node);
         return (member is not null && (member.Epoch, member.StatusVersion) != report.Version)
+            || (wantsInventory && !report.WasAskedForInventory)
             || (!report.IsReachable && age >= s_retry)
             || (member is null && age >= s_withoutTable)
             || age >= CounterInterval(nodes)

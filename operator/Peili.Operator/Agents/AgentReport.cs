@@ -9,7 +9,13 @@ internal sealed record AgentReport
     public StatusReply? Reply { get; init; }
 
     /// <summary>The watched images that its node had when it answered the last query. They are no longer in the reply.</summary>
-    public HeldImage[] Images { get; init; } = [];
+    public ListedImage[] Images { get; init; } = [];
+
+    /// <summary>All images of its node, as last reported. Null if the agent reports none, or was not asked for them.</summary>
+    public NodeInventory? Inventory { get; init; }
+
+    /// <summary>True if the last query asked for the inventory.</summary>
+    public bool WasAskedForInventory { get; init; }
 
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }

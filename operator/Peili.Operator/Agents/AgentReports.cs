@@ -10,6 +10,11 @@ internal sealed class AgentReports
     private readonly ConcurrentDictionary<string, AgentReport> _reports = new(StringComparer.Ordinal);
     private volatile ImmutableDictionary<string, Member> _members = ImmutableDictionary<string, Member>.Empty;
 
+    public AgentReports() => Pool = new ImagePool(ListImages);
+
+    /// <summary>Shares equal images between the reports.</summary>
+    public ImagePool Pool { get; }
+
     /// <summary>Told the node's name when something about its agent changed.</summary>
     public Action<string>? Changed { get; set; }
 
@@ -64,4 +69,7 @@ internal sealed class AgentReports
             Changed?.Invoke(name);
         }
     }
+
+    private IEnumerable<HeldImage> ListImages() =>
+        _reports.SelectMany(report => report.Value.Inventory?.Images ?? report.Value.Images.Select(listed => listed.Image));
 }

@@ -135,6 +135,8 @@ internal static class OperatorHost
         services.AddSingleton<ColdStartWatch>();
 
         services.AddSingleton<NodeAssignments>();
+        services.AddSingleton<NodeHoldings>();
+        services.AddSingleton<WatchRequests>();
         services.AddSingleton<WatchedImages>();
         services.AddSingleton<StageRequests>();
         services.AddSingleton<RegistryOnlyPulls>();

@@ -15,6 +15,9 @@ internal static class ImageReferences
     /// <summary>Returns true if the reference names a digest, so that it cannot move.</summary>
     public static bool HasDigest(string image) => ImageReference.ParseOrNull(image)?.Digest is not null;
 
+    /// <summary>Adds a digest to a reference that has none, and keeps its spelling.</summary>
+    public static string Pin(string image, string digest) => HasDigest(image) ? image : $"{image}@{digest}";
+
     /// <summary>Returns true if admission has probably made one reference of the other: by another registry or path, or by a digest.</summary>
     public static bool IsRewritten(string template, string admitted)
     {

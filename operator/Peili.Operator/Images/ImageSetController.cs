@@ -24,6 +24,7 @@ internal sealed class ImageSetController(
     PullPodCreator creator,
     RegistryOnlyPulls registryOnly,
     WatchedImages watched,
+    WatchRequests watchRequests,
     StageRequests staging,
     WorkloadCache workloads,
     AgentPoller poller,
@@ -71,14 +72,14 @@ internal sealed class ImageSetController(
         }
 
         registryOnly.Expire((set, node) => cache.Pods.Items.ContainsKey(new NamespacedName(options.Namespace, PullPod.NameOf(set, node))));
-        await staging.SendAsync(cancellationToken);
+        var retryAfter = await staging.SendAsync(cancellationToken);
         var program = new NamespacedName(options.Namespace, PullPod.ProgramName);
         if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program))
         {
             await writer.DeleteAsync(Kinds.ConfigMap, program, cancellationToken);
         }
 
-        return _active.Count > 0 || !registryOnly.IsEmpty ? Period : null;
+        return _active.Count > 0 || !registryOnly.IsEmpty || retryAfter is not null ? Period : null;
     }
 
     public async Task<ReconciliationResult<ImageSet>> ReconcileAsync(ImageSet set, CancellationToken cancellationToken)
@@ -121,6 +122,7 @@ internal sealed class ImageSetController(
     {
         _active.Remove(set);
         staging.Remove(set);
+        watchRequests.RemoveIncoming(set);
         queues.ImageSets.AddSoon(ControllerQueue.SharedKey);
     }
 
@@ -148,6 +150,8 @@ internal sealed class ImageSetController(
         // The status comes first: whoever waits for a reason has it before the pod that showed it is gone.
         await KeepStatusAsync(set, actions.Status, cancellationToken);
         _histories[set.Key.Name] = actions.History;
+        watchRequests.SetIncoming(set.Key.Name, actions.ListIncoming());
+        await watchRequests.SendAsync(actions.Create.Select(pod => pod.Node), cancellationToken);
         staging.Set(set.Key.Name, actions.History.Staged);
         await staging.SendAsync(cancellationToken);
         foreach (var (isWarning, reason, message) in actions.Events)
@@ -156,10 +160,7 @@ internal sealed class ImageSetController(
             events.Record(CrdKinds.ImageSet, set, isWarning, reason, "Pull", message);
         }
 
-        await Parallel.ForEachAsync(
-            actions.Ask.Select(node => (node.Name, Agent: addresses.Of(node))).Where(node => node.Agent is not null),
-            cancellationToken,
-            async (node, token) => await poller.AskAsync(node.Name, node.Agent!, token));
+        await Parallel.ForEachAsync(actions.Ask, cancellationToken, AskAsync);
         foreach (var pod in actions.Delete)
         {
             await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
@@ -203,13 +204,31 @@ internal sealed class ImageSetController(
         var admissions = new Dictionary<string, IReadOnlyList<(string Image, string AdmittedAs)>>(StringComparer.Ordinal);
         foreach (var (pod, images) in PullAdmission.ToRead(seen, history))
         {
-            if (await client.GetAsync(HostPod.Kind, pod.Key, cancellationToken) is { } admitted)
+            if (await client.GetAsync(HostPod.Kind, pod.Key, cancellationToken) is not { } admitted)
             {
-                admissions[PullPod.NodeOf(pod)] = [.. images.Select(image => (image, PullPod.AdmittedAs(admitted, image)))];
+                continue;
+            }
+
+            var name = PullPod.NodeOf(pod);
+            admissions[name] = [.. images.Select(image => (image, PullPod.AdmittedAs(admitted, image)))];
+
+            // The next plan looks for a new reference in the inventories. Without this node's, the image would seem to have no copy.
+            var isRenamed = admissions[name].Any(each => each.AdmittedAs != seen.Images[seen.PositionOf(each.Image)].AdmittedAs);
+            if (isRenamed && seen.FindNode(name) is { } node)
+            {
+                await AskAsync(node, cancellationToken);
             }
         }
 
         return seen with { Admissions = admissions };
+    }
+
+    private async ValueTask AskAsync(Node node, CancellationToken cancellationToken)
+    {
+        if (addresses.Of(node) is { } agent)
+        {
+            await poller.AskAsync(node.Name, agent, cancellationToken);
+        }
     }
 
     private async Task KeepStatusAsync(ImageSet set, ImageSetStatus status, CancellationToken cancellationToken)

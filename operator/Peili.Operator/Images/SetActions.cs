@@ -19,4 +19,14 @@ internal sealed record SetActions(ImageSetStatus Status, PullHistory History)
 
     /// <summary>The pods to create.</summary>
     public IReadOnlyList<(Node Node, IReadOnlyList<string> Images)> Create { get; init; } = [];
+
+    /// <summary>Returns the references that nodes are staging or pulling, by node.</summary>
+    public ILookup<string, string> ListIncoming()
+    {
+        var references = Status.Images.ToDictionary(image => image.Name, ImageReferences.Of, StringComparer.Ordinal);
+        var pulled = History.Pods.SelectMany(pod => pod.Value.Images.Select(image => (Node: pod.Key, Image: image)));
+        var staged = History.Staged.SelectMany(node => node.Value.Select(staging => (Node: node.Key, staging.Image)));
+        return pulled.Concat(staged).Where(incoming => references.ContainsKey(incoming.Image))
+            .ToLookup(incoming => incoming.Node, incoming => references[incoming.Image], StringComparer.Ordinal);
+    }
 }

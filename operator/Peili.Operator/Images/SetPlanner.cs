@@ -61,7 +61,7 @@ internal static class SetPlanner
         int[] checks = [.. images.Where(image => seen.Has(node, image))];
         var deleted = checks.Where(image => seen.Images[image].DeletedAt is not null);
         var fixedTags = checks.Except(deleted).Where(image =>
-            seen.NeedsPermission(image) && !seen.MayMove(image) && !seen.Images[image].Name.Contains('@', StringComparison.Ordinal));
+            seen.NeedsPermission(image) && !seen.MayMove(image) && !ImageReferences.HasDigest(seen.Images[image].Name));
         return new PodProgress(seen.Now, NamesOf(images), NamesOf(checks))
         {
             Verifies = NamesOf(images.Where(image => !seen.IsPermitted(image)).Union(deleted)),

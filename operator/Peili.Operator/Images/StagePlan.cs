@@ -88,7 +88,7 @@ internal sealed class StagePlan
     ];
 
     private string ReferenceOf(int image) => _references.TryGetValue(image, out var reference) ? reference
-        : _references[image] = $"{_seen.ReferenceOf(image).Split('@')[0]}@{_seen.Images[image].Digest}";
+        : _references[image] = ImageReferences.Pin(_seen.ReferenceOf(image), _seen.Images[image].Digest);
 
     private bool IsWanted(Node node, StagedImage staged) => _seen.Contains(staged.Image) && _seen.PositionOf(staged.Image) is var image
         && staged.Reference == ReferenceOf(image) && !_seen.Has(node, image)

@@ -19,18 +19,23 @@ internal sealed partial class StageRequests(
     TimeProvider time,
     ILogger<StageRequests> logger) : INodeStaging
 {
-    private const int AtOnce = 32;
-
     /// <summary>References of at most 512 characters and a digest stay within the size of a request.</summary>
     private const int MaxImages = 800;
 
-    private static readonly TimeSpan s_repeat = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>For this long a new leader leaves what the last one has staged. It will probably ask for the same.</summary>
     private static readonly TimeSpan s_takeover = TimeSpan.FromMinutes(10);
 
     private readonly SortedDictionary<string, IReadOnlyDictionary<string, IReadOnlyList<StagedImage>>> _sets = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Request> _requests = new(StringComparer.Ordinal);
+
+    private readonly ListSender<Request> _sender = new(
+        reports, addresses.Of, (agent, request, token) => agents.StageAsync(agent, request.ToMessage(), token), s_retryInterval, time)
+    {
+        Failed = (node, reason) => LogFailed(logger, node, reason),
+    };
+
     private DateTimeOffset? _start;
 
     /// <summary>Replaces what a set stages, by node.</summary>
@@ -45,7 +50,7 @@ internal sealed partial class StageRequests(
     public uint ProgressOf(string node) => reports.Of(node)?.Reply?.Staging?.Progress ?? 0;
 
     /// <summary>Whether the agent of a node has accepted its current request.</summary>
-    public bool IsAccepted(string node) => _requests.GetValueOrDefault(node)?.IsAccepted == true;
+    public bool IsAccepted(string node) => _requests.TryGetValue(node, out var request) && _sender.IsAccepted(node, request.Version);
 
     public StagingState? StateOf(string node, string reference) =>
         _requests.TryGetValue(node, out var request) && reports.Of(node)?.Reply?.Staging is { } status && status.Version == request.Version
@@ -54,22 +59,24 @@ internal sealed partial class StageRequests(
             : null;
 
     /// <summary>Calls the agents that have another list than they should, also because they have restarted.</summary>
-    public Task SendAsync(CancellationToken cancellationToken)
+    /// <returns>The time after which to send again; null if all agents that respond have their lists.</returns>
+    public Task<TimeSpan?> SendAsync(CancellationToken cancellationToken)
     {
         foreach (var gone in _requests.Keys.Where(node => !cache.Nodes.Items.ContainsKey(new NamespacedName(null, node))).ToArray())
         {
             _requests.Remove(gone);
         }
 
+        _sender.Retain(_requests.ContainsKey);
         return SendAsync(cache.Nodes.Items.Values, cancellationToken);
     }
 
     /// <summary>The same for some nodes.</summary>
-    public async Task SendAsync(IEnumerable<Node> nodes, CancellationToken cancellationToken)
+    public Task<TimeSpan?> SendAsync(IEnumerable<Node> nodes, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         var isTakingOver = now - (_start ??= now) < s_takeover;
-        var due = new List<(Node Node, Request Request)>();
+        var lists = new List<NodeList<Request>>();
         foreach (var node in nodes)
         {
             var (report, before) = (reports.Of(node.Name), _requests.GetValueOrDefault(node.Name));
@@ -83,59 +90,31 @@ internal sealed partial class StageRequests(
             }
 
             var request = before?.Lists(images, unverified) == true ? before : new Request(images, unverified);
-
-            // The report may be older than the last request, so its version does not prove that the agent has a new one.
-            if (report.IsReachable && (status.Version != request.Version || !request.IsAccepted) && now - request.SentAt >= s_repeat)
-            {
-                request.SentAt = now;
-                request.IsAccepted = false;
-                due.Add((node, request));
-            }
-
             _requests[node.Name] = request;
+            if (report.IsReachable)
+            {
+                lists.Add(new(node, request, request.Version, status.Version));
+            }
         }
 
-        var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(due, options, async (call, token) => await SendAsync(call.Node, call.Request, token));
+        return _sender.SendAsync(lists, cancellationToken);
     }
 
     private string[] ImagesFor(string node) => !_sets.Values.Any(set => set.ContainsKey(node)) ? []
         : [.. _sets.Values.SelectMany(set => set.GetValueOrDefault(node) ?? []).OrderByDescending(image => image.Since)
             .Select(image => image.Reference).Distinct(StringComparer.Ordinal).Take(MaxImages)];
 
-    private async Task SendAsync(Node node, Request request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            if (addresses.Of(node) is { } agent)
-            {
-                var message = new StageRequest { Version = request.Version, Images = { request.Images } };
-                message.RegistryOnly.AddRange(request.RegistryOnly);
-                await agents.StageAsync(agent, message, cancellationToken);
-                request.IsAccepted = true;
-            }
-        }
-        catch (AgentUnreachableException exception)
-        {
-            LogFailed(node.Name, exception.Message);
-        }
-    }
-
     [LoggerMessage(EventId = 240, Level = LogLevel.Information, Message = "Request to stage images on {Node} failed, retrying: {Reason}")]
-    private partial void LogFailed(string node, string reason);
+    private static partial void LogFailed(ILogger logger, string node, string reason);
 
     private sealed class Request(string[] images, string[] registryOnly)
     {
         public string[] Images => images;
 
-        public string[] RegistryOnly => registryOnly;
-
         public ulong Version { get; } =
             images.Length + registryOnly.Length == 0 ? 0 : WatchList.VersionOf([.. images, "", .. registryOnly]);
 
-        public DateTimeOffset SentAt { get; set; }
-
-        public bool IsAccepted { get; set; }
+        public StageRequest ToMessage() => new() { Version = Version, Images = { images }, RegistryOnly = { registryOnly } };
 
         public bool Lists(string[] otherImages, string[] otherRegistryOnly) => images.SequenceEqual(otherImages, StringComparer.Ordinal)
             && registryOnly.SequenceEqual(otherRegistryOnly, StringComparer.Ordinal);

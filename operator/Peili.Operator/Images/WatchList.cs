@@ -4,17 +4,23 @@ using System.Text;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Oci;
 
 namespace Peili.Operator.Images;
 
-/// <summary>One version of the list of images that all agents watch.</summary>
+/// <summary>One version of the images of all ImageSets.</summary>
 internal sealed class WatchList
 {
-    /// <summary>Every reply of every agent grows with the list.</summary>
+    /// <summary>Agents without an inventory get the whole list, and each of their replies grows with it.</summary>
     public const int MaxImages = 2000;
 
     /// <summary>Tag and length of a string in the request, and a share of the version.</summary>
     private const int Overhead = 8;
+
+    /// <summary>containerd's name for each reference. Most lists are dropped as unchanged, so they are parsed on demand.</summary>
+    private readonly Lazy<Dictionary<string, string>> _names;
+
+    private readonly Lazy<Dictionary<string, string>> _references;
 
     /// <summary>Makes the list. Where the limits cut it, listed images go before those of workloads, and older sets before newer.</summary>
     public WatchList(IEnumerable<ImageSet> sets)
@@ -41,20 +47,27 @@ internal sealed class WatchList
         }
 
         (Images, Kept) = ([.. images], [.. kept]);
-        Positions = Images.Index().ToDictionary(image => image.Item, image => image.Index, StringComparer.Ordinal);
+        _names = new(() => Images.ToDictionary(image => image, ImageReference.Normalize, StringComparer.Ordinal));
+        _references = new(() => Images.DistinctBy(NameOf, StringComparer.Ordinal)
+            .ToDictionary(image => NameOf(image)!, StringComparer.Ordinal));
+        KeptVersion = kept.Count == 0 ? 0 : VersionOf(["", .. kept]);
         Version = images.Count == 0 ? 0 : VersionOf([.. images, "", .. kept]);
     }
+
+    public static WatchList Empty { get; } = new([]);
 
     public ulong Version { get; }
 
     public IReadOnlyList<string> Images { get; }
 
-    public IReadOnlyDictionary<string, int> Positions { get; }
-
     /// <summary>The images beyond the limits.</summary>
     public HashSet<string> LeftOut { get; } = new(StringComparer.Ordinal);
 
-    private IReadOnlyList<string> Kept { get; }
+    /// <summary>The names of the images that their registry has deleted. Every agent needs them.</summary>
+    public IReadOnlyList<string> Kept { get; }
+
+    /// <summary>The version of <see cref="Kept"/>; 0 if it is empty.</summary>
+    public ulong KeptVersion { get; }
 
     /// <summary>A number that tells lists apart, and is the same for every leader.</summary>
     public static ulong VersionOf(IEnumerable<string> references)
@@ -68,11 +81,22 @@ internal sealed class WatchList
         return BinaryPrimitives.ReadUInt64LittleEndian(hash.GetHashAndReset());
     }
 
+    public bool Contains(string reference) => _names.Value.ContainsKey(reference);
+
+    /// <summary>Returns containerd's name for a reference; null if the list does not have it.</summary>
+    public string? NameOf(string reference) => _names.Value.GetValueOrDefault(reference);
+
+    /// <summary>Returns true if containerd has this name for one of the references.</summary>
+    public bool HasName(string name) => _references.Value.ContainsKey(name);
+
+    /// <summary>Returns the first reference with this name.</summary>
+    public string ReferenceOf(string name) => _references.Value[name];
+
     /// <summary>Serializes the <see cref="WatchRequest"/>.</summary>
     public byte[] ToRequest() => new WatchRequest { Version = Version, Images = { Images }, Kept = { Kept } }.ToByteArray();
 
     /// <summary>The names under which pods ask for an image: as in the spec, as admitted, and by digest.</summary>
-    private static string[] KeptNamesOf(ImageStatus image) => image.Name.Contains('@', StringComparison.Ordinal)
+    private static string[] KeptNamesOf(ImageStatus image) => ImageReferences.HasDigest(image.Name)
         ? [image.Name, ImageReferences.Of(image)]
         : [image.Name, ImageReferences.Of(image), $"{image.Name}@{image.Digest}"];
 }

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using Peili.AgentApi;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Resources;
@@ -7,24 +5,20 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Images;
 
 /// <summary>
-/// Sends the images of all ImageSets to the agents, and collects their reports. An agent announces when a watched image comes or goes,
-/// so nobody has to be asked again and again. The list changes with every workload, so reports on an earlier list stay valid.
+/// Tracks which nodes have the images of ImageSets. Agents announce each change, so none is polled for it. An agent reports either an
+/// inventory of all its images or, before 0.5.0, its part of a list that <see cref="WatchRequests"/> has sent.
 /// </summary>
 internal sealed class WatchedImages(
-    ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, TimeProvider time) : INodeImages
+    ClusterCache cache,
+    ControllerQueues queues,
+    AgentReports reports,
+    AgentPoller poller,
+    AgentAddresses addresses,
+    NodeHoldings holdings,
+    WatchRequests requests,
+    TimeProvider time) : INodeImages
 {
-    private const int AtOnce = 32;
-
-    /// <summary>The number of lists for which reports are accepted.</summary>
-    private const int RecentLists = 8;
-
-    /// <summary>Time after which an agent is told again if its status does not show that it was told. One of an earlier release never will.</summary>
-    private static readonly TimeSpan s_repeat = TimeSpan.FromMinutes(1);
-
-    /// <summary>Time for which a node that does not answer counts as having what it had: agents and nodes are restarted.</summary>
-    private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(5);
-
-    /// <summary>Time after which the copies of such a node are reported as unreachable.</summary>
+    /// <summary>Time after which the copies of a node that does not answer are reported as unreachable.</summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(30);
 
     /// <summary>Time for which reports on a new image are awaited, and after which no further one is expected.</summary>
@@ -33,215 +27,162 @@ internal sealed class WatchedImages(
     /// <summary>The same while reports keep arriving. Thousands of agents take longer.</summary>
     private static readonly TimeSpan s_longestPatience = TimeSpan.FromMinutes(5);
 
-    private readonly ConcurrentDictionary<string, (ulong Version, DateTimeOffset At, bool IsOutdated)> _told = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, Holdings> _known = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _unsettled = new(StringComparer.Ordinal);
-    private readonly List<WatchList> _lists = [new([])];
+    private volatile WatchList _list = WatchList.Empty;
     private HashSet<string> _leftOut = [];
     private HashSet<string> _notFound = [];
-    private volatile Dictionary<string, List<string>> _holders = [];
-    private DateTimeOffset _changedAt;
-    private DateTimeOffset _reportedAt;
-    private Task _telling = Task.CompletedTask;
+    private Task _sending = Task.CompletedTask;
 
-    private WatchList Current => _lists[^1];
-
-    /// <summary>Takes what agents report, and tells those what to watch that do not know it. Returns true if there is news.</summary>
+    /// <summary>Reads the ImageSets and the agents' reports, and starts sending the agents' lists. Returns true if there is news.</summary>
     public async Task<bool> TellAsync(CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         Node[] nodes = [.. cache.Nodes.Items.Values.Where(node => node.Mirror is not null)];
+        var before = _list;
+        var hasNews = UpdateList(now);
+        if (nodes.Length <= AgentPoller.SmallCluster && HasNewListedImage(before))
+        {
+            await RefreshInventoriesAsync(nodes, cancellationToken);
+        }
 
-        // A new list costs two calls to every agent: with 5,000 nodes there is one every 50 s at most.
-        var pause = TimeSpan.FromSeconds(nodes.Length / 100);
-        var hasNews = now - _changedAt >= pause && Renew(now);
-        hasNews |= Learn(nodes, now);
-        hasNews |= LearnNotFound(nodes);
-        hasNews |= Settle(nodes, now - (now - _reportedAt < s_patience ? s_longestPatience : s_patience + pause));
+        requests.Update(_list, nodes, now);
+        hasNews |= holdings.Update(nodes, _list, requests.Published, now);
+        hasNews |= UpdateNotFound(nodes);
+        hasNews |= Settle(nodes, now);
 
         // ImageSets are planned meanwhile.
-        if (_telling.IsCompleted)
+        var wasSending = !_sending.IsCompleted;
+        if (!wasSending)
         {
-            var last = _telling;
-            _telling = SendAsync(Current, nodes, now, cancellationToken);
+            var last = _sending;
+            _sending = SendAsync(nodes, cancellationToken);
             await last;
+        }
+
+        if (wasSending || requests.IsPaused)
+        {
+            queues.ImageSets.AddSoon(ControllerQueue.SharedKey);
         }
 
         return hasNews;
     }
 
     /// <summary>Why a node cannot have images; null if it can, or its agent may be about to start.</summary>
-    public string? WhyNot(Node node) =>
-        addresses.Of(node) is null ? "no agent can run there"
-        : IsOutdated(node.Name) ? "the agent is of a release without ImageSets"
-        : reports.Of(node.Name)?.UnreachableSince is { } since && time.GetUtcNow() - since > s_memory ? "the agent does not respond"
-        : null;
+    public string? WhyNot(Node node)
+    {
+        if (addresses.Of(node) is null)
+        {
+            return "no agent can run there";
+        }
 
-    public bool IsSettled(string image) => Current.Positions.ContainsKey(image) && !_unsettled.ContainsKey(image);
+        if (requests.IsOutdated(node.Name))
+        {
+            return "the agent is of a release without ImageSets";
+        }
+
+        return time.GetUtcNow() - reports.Of(node.Name)?.UnreachableSince > NodeHoldings.Memory ? "the agent does not respond" : null;
+    }
+
+    public bool IsSettled(string image) => _list.Contains(image) && !_unsettled.ContainsKey(image);
 
     public bool IsLeftOut(string image) => _leftOut.Contains(image);
 
-    public bool IsKnown(string node, string image) =>
-        IsReachable(node) && _known.TryGetValue(node, out var holdings) && holdings.List.Positions.ContainsKey(image);
+    public bool IsKnown(string node, string image) => IsReachable(node) && ListReportedBy(node)?.Contains(image) == true;
 
     public bool IsReachable(string node) => reports.Of(node)?.IsReachable == true;
 
     public bool IsSilent(string node) => time.GetUtcNow() - reports.Of(node)?.UnreachableSince > s_silence;
 
-    public bool WasNotFound(string image) => _notFound.Contains(image);
+    public bool WasNotFound(string image) => _list.NameOf(image) is { } name && _notFound.Contains(name);
 
-    public DateTimeOffset SeenAt(string node) => _known.TryGetValue(node, out var holdings) ? holdings.At : default;
+    public DateTimeOffset SeenAt(string node) => holdings.Of(node)?.ReportedAt ?? default;
 
-    public string PlatformOf(string node) => _known.GetValueOrDefault(node)?.Platform ?? "";
+    public string PlatformOf(string node) => holdings.Of(node)?.Platform ?? "";
 
-    public HeldImage? Find(string node, string image) =>
-        _known.TryGetValue(node, out var holdings) && holdings.List.Positions.TryGetValue(image, out var position)
-            && holdings.Images.AsSpan().BinarySearch(new PositionKey(position)) is >= 0 and var index
-            ? holdings.Images[index]
-            : null;
+    public HeldImage? Find(string node, string image) => _list.NameOf(image) is { } name ? holdings.Of(node)?.Find(name) : null;
 
-    public IReadOnlyList<string> HoldersOf(string image) => _holders.GetValueOrDefault(image) ?? [];
+    public IReadOnlyList<string> HoldersOf(string image) => _list.NameOf(image) is { } name ? holdings.HoldersOf(name) : [];
 
-    private bool IsOutdated(string node) => _told.TryGetValue(node, out var told) && told.IsOutdated;
+    /// <summary>Returns the images that a node's last report covers; null if it has not reported.</summary>
+    private WatchList? ListReportedBy(string node) => holdings.Of(node) is { } held ? held.List ?? _list : null;
 
-    private bool Renew(DateTimeOffset now)
+    private async Task SendAsync(Node[] nodes, CancellationToken cancellationToken)
+    {
+        // After a start, plans wait for the inventories, so those calls go first.
+        var hasAskedAll = poller.AskedAll.IsCompleted;
+        var recipients = Array.FindAll(nodes, node => hasAskedAll || reports.Of(node.Name)?.Inventory is null);
+        var retryAfter = await requests.SendAsync(recipients, cancellationToken);
+        if (recipients.Length < nodes.Length || retryAfter == TimeSpan.Zero)
+        {
+            queues.ImageSets.AddSoon(ControllerQueue.SharedKey);
+        }
+        else if (retryAfter is { } delay)
+        {
+            queues.ImageSets.AddAfter(ControllerQueue.SharedKey, delay);
+        }
+    }
+
+    private bool UpdateList(DateTimeOffset now)
     {
         var list = new WatchList(cache.ImageSets.Items.Values);
         _leftOut = list.LeftOut;
-        if (list.Version == Current.Version)
+        if (list.Version == _list.Version)
         {
             return false;
         }
 
-        foreach (var image in list.Images.Where(image => !Current.Positions.ContainsKey(image)))
+        foreach (var image in list.Images.Where(image => !_list.Contains(image)))
         {
             _unsettled[image] = now;
         }
 
-        _lists.Add(list);
-        _lists.RemoveRange(0, Math.Max(_lists.Count - RecentLists, 0));
-        _changedAt = now;
+        _list = list;
         return true;
     }
 
-    private bool Learn(Node[] nodes, DateTimeOffset now)
-    {
-        var hasNews = false;
-        var names = nodes.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
-        foreach (var gone in _told.Keys.Where(node => !names.Contains(node)))
-        {
-            _told.TryRemove(gone, out _);
-        }
+    private bool HasNewListedImage(WatchList before) => before != _list
+        && cache.ImageSets.Items.Values.SelectMany(set => set.Spec.Images).Any(image => _list.Contains(image) && !before.Contains(image));
 
-        if (Current.Version == 0)
-        {
-            // Nobody reports on an empty list, so what is known would grow old.
-            _known.Clear();
-            _holders = [];
-            return false;
-        }
+    /// <summary>
+    /// An announcement takes seconds, and somebody may list an image that a node has just got. The image of a workload needs no query:
+    /// its set waits for the report of the pod's node.
+    /// </summary>
+    private Task RefreshInventoriesAsync(Node[] nodes, CancellationToken cancellationToken) => Task.WhenAll(
+        from node in nodes
+        where reports.Of(node.Name) is { IsReachable: true, Inventory: not null }
+        let agent = addresses.Of(node)
+        where agent is not null
+        select poller.AskAsync(node.Name, agent, cancellationToken));
 
-        foreach (var gone in _known.Where(node => !names.Contains(node.Key) || (now - node.Value.At > s_memory && !IsReachable(node.Key))))
-        {
-            hasNews |= _known.TryRemove(gone);
-            _told.TryRemove(gone.Key, out _);
-        }
-
-        foreach (var node in nodes)
-        {
-            var before = _known.GetValueOrDefault(node.Name);
-            if (reports.Of(node.Name) is { IsReachable: true, Reply.Watched: not 0 and var version } report
-                && _lists.FindLast(list => list.Version == version) is { } reported
-                && (before?.List != reported || before.Images != report.Images || before.At != report.AskedAt))
-            {
-                hasNews |= before?.List != reported || !before.Images.SequenceEqual(report.Images);
-                _reportedAt = before?.List != reported ? now : _reportedAt;
-                _known[node.Name] = new Holdings(reported, report.Images, node.Platform, report.AskedAt);
-            }
-        }
-
-        if (hasNews)
-        {
-            _holders = IndexHolders();
-        }
-
-        return hasNews;
-    }
-
-    private bool LearnNotFound(Node[] nodes)
+    /// <summary>Agents report an image by the reference in their list, or else by containerd's name.</summary>
+    private bool UpdateNotFound(Node[] nodes)
     {
         var before = _notFound;
         _notFound = nodes.Select(node => reports.Of(node.Name)).Where(report => report is { IsReachable: true, Reply.NotFound.Count: > 0 })
-            .SelectMany(report => report!.Reply!.NotFound).ToHashSet(StringComparer.Ordinal);
+            .SelectMany(report => report!.Reply!.NotFound).Select(image => _list.NameOf(image) ?? image).Where(_list.HasName)
+            .ToHashSet(StringComparer.Ordinal);
         return !_notFound.IsSubsetOf(before);
     }
 
-    private Dictionary<string, List<string>> IndexHolders()
-    {
-        var holders = new Dictionary<string, List<string>>(StringComparer.Ordinal);
-        foreach (var (node, holdings) in _known)
-        {
-            foreach (var image in holdings.Images.Where(image => image.Position < holdings.List.Images.Count))
-            {
-                var name = holdings.List.Images[image.Position];
-                (holders.GetValueOrDefault(name) ?? (holders[name] = [])).Add(node);
-            }
-        }
-
-        return holders;
-    }
-
-    /// <summary>An image is settled when every agent that can has reported on it, or when it was added before a time.</summary>
-    private bool Settle(Node[] nodes, DateTimeOffset addedBefore)
+    /// <summary>An image is settled when every agent that can has reported on it, or when the wait for them is over.</summary>
+    private bool Settle(Node[] nodes, DateTimeOffset now)
     {
         if (_unsettled.Count == 0)
         {
             return false;
         }
 
-        var reported = nodes
-            .Where(node => reports.Of(node.Name) is { } report
-                ? report.IsReachable && !IsOutdated(node.Name)
-                : addresses.Of(node) is not null)
-            .Select(node => _known.GetValueOrDefault(node.Name)?.List).Distinct().ToList();
+        var areReportsArriving = now - holdings.LastArrival < s_patience;
+        var patience = areReportsArriving ? s_longestPatience : s_patience + WatchRequests.PauseFor(nodes.Length);
+        var reported = nodes.Where(CanReport).Select(node => ListReportedBy(node.Name)).Distinct().ToList();
         var settled = _unsettled
-            .Where(image => image.Value <= addedBefore || reported.TrueForAll(list => list?.Positions.ContainsKey(image.Key) == true))
+            .Where(image => now - image.Value >= patience || reported.TrueForAll(list => list?.Contains(image.Key) == true))
             .ToList();
         settled.ForEach(image => _unsettled.Remove(image.Key));
         return settled.Count > 0;
     }
 
-    private async Task SendAsync(WatchList list, Node[] nodes, DateTimeOffset now, CancellationToken cancellationToken)
-    {
-        var request = new Lazy<byte[]>(list.ToRequest);
-        var untold = nodes.Where(node => reports.Of(node.Name) is { IsReachable: true, Reply: { } reply } && reply.Watched != list.Version
-            && !(_told.TryGetValue(node.Name, out var told) && told.Version == list.Version && now - told.At < s_repeat));
-        var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(untold, options, async (node, token) =>
-        {
-            var isOutdated = IsOutdated(node.Name);
-            if (addresses.Of(node) is { } agent)
-            {
-                try
-                {
-                    await agents.WatchAsync(agent, request.Value, token);
-                    isOutdated = false;
-                }
-                catch (AgentUnreachableException exception)
-                {
-                    // Where it is not the release, its NodeMirrorStatus says why. It is told again.
-                    isOutdated |= exception.IsUnknownMethod;
-                }
-            }
-
-            _told[node.Name] = (list.Version, time.GetUtcNow(), isOutdated);
-        });
-    }
-
-    private sealed record Holdings(WatchList List, HeldImage[] Images, string Platform, DateTimeOffset At);
-
-    private readonly record struct PositionKey(int Position) : IComparable<HeldImage>
-    {
-        public int CompareTo(HeldImage? other) => Position.CompareTo(other!.Position);
-    }
+    private bool CanReport(Node node) => reports.Of(node.Name) is { } report
+        ? report is { IsReachable: true, Inventory: not { Version: 0 } } && !requests.IsOutdated(node.Name)
+        : addresses.Of(node) is not null;
 }

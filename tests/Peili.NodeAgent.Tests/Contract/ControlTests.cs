@@ -2,10 +2,14 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Control;
+using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;
 
@@ -15,6 +19,8 @@ namespace Peili.NodeAgent.Tests.Contract;
 [Tier(Tier.Integration)]
 public sealed class ControlTests : IDisposable
 {
+    private const string Held = "registry.test/team/app:1";
+
     private readonly TestDirectory _directory = new();
     private readonly CertificateAuthority _authority = new();
     private readonly Nodes _nodes;
@@ -181,6 +187,87 @@ public sealed class ControlTests : IDisposable
         var report = (await agent.ReadStatusAsync()).Upstreams.ShouldHaveSingleItem();
         (report.Registry, report.IsUp).ShouldBe((closed, false));
         report.Message.ShouldNotBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_inventory_is_sent_on_request_and_agrees_with_the_report_on_a_whole_list()
+    {
+        await using var agent = await StartAsync();
+        using var client = ClientAs(PeerIdentity.Operator);
+        (await client.StatusAsync(agent.Peer, Cancellation)).Inventory.ShouldBeNull();
+
+        var inventory = (await client.StatusAsync(agent.Peer, new StatusRequest { WantsInventory = true }, Cancellation)).Inventory;
+        var held = inventory.Images.Single(image => image.Name == Held);
+        held.Digest.ShouldBe($"{_nodes.Image.Target}");
+        var again = new StatusRequest { WantsInventory = true, KnownInventory = inventory.Version };
+        (await client.StatusAsync(agent.Peer, again, Cancellation)).Inventory.ShouldBe(new Inventory { Version = inventory.Version });
+
+        // As operators before 0.5.0 ask.
+        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 1, Images = { "absent:1", Held } }, Cancellation);
+        var whole = await client.StatusAsync(agent.Peer, Cancellation);
+        whole.Watched.ShouldBe(1ul);
+        Convert.ToHexStringLower(whole.WatchedDigests.Span).ShouldBe(new string('0', 64) + held.Digest["sha256:".Length..]);
+        whole.WatchedSizes.ShouldBe([0, _nodes.Image.Blobs.Values.Sum(blob => blob.Length)]);
+        (held.Size, held.Layers).ShouldBe((whole.WatchedSizes[1], whole.WatchedLayers[1]));
+    }
+
+    [Fact]
+    public async Task A_partial_list_is_confirmed_in_the_status_but_not_announced()
+    {
+        await using var agent = await StartAsync();
+        using var client = ClientAs(PeerIdentity.Operator);
+
+        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 2, Partial = true, Images = { Held } }, Cancellation);
+
+        var status = await client.StatusAsync(agent.Peer, Cancellation);
+        (status.Watched, status.WatchedDigests.Length).ShouldBe((2ul, 0));
+        agent.Services.GetRequiredService<NodeStatus>().ReadEssentials().Watched.ShouldBe(0ul);
+    }
+
+    [Fact]
+    public async Task A_new_image_is_announced_once_and_only_while_the_inventory_is_wanted()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartInOverlayAsync(containerd, "one", []);
+        var watcher = agent.Services.GetRequiredService<ImageStoreWatcher>();
+
+        // The agent's own loop would take the announcements of its own report.
+        var report = new InventoryReport(watcher, agent.Services.GetRequiredService<HeldImages>());
+        report.Answer(new StatusRequest { WantsInventory = true })!.Images.ShouldBeEmpty();
+        report.Answer(new StatusRequest()).ShouldBeNull();
+        report.TryAnnounce().ShouldBeFalse();
+
+        await ImportAsync(_nodes.Image, Held);
+        report.TryAnnounce().ShouldBeTrue();
+        report.TryAnnounce().ShouldBeFalse();
+
+        report.Answer(new StatusRequest { WantsInventory = false }).ShouldBeNull();
+        await ImportAsync(_nodes.Refused, "refused.test/team/app:1");
+        report.TryAnnounce().ShouldBeFalse();
+
+        async Task ImportAsync(TestImage image, string name)
+        {
+            await containerd.ImportAsync(image);
+            await Eventually.IsTrueAsync(
+                () => watcher.Current is { } snapshot && image.Blobs.Keys.All(blob => snapshot.ImagesOf(blob).Contains(name)),
+                "the agent has listed the image");
+        }
+    }
+
+    [Fact]
+    public async Task A_not_found_for_an_unwatched_image_is_reported_only_while_the_inventory_is_wanted()
+    {
+        await using var agent = await StartAsync();
+        using var client = ClientAs(PeerIdentity.Operator);
+        var kept = agent.Services.GetRequiredService<KeptImages>();
+        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 1, Images = { "redis:7" } }, Cancellation);
+        kept.ReportNotFound(ContentRequest.Parse("docker.io/library/redis:7")!);
+        kept.ReportNotFound(ContentRequest.Parse("registry.test/before:1")!);
+
+        await client.StatusAsync(agent.Peer, new StatusRequest { WantsInventory = true }, Cancellation);
+        kept.ReportNotFound(ContentRequest.Parse("registry.test/after:1")!);
+
+        (await client.StatusAsync(agent.Peer, Cancellation)).NotFound.ShouldBe(["redis:7", "registry.test/after:1"]);
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -170,7 +170,7 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     string INodeImages.PlatformOf(string node) => Find(node).Node.Platform;
 
     HeldImage? INodeImages.Find(string node, string image) => Find(node) is var found && found.Images.GetValueOrDefault(image) is { } held
-        ? new HeldImage(0, held.Digest, 3_000_000, found.Runs(image) ? LayerState.Complete : LayerState.PlatformMissing)
+        ? new HeldImage(image, held.Digest, 3_000_000, found.Runs(image) ? LayerState.Complete : LayerState.PlatformMissing)
         : null;
 
     IReadOnlyList<string> INodeImages.HoldersOf(string image) =>
