@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Peili.Bench.Healthy;
 using Peili.Bench.Measurements;
@@ -16,10 +17,11 @@ namespace Peili.Bench;
 /// </summary>
 internal static class BenchCommand
 {
+    public const string Workloads = "workloads";
+
     private const int Failure = 1;
     private const string Agent = "agent";
     private const string Operator = "operator";
-    private const string Workloads = "workloads";
     private const string Metrics = "metrics";
     private const string Pair = "pair";
     private const string Light = "light";
@@ -31,8 +33,19 @@ internal static class BenchCommand
 
     private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Workloads, Operator];
 
+    /// <summary>Measures the operator with workloads in a smaller cluster.</summary>
+    public static async Task<int> RunWorkloadsAsync(string nodes)
+    {
+        const int Step = WorkloadMeasurement.NodeStep;
+        const int Max = WorkloadMeasurement.MaxNodes;
+        return int.TryParse(nodes, CultureInfo.InvariantCulture, out var count) && count is >= Step and <= Max && count % Step == 0
+            ? await RunAsync(Workloads, count)
+            : Refuse($"the number of nodes is a multiple of {Step}, up to {Max}", Failure);
+    }
+
     /// <param name="part">agent or operator, or one of their measurements; null for agent.</param>
-    public static async Task<int> RunAsync(string? part)
+    /// <param name="nodes">The size of the cluster with workloads.</param>
+    public static async Task<int> RunAsync(string? part, int nodes = WorkloadMeasurement.MaxNodes)
     {
         if (part is not null && !s_parts.Contains(part, StringComparer.Ordinal))
         {
@@ -53,7 +66,7 @@ internal static class BenchCommand
         using var interruption = new Interruption();
         try
         {
-            return await RunAsync(part, release, new Screen(), interruption.Token);
+            return await RunAsync(part, nodes, release, new Screen(), interruption.Token);
         }
         catch (Exception) when (interruption.Token.IsCancellationRequested)
         {
@@ -67,16 +80,16 @@ internal static class BenchCommand
     }
 
     private static async Task<int> RunAsync(
-        string? part, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+        string? part, int nodes, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
     {
         IReadOnlyList<Figure> figures = part switch
         {
             Operator =>
             [
                 .. await OperatorMeasurement.RunAsync(screen, cancellationToken),
-                .. await WorkloadMeasurement.RunAsync(screen, cancellationToken),
+                .. await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
             ],
-            Workloads => await WorkloadMeasurement.RunAsync(screen, cancellationToken),
+            Workloads => await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
             Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
             Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
             Serve => await OnWorkbenchAsync(MeasureServingAsync),

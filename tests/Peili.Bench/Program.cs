@@ -30,6 +30,7 @@ return args switch
     [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
     [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
+    [BenchCommand.Workloads, var nodes] => await BenchCommand.RunWorkloadsAsync(nodes),
     [var part, ..] => await BenchCommand.RunAsync(part),
     [] => await BenchCommand.RunAsync(null),
 };

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Peili.Bench.Results;
+using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.LocalCluster;

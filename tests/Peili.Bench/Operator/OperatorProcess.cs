@@ -7,20 +7,22 @@ using Peili.LocalCluster.Processes;
 
 namespace Peili.Bench.Operator;
 
-/// <summary>The published operator as a process of its own. Disposing ends it.</summary>
+/// <summary>The published operator as a process of its own, under the limits of its Deployment. Disposing ends it.</summary>
 internal sealed class OperatorProcess : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
+    private readonly ContainerLimits _limits;
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly ConcurrentQueue<string> _lines = [];
     private readonly TaskCompletionSource<TimeSpan> _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private OperatorProcess(Process process)
+    private OperatorProcess(Process process, ContainerLimits limits)
     {
         _process = process;
+        _limits = limits;
         process.EnableRaisingEvents = true;
         process.Exited += (_, _) => _ended.TrySetResult();
         process.OutputDataReceived += (_, line) => Take(line.Data);
@@ -58,7 +60,8 @@ internal sealed class OperatorProcess : IAsyncDisposable
 
         string[] arguments = ["run", $"--kubeconfig={kubeConfig}", "--agent-image=peili.dev/peili-agent:bench", $"--probe-address=127.0.0.1:{FreePort()}", $"--page-address=127.0.0.1:{FreePort()}"];
         var options = new CommandOptions { Environment = [new("MALLOC_ARENA_MAX", "1")] }; // as in config/manager
-        return new OperatorProcess(Command.Start(program, arguments, options));
+        var limits = ContainerLimits.Create();
+        return new OperatorProcess(Command.Start("sh", limits.Wrap([program, .. arguments]), options), limits);
     }
 
     /// <inheritdoc/>
@@ -70,9 +73,11 @@ internal sealed class OperatorProcess : IAsyncDisposable
             using var bound = new CancellationTokenSource(s_patience);
             await _process.WaitForExitAsync(bound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _process.Kill();
+            await _ended.Task.WaitAsync(s_patience);
         }
 
         _process.Dispose();
+        _limits.Dispose();
     }
 
     private void Take(string? line)

@@ -6,6 +6,7 @@ using Peili.Bench.Results;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.LocalCluster;
 using Peili.Operator.Resources;
 using Peili.Operator.Tests.Support;
 using Peili.Reporting;
@@ -15,20 +16,22 @@ namespace Peili.Bench.Operator;
 /// <summary>
 /// The operator on 5,000 nodes, with ImageSets that keep two copies of the images of 10,000 workloads. First it makes the missing copies,
 /// then 100 workloads get a new image. No controller ends their rollouts, so the sets then have the 2,000 images that are allowed.
+/// Last, a new workload replaces an old one. A smaller cluster has all of these in proportion.
 /// </summary>
-internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, CancellationToken cancellationToken)
+internal sealed class WorkloadMeasurement(LargeCluster cluster, int nodes, Screen screen, CancellationToken cancellationToken)
 {
-    private const int Nodes = 5000;
-    private const int Workloads = 10_000;
+    public const int MaxNodes = 5000;
 
-    /// <summary>The first workloads have one pod and an image of their own. The others share images, on 15 nodes each.</summary>
-    private const int Single = 300;
+    /// <summary>With a multiple of this many nodes, the numbers of images are even.</summary>
+    public const int NodeStep = 100;
 
-    private const int Images = 1900;
     private const int Replicas = 15;
-    private const int Changing = 100;
+
+    /// <summary>The node of the first pod and that of the copy each get a few lists, and report a few changes.</summary>
+    private const int MaxCallsForNewWorkload = 20;
 
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(15);
     private static readonly ResourceKind<ApiObject> s_deployments = ResourceKinds.Any("apps", "v1", "deployments", "Deployment", true);
     private static readonly ResourceKind<ApiObject> s_pods = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
@@ -39,22 +42,33 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
     private readonly SimulatedAgent[] _agents = [.. cluster.Agents.All.OrderBy(agent => agent.Node, StringComparer.Ordinal)];
     private readonly List<(long Writes, double Seconds)> _windows = [];
 
-    public static async Task<IReadOnlyList<Figure>> RunAsync(Screen screen, CancellationToken cancellationToken)
+    private int Workloads => 2 * nodes;
+
+    private int Images => 1900 * nodes / MaxNodes;
+
+    /// <summary>The first workloads have one pod and an image of their own. The others share images, on 15 nodes each.</summary>
+    private int Unshared => 300 * nodes / MaxNodes;
+
+    private int Changing => 100 * nodes / MaxNodes;
+
+    private int Calls => _agents.Sum(agent => agent.Calls);
+
+    public static async Task<IReadOnlyList<Figure>> RunAsync(int nodes, Screen screen, CancellationToken cancellationToken)
     {
         screen.Step("starting an API server");
-        await using var cluster = await LargeCluster.StartAsync(Nodes, cancellationToken);
-        var measurement = new WorkloadMeasurement(cluster, screen, cancellationToken);
+        await using var cluster = await LargeCluster.StartAsync(nodes, cancellationToken);
+        var measurement = new WorkloadMeasurement(cluster, nodes, screen, cancellationToken);
         await measurement.AddNodesAsync();
         await measurement.AddWorkloadsAsync();
         return await measurement.MeasureAsync();
     }
 
     /// <summary>Sets are chosen by the parity of a workload's number, and its image has the same.</summary>
-    private static int ImageOf(int workload) => workload < Single ? workload : Single + ((workload - Single) % (Images - Single));
+    private int ImageOf(int workload) => workload < Unshared ? workload : Unshared + ((workload - Unshared) % (Images - Unshared));
 
     private async Task AddNodesAsync()
     {
-        int[] nodes = [.. Enumerable.Range(0, Nodes)];
+        int[] numbers = [.. Enumerable.Range(0, nodes)];
         await cluster.AddNodesAsync([0], isLabelled: true, cancellationToken);
         await cluster.AddMirrorAsync(cancellationToken);
         await using (var first = OperatorProcess.Start(cluster.KubeConfig))
@@ -62,10 +76,10 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             await first.WhileItRunsAsync(cluster.WaitReadyAsync(1, cancellationToken));
         }
 
-        screen.Step($"adding {Nodes} nodes with their statuses and pods");
-        await cluster.AddNodesAsync(nodes[1..], isLabelled: true, cancellationToken);
-        await cluster.AddStatusesAsync(nodes, cancellationToken);
-        await cluster.AddPodsAsync(nodes, cancellationToken);
+        screen.Step($"adding {nodes} nodes with their statuses and pods");
+        await cluster.AddNodesAsync(numbers[1..], isLabelled: true, cancellationToken);
+        await cluster.AddStatusesAsync(numbers, cancellationToken);
+        await cluster.AddPodsAsync(numbers, cancellationToken);
     }
 
     private async Task AddWorkloadsAsync()
@@ -76,11 +90,11 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
         await EachAsync(Workloads, workload =>
             CreateAsync(s_deployments, WorkloadObjects.Deployment(workload, WorkloadObjects.ImageOf(ImageOf(workload), version: 0))));
         screen.Step("adding one pod of each");
-        await EachAsync(Workloads, workload => RunPodAsync(workload, version: 0));
+        await EachAsync(Workloads, workload => RunPodAsync(workload, WorkloadObjects.ImageOf(ImageOf(workload), version: 0), version: 0));
         var random = new Random(38);
         for (var workload = 0; workload < Workloads; workload++)
         {
-            foreach (var agent in random.GetItems(_agents, workload < Single ? 1 : Replicas))
+            foreach (var agent in random.GetItems(_agents, workload < Unshared ? 1 : Replicas))
             {
                 agent.Images[WorkloadObjects.ImageOf(ImageOf(workload), version: 0)] = '1';
             }
@@ -89,9 +103,8 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
         Array.ForEach(_agents, agent => agent.Staging = StagingState.Staged);
     }
 
-    private async Task RunPodAsync(int workload, int version)
+    private async Task RunPodAsync(int workload, string image, int version)
     {
-        var image = WorkloadObjects.ImageOf(ImageOf(workload), version);
         var pod = await CreateAsync(s_pods, WorkloadObjects.Pod(workload, image, version));
         await cluster.Client.PatchAsync(s_pods, pod.Key, Patch.Merge(WorkloadObjects.RunningStatus(image)), cancellationToken, "status");
     }
@@ -106,9 +119,10 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
         }
 
         await EachAsync(WorkloadObjects.Sets, number => CreateAsync(s_sets, WorkloadObjects.ImageSet(number)));
-        screen.Step($"starting the operator; {Single} images lack their second copy");
+        screen.Step($"starting the operator; {Unshared} images lack their second copy");
         await using var process = OperatorProcess.Start(cluster.KubeConfig);
         var first = await WaitForCopiesAsync(process, changed: 0);
+        var startBytes = cluster.Agents.Bytes;
 
         screen.Step($"{Changing} Deployments get a new image, and the first pod of each pulls it");
         await EachAsync(Changing, async workload =>
@@ -118,24 +132,80 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             var patch = Patch.Merge(WorkloadObjects.Deployment(workload, image));
             await cluster.Client.PatchAsync(s_deployments, key, patch, cancellationToken);
             _agents[workload].Change(agent => agent.Images[image] = '2');
-            await RunPodAsync(workload, version: 1);
+            await RunPodAsync(workload, image, version: 1);
         });
         var second = await WaitForCopiesAsync(process, Changing);
+        var processorTime = process.Usage.ProcessorTime;
+        var (delay, calls) = await AddWorkloadAsync(process, kubelets);
 
-        const string Key = "operator.5000.workloads";
-        var (usage, rate) = (process.Usage, _windows.Sum(window => window.Writes) / _windows.Sum(window => window.Seconds));
+        var key = $"operator.{nodes}.workloads";
+        var rate = _windows.Sum(window => window.Writes) / _windows.Sum(window => window.Seconds);
         return
         [
             new Figure(
-                $"{Key}.rss.mib", "operator, 5,000 nodes and 10,000 workloads, memory, highest",
-                usage.PeakResidentBytes / Units.Mebibyte, "MiB", Target.AtMost(240)),
-            new Figure($"{Key}.writes_s", "its writes a second", rate, "1/s", Target.AtMost(20)),
-            new Figure($"{Key}.writes_s_peak", "the same in the busiest 10 s", _windows.Max(each => each.Writes / each.Seconds), "1/s"),
-            new Figure($"{Key}.start.s", $"start until {Single} missing copies are made", first.TotalSeconds, "s"),
-            new Figure($"{Key}.change.s", $"{Changing} new images until each has two copies", second.TotalSeconds, "s"),
-            new Figure($"{Key}.pods", $"pods that it created for {Single + Changing} copies and for checks", kubelets.AllPods, ""),
-            new Figure($"{Key}.cpu_s", "its processor time for both", usage.ProcessorTime.TotalSeconds, "s"),
+                $"{key}.rss.mib", $"operator, {nodes} nodes and {Workloads} workloads, memory, highest",
+                process.Usage.PeakResidentBytes / Units.Mebibyte, "MiB", Target.AtMost(190)),
+            new Figure($"{key}.writes_s", "its writes a second", rate, "1/s", Target.AtMost(20)),
+            new Figure($"{key}.writes_s_peak", "the same in the busiest 10 s", _windows.Max(each => each.Writes / each.Seconds), "1/s"),
+            new Figure($"{key}.start.s", $"start until {Unshared} missing copies are made (goal: 150)", first.TotalSeconds, "s"),
+            new Figure($"{key}.start.kb_node", "its messages meanwhile, for each agent", startBytes / 1000.0 / nodes, "kB"),
+            new Figure($"{key}.change.s", $"{Changing} new images until each has two copies", second.TotalSeconds, "s"),
+            new Figure($"{key}.cpu_s", "its processor time for both", processorTime.TotalSeconds, "s"),
+            new Figure($"{key}.new.s", "a new workload's pod runs until its copy begins (goal: 15)", delay.TotalSeconds, "s"),
+            new Figure($"{key}.new.calls", "calls to agents for that workload", calls, "", Target.AtMost(MaxCallsForNewWorkload)),
+            new Figure($"{key}.pods", $"pods that it created for {Unshared + Changing + 1} copies and for checks", kubelets.AllPods, ""),
         ];
+    }
+
+    /// <summary>Returns the time until a second node begins to get the image, and the calls until the operator is idle again.</summary>
+    private async Task<(TimeSpan Delay, int Calls)> AddWorkloadAsync(OperatorProcess process, SimulatedKubelets kubelets)
+    {
+        screen.Step("deleting a Deployment to make room in its set, and waiting until the sets have tried their credentials");
+        var old = new NamespacedName(WorkloadObjects.NamespaceOf(0), WorkloadObjects.NameOf(0));
+        await cluster.Client.DeleteAsync(s_deployments, old, cancellationToken);
+        await WaitUntilIdleAsync(process, Images + Changing - 2);
+
+        screen.Step("adding a Deployment with a new image");
+        var image = WorkloadObjects.ImageOf(Images, version: 0);
+        kubelets.Registry[image] = '1';
+        var calls = Calls;
+        var pods = kubelets.AllPods;
+        await CreateAsync(s_deployments, WorkloadObjects.Deployment(Workloads, image));
+        _agents[^1].Change(agent => agent.Images[image] = '1');
+        await RunPodAsync(Workloads, image, version: 0);
+
+        var start = Stopwatch.GetTimestamp();
+        await process.WhileItRunsAsync(new Poll(s_deadline, s_look).UntilAsync(
+            () => kubelets.AllPods > pods || Array.Exists(_agents, agent => agent.Staged.Images.Count > 0),
+            () => "a node stages or pulls the new image",
+            cancellationToken));
+        var delay = Stopwatch.GetElapsedTime(start);
+        await WaitUntilIdleAsync(process, Images + Changing - 1);
+        return (delay, Calls - calls);
+    }
+
+    /// <summary>Waits until the sets have so many images, have pulled and copied all, and no agent was called for a window.</summary>
+    private Task WaitUntilIdleAsync(OperatorProcess process, int expected)
+    {
+        var poll = new Poll(s_deadline, s_look);
+        return process.WhileItRunsAsync(poll.UntilAsync(IsIdleAsync, () => "the sets are idle", cancellationToken));
+
+        async Task<bool> IsIdleAsync()
+        {
+            var before = Calls;
+            await Task.Delay(s_window, cancellationToken);
+            var images = await ListImagesAsync();
+            var done = images.Count(image => image is { Nodes: >= 2, PulledAt: not null });
+            var isQuiet = Calls == before && Array.TrueForAll(_agents, agent => agent.Staged.Version == 0);
+            screen.Step($"{done} of {expected} images are done; {Calls} calls; {OperatorMeasurement.Describe(process)}");
+            return isQuiet && images.Count == expected && done == expected;
+        }
+    }
+
+    private async Task<List<ImageStatus>> ListImagesAsync()
+    {
+        var sets = await cluster.Client.ListAsync(CrdKinds.ImageSet, new ListOptions(), cancellationToken);
+        return [.. sets.Items.SelectMany(set => set.Status?.Images ?? [])];
     }
 
     /// <summary>Counts the operator's writes until every image has two copies, and so many of them are new.</summary>
@@ -150,9 +220,9 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, Screen screen, C
             _windows.Add((after - before, Stopwatch.GetElapsedTime(at, now).TotalSeconds));
             (before, at) = (after, now);
 
-            var sets = (await cluster.Client.ListAsync(CrdKinds.ImageSet, new ListOptions(), cancellationToken)).Items;
-            var complete = sets.SelectMany(set => set.Status?.Images ?? []).Where(image => image.Nodes >= 2).ToList();
-            screen.Step($"{complete.Count} images have two copies; {_windows[^1].Writes} writes; {OperatorMeasurement.Describe(process)}");
+            var complete = (await ListImagesAsync()).FindAll(image => image.Nodes >= 2);
+            var costs = $"{_windows[^1].Writes} writes; {Calls} calls; {OperatorMeasurement.Describe(process)}";
+            screen.Step($"{complete.Count} images have two copies; {costs}");
             if (complete.Count == Images + changed && complete.Count(image => image.Digest.EndsWith('2')) == changed)
             {
                 return Stopwatch.GetElapsedTime(start);
