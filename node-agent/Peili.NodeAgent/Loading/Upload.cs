@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Loading;

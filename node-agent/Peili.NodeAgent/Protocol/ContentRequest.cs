@@ -1,5 +1,3 @@
-using Peili.Containerd;
-
 namespace Peili.NodeAgent.Protocol;
 
 /// <summary>What somebody asks the mirror for.</summary>

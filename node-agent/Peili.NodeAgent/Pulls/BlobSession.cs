@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Membership;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using Peili.Containerd;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Protocol;
 
