@@ -12,7 +12,7 @@ namespace Peili.Containerd;
 internal sealed class ContentWriter : IContentWriter
 {
     /// <summary>Each block costs a round trip and a database lookup. With its header, it fits a pooled buffer of 512 KiB.</summary>
-    private const int BlockSize = 496 * 1024;
+    internal const int BlockSize = 496 * 1024;
 
     private readonly ContainerdClient _client;
     private readonly Descriptor _blob;
@@ -82,18 +82,37 @@ internal sealed class ContentWriter : IContentWriter
 
     private async Task SendAllAsync(Stream content)
     {
-        var buffer = new byte[Math.Min(BlockSize, _blob.Size)];
-        while (_request.Offset < _blob.Size)
+        // Two buffers take turns: one is read while containerd stores the other.
+        var buffers = new byte[2][];
+        var storing = Task.CompletedTask;
+        try
         {
-            var block = buffer.AsMemory(0, (int)Math.Min(buffer.Length, _blob.Size - _request.Offset));
-            await FillAsync(block, content);
-            await SendAsync(WriteAction.Write, block);
-            Ingest?.Set(GrowingBlobState.Fetching, _request.Offset);
+            for (var offset = 0L; offset < _blob.Size; offset += BlockSize)
+            {
+                var length = (int)Math.Min(BlockSize, _blob.Size - offset);
+                var turn = offset / BlockSize % 2;
+                buffers[turn] ??= new byte[length];
+                var block = buffers[turn].AsMemory(0, length);
+                await FillAsync(block, content);
+                await storing;
+                storing = StoreAsync(block);
+            }
+        }
+        finally
+        {
+            // Also after a failed read: the call takes one operation at a time, and containerd's error is the more specific one.
+            await storing;
         }
 
         // The commit waits for the disk. It carries no bytes, so that readers of the ingest do not wait with it.
         await SendAsync(WriteAction.Commit, ReadOnlyMemory<byte>.Empty);
         _isStored = true;
+    }
+
+    private async Task StoreAsync(ReadOnlyMemory<byte> block)
+    {
+        await SendAsync(WriteAction.Write, block);
+        Ingest?.Set(GrowingBlobState.Fetching, _request.Offset);
     }
 
     private async ValueTask FillAsync(Memory<byte> block, Stream content)
