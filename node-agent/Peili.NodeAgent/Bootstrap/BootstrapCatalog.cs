@@ -12,14 +12,12 @@ namespace Peili.NodeAgent.Bootstrap;
 /// </summary>
 internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSources sources, TimeProvider time)
 {
-    private const int MaxIndexDepth = 4;
-
     /// <summary>Clients can cause lookups in the cluster this often at most.</summary>
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>By path, which has the repository, the kind and the digest.</summary>
     private readonly ConcurrentDictionary<RegistryPath, BootstrapPart> _parts = new();
-    private readonly ConcurrentDictionary<RegistryPath, Descriptor[]> _children = new();
+    private readonly ConcurrentDictionary<RegistryPath, ManifestDocument> _documents = new();
     private readonly Lock _lock = new();
     private Task _refresh = Task.CompletedTask;
     private TaskCompletionSource _progress = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -67,7 +65,7 @@ internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSource
         using var bound = new CancellationTokenSource(TransferTiming.OutageSearch, time);
         try
         {
-            await Task.WhenAll(options.Images.Select(image => ReadTreeAsync(image, MaxIndexDepth, bound.Token)));
+            await Task.WhenAll(options.Images.Select(image => WalkAsync(image, bound.Token)));
         }
         catch (OperationCanceledException) when (bound.IsCancellationRequested)
         {
@@ -75,29 +73,47 @@ internal sealed class BootstrapCatalog(BootstrapOptions options, BootstrapSource
         }
     }
 
-    private async Task ReadTreeAsync(ContentRequest manifest, int depth, CancellationToken cancellationToken)
+    /// <summary>Reads all platforms side by side. A manifest that no node has delays no other one.</summary>
+    private async Task WalkAsync(ContentRequest image, CancellationToken cancellationToken)
     {
-        if (depth > 0 && (_children.GetValueOrDefault(manifest.Path) ?? await ReadAsync(manifest, cancellationToken)) is { } children)
+        var walk = new ImageWalk(new Descriptor("", image.Digest!.Value, 0));
+        var reads = walk.TakeAll().Select(ReadStepAsync).ToList();
+        while (reads.Count > 0)
         {
-            await Task.WhenAll(children.Where(child => MediaTypes.IsManifest(child.MediaType))
-                .Select(child => ReadTreeAsync(manifest.At(child.Digest), depth - 1, cancellationToken)));
+            var read = await Task.WhenAny(reads);
+            reads.Remove(read);
+            var (step, document) = await read;
+            var entries = document?.Entries.Where(entry => MediaTypes.IsManifest(entry.Descriptor.MediaType)) ?? [];
+            if (walk.TryDescend(step, [.. entries]))
+            {
+                reads.AddRange(walk.TakeAll().Select(ReadStepAsync));
+            }
         }
+
+        async Task<(WalkStep Step, ManifestDocument? Document)> ReadStepAsync(WalkStep step) =>
+            (step, await ReadAsync(image.At(step.Descriptor.Digest), cancellationToken));
     }
 
-    /// <summary>Adds a manifest and its blobs. Returns its children; null if no node has an intact copy.</summary>
-    private async Task<Descriptor[]?> ReadAsync(ContentRequest manifest, CancellationToken cancellationToken)
+    /// <summary>Adds a manifest and its blobs. Returns null if no node has an intact copy.</summary>
+    private async Task<ManifestDocument?> ReadAsync(ContentRequest manifest, CancellationToken cancellationToken)
     {
-        var children = new List<Descriptor>();
-        if (await sources.ReadManifestAsync(manifest, cancellationToken) is not { } bytes || !Manifest.TryReadChildren(bytes, children))
+        if (_documents.TryGetValue(manifest.Path, out var known))
+        {
+            return known;
+        }
+
+        var bytes = await sources.ReadManifestAsync(manifest, cancellationToken);
+        if (bytes is null || ManifestDocument.ParseOrNull(bytes) is not { } document)
         {
             return null;
         }
 
-        Add(new BootstrapPart(manifest, Manifest.DetectMediaType(bytes)!, bytes.Length), children);
-        return _children[manifest.Path] = [.. children];
+        Add(new BootstrapPart(manifest, document.MediaType, bytes.Length), document.Children);
+        _documents[manifest.Path] = document;
+        return document;
     }
 
-    private void Add(BootstrapPart manifest, List<Descriptor> children)
+    private void Add(BootstrapPart manifest, IReadOnlyList<Descriptor> children)
     {
         foreach (var child in children.Where(child => !MediaTypes.IsManifest(child.MediaType)))
         {

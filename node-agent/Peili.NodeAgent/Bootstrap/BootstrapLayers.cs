@@ -1,118 +1,112 @@
-using Grpc.Core;
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Bootstrap;
 
 /// <summary>
-/// Keeps the layers of the images for new nodes on this node. containerd pulls these images before any agent runs, so a node that
+/// The images for new nodes, whose layers this node keeps. containerd pulls these images before any agent runs, so a node that
 /// discards layers has lost theirs, and so has every other node. Missing layers therefore come from the registry if no peer has them.
 /// </summary>
 internal sealed partial class BootstrapLayers(
     BootstrapOptions options,
-    ImageStoreWatcher watcher,
-    LayerKeeper keeper,
-    PeerBlobs peers,
-    RegistryBlobs registry,
+    INodeStore store,
+    BlobFetcher fetcher,
+    ILayerKeeper keeper,
+    IRegistryBlobs registry,
     TimeProvider time,
-    ILogger<BootstrapLayers> logger)
+    ILogger<BootstrapLayers> logger) : ImageList<PulledImage>
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_peerRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_firstRegistryRetry = TimeSpan.FromSeconds(10);
 
     /// <summary>Every node retries, so the pause after a failed download doubles up to this.</summary>
     private static readonly TimeSpan s_maxRegistryRetry = TimeSpan.FromMinutes(10);
 
-    private readonly Dictionary<Digest, FailedDownload> _failures = [];
-    private volatile BootstrapImage[] _states = [.. options.Images.Select(image => new BootstrapImage { Image = image.QualifiedName })];
+    private readonly PulledImage[] _images = [.. options.Images.Select(image => new PulledImage(image))];
+    private readonly Dictionary<Digest, FailedDownload> _failedDownloads = [];
+    private ImageStoreSnapshot _comparedSnapshot = ImageStoreSnapshot.Empty;
 
     /// <summary>The state of each image. One that is neither complete nor has an error is still being fetched.</summary>
-    public IReadOnlyList<BootstrapImage> States => _states;
+    public IReadOnlyList<BootstrapImage> States => Array.ConvertAll(_images, Describe);
 
-    /// <summary>Fills the images until <paramref name="cancellationToken"/> fires.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    public override string Holds => "the labels that keep layers";
+
+    public override bool IsIdle => false;
+
+    public override IReadOnlyList<PulledImage> ListMissing()
     {
-        ImageStoreSnapshot? seen = null;
-        var triedAt = time.GetTimestamp();
-        using var timer = new PeriodicTimer(s_period, time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        if (store.Content is not { } content)
         {
-            var isDue = _states.Any(state => !state.Complete) && time.GetElapsedTime(triedAt) >= s_peerRetry;
-            if (watcher is not { Current: { } snapshot, ContentStore: { } store } || (snapshot == seen && !isDue))
+            return [];
+        }
+
+        var snapshot = store.Snapshot;
+        if (snapshot != _comparedSnapshot)
+        {
+            foreach (var image in _images)
             {
-                continue;
+                image.Update(PlatformContent.FindOwn(content, snapshot, image.Request.Digest!.Value));
             }
 
-            var states = new List<BootstrapImage>();
-            foreach (var image in options.Images)
-            {
-                var own = PlatformContent.FindOwn(store, snapshot, image.Digest!.Value);
-                var isComplete = own.Completeness == ImageCompleteness.Complete;
-                var error = isComplete ? null : await FillAsync(image, own, snapshot, cancellationToken);
-                states.Add(new BootstrapImage { Image = image.QualifiedName, Complete = isComplete, Error = error ?? "" });
-            }
+            _comparedSnapshot = snapshot;
+        }
 
-            _states = [.. states];
-            seen = snapshot;
-            triedAt = time.GetTimestamp();
+        return Array.FindAll(_images, image => !image.IsComplete || image.Attempt is not null);
+    }
+
+    public override async Task PlaceAsync(PulledImage image, CancellationToken cancellationToken)
+    {
+        var plan = image.PlanFetch(_comparedSnapshot, keeper);
+        if (plan.Blobs.Count == 0)
+        {
+            throw new IOException("the node does not have the image");
+        }
+
+        var missing = await fetcher.FetchAllAsync(plan, cancellationToken);
+        foreach (var layer in missing.Distinct())
+        {
+            if (await DownloadAsync(image.Request, layer, cancellationToken) is { } error)
+            {
+                throw new IOException($"the node has discarded a layer, and cannot download it without pull secrets: {error}");
+            }
         }
     }
 
-    /// <summary>Returns the error; null if the next snapshot will have the layers.</summary>
-    private async Task<string?> FillAsync(
-        ContentRequest image, PlatformImage own, ImageStoreSnapshot snapshot, CancellationToken cancellationToken)
+    public override Task RecordAsync(PulledImage image, Exception? failure, CancellationToken cancellationToken)
     {
-        var missing = own.Layers.Where(layer => !snapshot.Contains(layer.Digest)).ToList();
-        if (missing.Count == 0)
-        {
-            return "the node does not have the image";
-        }
-
-        try
-        {
-            if (!await keeper.TryReserveAsync(own.Manifest, missing, cancellationToken))
-            {
-                return "the node discards layers, and keepLayers or its full disk does not allow keeping them";
-            }
-
-            foreach (var layer in missing)
-            {
-                if (!await watcher.ContainsAsync(layer.Digest, cancellationToken)
-                    && await peers.StoreAsync(image, layer, lease: null, cancellationToken) is null
-                    && await DownloadAsync(image, layer, cancellationToken) is { } error)
-                {
-                    return $"the node has discarded a layer, and cannot download it without pull secrets: {error}";
-                }
-            }
-
-            return null;
-        }
-        catch (Exception exception) when (exception is IOException or RpcException)
-        {
-            return exception.Message;
-        }
+        image.Failure = failure;
+        return Task.CompletedTask;
     }
 
+    private static BootstrapImage Describe(PulledImage image)
+    {
+        var isComplete = image.IsComplete;
+        var failure = isComplete ? null : image.Failure;
+        return new BootstrapImage { Image = image.Request.QualifiedName, Complete = isComplete, Error = failure?.Message ?? "" };
+    }
+
+    /// <summary>Returns the error; null if the layer is stored.</summary>
     private async Task<string?> DownloadAsync(ContentRequest image, Descriptor layer, CancellationToken cancellationToken)
     {
-        var last = _failures.GetValueOrDefault(layer.Digest);
-        if (last is not null && time.GetElapsedTime(last.At) < last.Pause)
+        var last = _failedDownloads.GetValueOrDefault(layer.Digest);
+        if (last is not null && !last.Retry.IsDue(time))
         {
             return last.Error;
         }
 
         if (await registry.StoreAsync(image, layer, cancellationToken) is not { } error)
         {
-            _failures.Remove(layer.Digest);
+            _failedDownloads.Remove(layer.Digest);
             LogDownloaded(layer.Digest, image.QualifiedName);
             return null;
         }
 
-        var pause = last is null ? s_peerRetry : last.Pause * 2;
-        _failures[layer.Digest] = new FailedDownload(error, time.GetTimestamp(), pause < s_maxRegistryRetry ? pause : s_maxRegistryRetry);
+        var retry = last?.Retry ?? new Backoff(s_firstRegistryRetry, s_maxRegistryRetry);
+        retry.Pause(time);
+        _failedDownloads[layer.Digest] = new FailedDownload(error, retry);
         LogFailed(image.QualifiedName, error);
         return error;
     }
@@ -123,5 +117,5 @@ internal sealed partial class BootstrapLayers(
     [LoggerMessage(EventId = 1231, Level = LogLevel.Warning, Message = "Cannot download a layer of {Image} for new nodes: {Reason}")]
     private partial void LogFailed(string image, string reason);
 
-    private sealed record FailedDownload(string Error, long At, TimeSpan Pause);
+    private sealed record FailedDownload(string Error, Backoff Retry);
 }

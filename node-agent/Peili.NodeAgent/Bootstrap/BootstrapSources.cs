@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Serving;
 

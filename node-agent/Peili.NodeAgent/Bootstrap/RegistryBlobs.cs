@@ -10,14 +10,12 @@ namespace Peili.NodeAgent.Bootstrap;
 
 /// <summary>Downloads a layer into containerd from the hosts of its registry, as for a pod without a pull secret.</summary>
 internal sealed class RegistryBlobs(
-    ContainerdClient containerd, UpstreamRoutes routes, RegistryHandlerFactory createHandler, TimeProvider time)
+    ContainerdClient containerd, UpstreamRoutes routes, RegistryHandlerFactory createHandler, TimeProvider time) : IRegistryBlobs
 {
     private const int MaxRequests = 6;
 
     private static readonly TimeSpan s_stall = TimeSpan.FromSeconds(30);
 
-    /// <summary>Returns null if the layer is stored, and otherwise the error of the last host.</summary>
-    /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
     public async Task<string?> StoreAsync(ContentRequest image, Descriptor layer, CancellationToken cancellationToken)
     {
         var blob = (image with { Path = image.Path with { Kind = ContentKind.Blob } }).At(layer.Digest);

@@ -7,7 +7,7 @@ using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Layers;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.LoadedImages;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

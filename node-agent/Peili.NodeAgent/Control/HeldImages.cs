@@ -1,6 +1,6 @@
 using Peili.AgentApi;
 using Peili.Containerd;
-using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Filling;
 
 namespace Peili.NodeAgent.Control;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
-using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Filling;
 using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;

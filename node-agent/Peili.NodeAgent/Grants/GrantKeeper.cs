@@ -1,5 +1,6 @@
 using Peili.Containerd;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;

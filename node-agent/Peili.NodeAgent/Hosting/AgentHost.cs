@@ -24,7 +24,6 @@ using Peili.NodeAgent.Registry;
 using Peili.NodeAgent.Registry.Lists;
 using Peili.NodeAgent.Security;
 using Peili.NodeAgent.Serving;
-using Peili.NodeAgent.Staging;
 using Peili.NodeAgent.Upstream;
 
 namespace Peili.NodeAgent.Hosting;
@@ -127,18 +126,12 @@ internal static class AgentHost
         services.AddSingleton<CopiesEndpoint>();
         services.AddSingleton<NodeSandbox>();
         services.AddSingleton<OperationsEndpoint>();
-        services.AddSingleton<KeptLayers>();
-        services.AddSingleton<LayersInUse>();
-        services.AddSingleton<LayerKeeper>();
+        services.AddContainerdForPlacing();
+        services.AddPlacing(options);
         services.AddSingleton<PulledManifests>();
-        services.AddSingleton<LayerFiller>();
-        services.AddSingleton<RunningPulls>();
-        services.AddSingleton<StagingDisk>();
-        services.AddSingleton<StagingLeases>();
-        services.AddSingleton<StagingWorker>();
-        services.AddSingleton<ImageStager>();
+        services.AddSingleton<LoadEndpoint>();
+        services.AddSingleton<LoadingReport>();
         services.AddSingleton<LinkProbe>();
-        services.AddLoadedImages();
         services.AddSingleton<NodeChecker>();
         services.AddSingleton<HeldImages>();
         services.AddSingleton<InventoryReport>();
@@ -156,12 +149,9 @@ internal static class AgentHost
 
         if (options.Bootstrap is not null)
         {
-            services.AddSingleton(options.Bootstrap);
             services.AddSingleton<BootstrapSources>();
             services.AddSingleton<BootstrapCatalog>();
             services.AddSingleton<BootstrapEndpoint>();
-            services.AddSingleton<RegistryBlobs>();
-            services.AddSingleton<BootstrapLayers>();
         }
 
         services.AddSingleton<MissProbe>();
@@ -198,17 +188,9 @@ internal static class AgentHost
 
         services.AddSingleton<UpstreamBytes>();
         services.AddLoop<UpstreamBytes>("upstream bytes", bytes => bytes.RunAsync);
-        services.AddLoop<LayerKeeper>("layer keeper", keeper => keeper.RunAsync);
-        services.AddLoop<LayerFiller>("layer filler", filler => filler.RunAsync);
-        services.AddLoop<ImageStager>("staging", stager => stager.RunAsync);
         services.AddLoop<NodeChecker>("node check", checker => checker.RunAsync);
         services.AddSingleton<ChangeTeller>();
         services.AddLoop<ChangeTeller>("status changes", teller => teller.RunAsync);
-        if (options.Bootstrap is not null)
-        {
-            services.AddLoop<BootstrapLayers>("bootstrap layers", layers => layers.RunAsync);
-        }
-
         if (options.HostsDirectory is not null)
         {
             services.AddSingleton<HostsKeeper>();

@@ -1,9 +1,9 @@
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Fetching;
-using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Membership;
 using Peili.NodeAgent.Peers;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Serving;
 using Peili.NodeAgent.Transfers;

@@ -2,13 +2,15 @@ using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Layers;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Disk;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Layers;
 
 /// <summary>
-/// Keeps the layers of shared images that containerd would discard, within a disk budget. A manifest's own labels show whether
-/// containerd discards, so its configuration is not needed. Failures are logged and retried after the next list of the content store.
+/// Keeps the layers of shared images that containerd would discard, within the limits of <see cref="NodeDisk"/>. A manifest's own
+/// labels show whether containerd discards, so its configuration is not needed. Failures are logged and retried after the next list of
+/// the content store.
 /// </summary>
 internal sealed partial class LayerKeeper(
     AgentOptions options,
@@ -17,16 +19,17 @@ internal sealed partial class LayerKeeper(
     RegistryPolicy policy,
     KeptLayers kept,
     LayersInUse inUse,
-    TimeProvider time,
-    ILogger<LayerKeeper> logger) : IDisposable
+    ImageSetLayers imageSets,
+    NodeDisk disk,
+    ILogger<LayerKeeper> logger) : ILayerKeeper, IDiskTenant, IDisposable
 {
-    /// <summary>Other programs fill the disk too. The kubelet measures it every 10 s for evictions.</summary>
-    private static readonly TimeSpan s_diskPeriod = TimeSpan.FromSeconds(2);
-
     private readonly LayerLabels _labels = new(containerd);
 
     /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
     private readonly SemaphoreSlim _gate = new(1);
+
+    /// <summary>Held while changes of the store are recorded, and while layers are released. A release needs sums that stay.</summary>
+    private readonly SemaphoreSlim _accounting = new(1);
     private volatile string? _fault;
     private volatile bool _hasReleasedInUse;
     private bool _isDiscarding;
@@ -48,40 +51,36 @@ internal sealed partial class LayerKeeper(
         Release,
     }
 
-    /// <summary>Whether the agent may change containerd's content store.</summary>
-    public bool MayWrite => !options.Inspect && !HostsTarget.IsReleased(options.StatePath);
-
     /// <summary>The error of the last attempt; null if it succeeded, or if containerd was only unavailable.</summary>
     public string? Fault => _fault;
 
     /// <summary>True if the file system is so full that no layer is kept, or that layers in use are being released.</summary>
     public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root)
-        && (ReadAllowance() == 0 || (_hasReleasedInUse && IsAtLimit(ReadDisk())));
+        && (ReadAllowance() == 0 || (_hasReleasedInUse && disk.IsAtLimit(inUse.CollectableBytes)));
 
-    /// <summary>The layers of ImageSets, which count as in use, are released last, and may exceed the default budget.</summary>
-    public ImageSetLayers ImageSets { get; } = new(time);
+    public DiskUse Use => DiskUse.UnusedLayers;
 
-    private bool IsOn => options.Layers.IsOn && MayWrite;
+    public bool UsesSpace => kept.Bytes > 0 || _isCollectionDue;
 
-    /// <summary>Follows the content store and the disk until <paramref name="cancellationToken"/> fires.</summary>
+    private bool IsOn => options.Layers.IsOn && disk.MayWrite;
+
+    /// <summary>Follows the content store until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        while (true)
+        await foreach (var changes in watcher.Changes.ReadAllAsync(cancellationToken))
         {
-            var change = watcher.Changes.WaitToReadAsync(cancellationToken).AsTask();
-            while ((kept.Bytes > 0 || _isCollectionDue)
-                && await Task.WhenAny(change, Task.Delay(s_diskPeriod, time, cancellationToken)) != change)
-            {
-                await TryAsync(() => EnforceBudgetAsync(cancellationToken));
-            }
-
-            await change;
-            while (watcher.Changes.TryRead(out var changes))
-            {
-                await ApplyAsync(changes, cancellationToken);
-            }
+            await LockedAsync(_accounting, () => ApplyAsync(changes, cancellationToken), cancellationToken);
+            await disk.ReclaimAsync(cancellationToken);
+            disk.ReportUse();
+            _hasSeenLabels = true;
         }
     }
+
+    public Task ReleaseExcessAsync(CancellationToken cancellationToken) =>
+        TryAsync(() => LockedAsync(_accounting, () => EnforceLimitsAsync(cancellationToken), cancellationToken));
+
+    public Task<long> CountCollectableAsync(IEnumerable<Digest> retained, CancellationToken cancellationToken) =>
+        inUse.CountCollectableAsync(retained.Concat(imageSets.Certain).ToHashSet(), cancellationToken);
 
     /// <summary>Labels a manifest of a shared image, if containerd would discard its layers.</summary>
     /// <returns>Its labels afterwards; null if containerd has not labelled it yet, or on failure.</returns>
@@ -90,20 +89,18 @@ internal sealed partial class LayerKeeper(
 
     /// <summary>The same for a manifest that containerd is pulling. It is presumed to belong to an ImageSet of its repository.</summary>
     public Task<ManifestLabels?> KeepPulledAsync(ContentRequest manifest) =>
-        SyncAsync(manifest.Digest!.Value, ImageSets.MayInclude(manifest) ? Goal.KeepForImageSet : Goal.Keep, CancellationToken.None);
+        SyncAsync(manifest.Digest!.Value, imageSets.MayInclude(manifest) ? Goal.KeepForImageSet : Goal.Keep, CancellationToken.None);
 
-    /// <summary>Labels a manifest for layers that are to be written. Returns false if they would not stay.</summary>
-    /// <exception cref="IOException">The file system cannot be measured.</exception>
     public async Task<bool> TryReserveAsync(Digest manifest, IEnumerable<Descriptor> layers, CancellationToken cancellationToken)
     {
-        if (!MayWrite || await KeepAsync(manifest, cancellationToken) is not { } labels)
+        if (!disk.MayWrite || await KeepAsync(manifest, cancellationToken) is not { } labels)
         {
             return false;
         }
 
         // Preferred layers must not displace each other, or they would be fetched and released in turn.
         var discarded = layers.Where(layer => !labels.Others.Contains(layer.Digest)).ToList();
-        var preferred = kept.BytesOf(ImageSets.Certain);
+        var preferred = kept.BytesOf(imageSets.Certain);
         return discarded.Count == 0
             || (discarded.TrueForAll(layer => labels.Ours.Contains(layer.Digest))
                 && preferred + discarded.Sum(layer => layer.Size) <= ReadAllowance(preferred + SumOfImageSets(discarded)));
@@ -113,7 +110,24 @@ internal sealed partial class LayerKeeper(
     /// <returns>The error; null if all are removed.</returns>
     public Task<string?> ReleaseAllAsync() => TryAsync(() => LockedAsync(RemoveAllAsync, CancellationToken.None));
 
-    public void Dispose() => _gate.Dispose();
+    public void Dispose()
+    {
+        _gate.Dispose();
+        _accounting.Dispose();
+    }
+
+    private static async Task LockedAsync(SemaphoreSlim gate, Func<Task> action, CancellationToken cancellationToken)
+    {
+        await gate.WaitAsync(cancellationToken);
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
 
     private async Task RemoveAllAsync()
     {
@@ -152,9 +166,6 @@ internal sealed partial class LayerKeeper(
             await SyncAsync(manifest, IsWanted(manifest) ? Goal.Reconcile : Goal.Release, cancellationToken);
         }
 
-        await TryAsync(() => EnforceBudgetAsync(cancellationToken));
-        _hasSeenLabels = true;
-
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
     }
 
@@ -190,6 +201,7 @@ internal sealed partial class LayerKeeper(
         kept.SetLabels(manifest, wanted);
         RecordSizes(wanted);
         kept.Touch(manifest);
+        disk.ReportUse();
         return labels with { Ours = wanted };
     }
 
@@ -202,7 +214,7 @@ internal sealed partial class LayerKeeper(
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
         if (goal == Goal.KeepForImageSet && discarded.Count > 0)
         {
-            ImageSets.Presume(
+            imageSets.Presume(
                 discarded.Select(layer => layer.Digest),
                 isPulling: () => kept.CountLabels(manifest) > 0 && watcher.Current?.ImagesOf(manifest).Count == 0);
         }
@@ -211,28 +223,34 @@ internal sealed partial class LayerKeeper(
         return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }
 
-    private async Task EnforceBudgetAsync(CancellationToken cancellationToken)
+    private async Task EnforceLimitsAsync(CancellationToken cancellationToken)
     {
         if (_isDiscarding || kept.Bytes > 0)
         {
-            var disk = ReadDisk();
             var bytes = kept.Bytes;
-            if (!_hasSeenLabels && bytes > disk.Budget(options.Layers))
+            if (!_hasSeenLabels && bytes > disk.ReadLayerBudget())
             {
                 // An earlier process has kept them for ImageSets, which the operator has yet to name to this one.
-                ImageSets.Presume(kept.ListBlobs(), isPulling: () => false);
+                imageSets.Presume(kept.ListBlobs(), isPulling: () => false);
             }
 
-            var ofImageSets = kept.BytesOf(ImageSets.List());
-            var allowance = disk.Allowance(options.Layers, bytes, ofImageSets);
-            if (bytes > allowance || disk.Room(options.Layers) < 0)
+            var ofImageSets = kept.BytesOf(imageSets.List());
+            var allowance = disk.ReadLayerAllowance(DiskUse.UnusedLayers, bytes, ofImageSets);
+            var isExceeded = bytes > allowance || disk.ReadRoom(DiskUse.UnusedLayers) < 0;
+            if (isExceeded)
             {
-                await inUse.RefreshAsync(ImageSets.Certain, cancellationToken);
-                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), ImageSets.List()), cancellationToken);
+                await inUse.RefreshAsync(imageSets.Certain, cancellationToken);
             }
 
-            var allowanceInUse = disk.AllowanceInUse(options.Layers, bytes, inUse.CollectableBytes, ofImageSets);
-            _hasReleasedInUse = IsAtLimit(disk) && (_hasReleasedInUse || kept.Bytes > allowanceInUse);
+            // The disk is measured before any release, while it still has these bytes.
+            var allowanceInUse = disk.ReadLayerAllowance(DiskUse.LayersInUse, bytes, ofImageSets, inUse.CollectableBytes);
+            var isAtLimit = disk.IsAtLimit(inUse.CollectableBytes);
+            if (isExceeded)
+            {
+                await ReleaseAsync(allowance, inUse.Select(kept.ListBlobs(), imageSets.List()), cancellationToken);
+            }
+
+            _hasReleasedInUse = isAtLimit && (_hasReleasedInUse || kept.Bytes > allowanceInUse);
             if (kept.Bytes > allowanceInUse)
             {
                 await ReleaseAsync(allowanceInUse, exempt: null, cancellationToken);
@@ -249,7 +267,7 @@ internal sealed partial class LayerKeeper(
     private async Task ReleaseAsync(long allowance, IReadOnlySet<Digest>? exempt, CancellationToken cancellationToken)
     {
         var before = kept.Bytes;
-        foreach (var (manifest, layers) in kept.SelectExcess(allowance, ImageSets.List(), exempt, ReadDisk().Budget(options.Layers)))
+        foreach (var (manifest, layers) in kept.SelectExcess(allowance, imageSets.List(), exempt, disk.ReadLayerBudget()))
         {
             _isCollectionDue = true;
             await LockedAsync(
@@ -268,19 +286,15 @@ internal sealed partial class LayerKeeper(
         }
     }
 
-    private DiskSpace ReadDisk() => DiskSpace.Read(watcher.ContentStore!.Root);
-
     /// <summary>The allowance for new layers: they are about to be used.</summary>
     private long ReadAllowance(long ofImageSets = 0) =>
-        ReadDisk().AllowanceInUse(options.Layers, kept.Bytes, inUse.CollectableBytes, ofImageSets);
+        disk.ReadLayerAllowance(DiskUse.LayersInUse, kept.Bytes, ofImageSets, inUse.CollectableBytes);
 
     private long SumOfImageSets(List<Descriptor> layers)
     {
-        var ofImageSets = ImageSets.List();
+        var ofImageSets = imageSets.List();
         return layers.Where(layer => ofImageSets.Contains(layer.Digest)).Sum(layer => layer.Size);
     }
-
-    private bool IsAtLimit(DiskSpace disk) => disk.RoomInUse(options.Layers, inUse.CollectableBytes) < disk.Total / 100;
 
     private void RecordSizes(IEnumerable<Digest> blobs)
     {
@@ -291,18 +305,7 @@ internal sealed partial class LayerKeeper(
         }
     }
 
-    private async Task LockedAsync(Func<Task> action, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken);
-        try
-        {
-            await action();
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
+    private Task LockedAsync(Func<Task> action, CancellationToken cancellationToken) => LockedAsync(_gate, action, cancellationToken);
 
     /// <summary>Returns the error; null on success.</summary>
     private async Task<string?> TryAsync(Func<Task> action)

@@ -6,8 +6,8 @@ using Peili.NodeAgent.Configuration;
 namespace Peili.NodeAgent.Layers;
 
 /// <summary>
-/// Finds the layers of the images that kubelet cannot delete: those of containers, and pinned ones such as the sandbox image. For one
-/// thread at a time, except <see cref="CollectableBytes"/>.
+/// Finds the layers of the images that kubelet cannot delete: those of containers, and pinned ones such as the sandbox image.
+/// Thread-safe.
 /// </summary>
 internal sealed partial class LayersInUse(
     AgentOptions options, ContainerdClient containerd, ImageStoreWatcher watcher, TimeProvider time, ILogger<LayersInUse> logger)
@@ -25,6 +25,9 @@ internal sealed partial class LayersInUse(
 
     private readonly Lazy<CriClient> _cri = new(() => new CriClient(options.ContainerdSocket));
     private readonly DateTimeOffset _startedAt = time.GetUtcNow();
+
+    /// <summary>Guards the two fields below.</summary>
+    private readonly Lock _lock = new();
     private readonly Dictionary<Digest, DateTimeOffset> _usedAt = [];
     private Dictionary<Digest, IReadOnlyList<Descriptor>> _layersOfImages = [];
     private long? _refreshedAt;
@@ -34,25 +37,53 @@ internal sealed partial class LayersInUse(
     public long CollectableBytes => Interlocked.Read(ref _collectableBytes);
 
     /// <summary>Returns those of the blobs that are in use, as of the last refresh.</summary>
-    public HashSet<Digest> Select(IEnumerable<Digest> blobs, IReadOnlySet<Digest> ofImageSets) =>
-        [.. blobs.Where(blob => IsRecent(_startedAt) || IsInUse(blob, ofImageSets))];
+    public HashSet<Digest> Select(IEnumerable<Digest> blobs, IReadOnlySet<Digest> ofImageSets)
+    {
+        lock (_lock)
+        {
+            return [.. blobs.Where(blob => IsRecent(_startedAt) || IsInUse(blob, ofImageSets))];
+        }
+    }
 
-    /// <summary>Asks containerd, unless it was just asked. If it fails, the last answer stands.</summary>
+    /// <summary>Asks containerd, unless it was just asked. If it fails, the last answer stands. Callers take turns.</summary>
     public async Task RefreshAsync(IReadOnlySet<Digest> ofImageSets, CancellationToken cancellationToken)
     {
-        if ((_refreshedAt is { } last && time.GetElapsedTime(last) < s_refreshPeriod)
-            || watcher is not { Current: { } snapshot, ContentStore: { } store })
+        if (_refreshedAt is { } last && time.GetElapsedTime(last) < s_refreshPeriod)
         {
             return;
         }
 
         _refreshedAt = time.GetTimestamp();
-        if (await ListUsedImagesAsync(cancellationToken) is not { } names)
+        Interlocked.Exchange(ref _collectableBytes, await CountCollectableAsync(ofImageSets, cancellationToken));
+    }
+
+    /// <summary>Asks containerd, and returns the size of the unused layers that are not retained. Returns zero if that fails.</summary>
+    public async Task<long> CountCollectableAsync(IReadOnlySet<Digest> retained, CancellationToken cancellationToken)
+    {
+        if (watcher is not { Current: { } snapshot, ContentStore: { } store }
+            || await ListUsedImagesAsync(cancellationToken) is not { } names)
         {
-            Interlocked.Exchange(ref _collectableBytes, 0);
-            return;
+            return 0;
         }
 
+        lock (_lock)
+        {
+            RecordUse(names, snapshot, store);
+            return _layersOfImages.Values.SelectMany(layers => layers).DistinctBy(layer => layer.Digest)
+                .Where(layer => !IsInUse(layer.Digest, retained)).Sum(layer => layer.Size);
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_cri.IsValueCreated)
+        {
+            _cri.Value.Dispose();
+        }
+    }
+
+    private void RecordUse(string[] names, ImageStoreSnapshot snapshot, ContentStore store)
+    {
         _layersOfImages = snapshot.Targets.Values.Distinct().ToDictionary(
             target => target,
             target => _layersOfImages.GetValueOrDefault(target) is [_, ..] known
@@ -67,18 +98,6 @@ internal sealed partial class LayersInUse(
         foreach (var layer in used)
         {
             _usedAt[layer.Digest] = time.GetUtcNow();
-        }
-
-        var unused = _layersOfImages.Values.SelectMany(layers => layers).DistinctBy(layer => layer.Digest)
-            .Where(layer => !IsInUse(layer.Digest, ofImageSets));
-        Interlocked.Exchange(ref _collectableBytes, unused.Sum(layer => layer.Size));
-    }
-
-    public void Dispose()
-    {
-        if (_cri.IsValueCreated)
-        {
-            _cri.Value.Dispose();
         }
     }
 

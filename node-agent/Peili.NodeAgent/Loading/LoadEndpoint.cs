@@ -83,12 +83,12 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
 
     private async Task ListMissingAsync(HttpContext http, Upload upload, CancellationToken cancellationToken)
     {
-        var collected = await collector.CollectAsync(upload.Image, upload.Lease, cancellationToken);
+        var collected = await collector.CollectAsync(upload.Image, upload.Hold, cancellationToken);
         upload.Missing = collected.Missing;
         if (collected.Missing.Count == 0)
         {
-            await keeper.PinAsync(upload.Image, collected.Blobs, cancellationToken);
-            await collector.ReleaseAsync(upload.Lease, cancellationToken);
+            await keeper.PinAsync(upload.Image, upload.Hold, collected.Blobs, cancellationToken);
+            await upload.Hold.DeleteLeaseAsync(cancellationToken);
         }
 
         await WriteAsync(http, HttpStatusCode.OK, string.Concat(collected.Missing.Select(blob => $"{blob.Digest}\n")));
@@ -105,7 +105,7 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = blob.Size;
         try
         {
-            await collector.StoreAsync(upload.Image, blob, http.Request.Body, upload.Lease, cancellationToken);
+            await collector.StoreAsync(upload.Image, blob, http.Request.Body, upload.Hold, cancellationToken);
         }
         catch (InvalidDataException wrong)
         {

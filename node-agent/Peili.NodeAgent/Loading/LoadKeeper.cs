@@ -1,29 +1,27 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.AgentApi;
-using Peili.Containerd;
 using Peili.Containerd.Pinning;
 using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Disk;
 using Peili.NodeAgent.Layers;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.LoadedImages;
+using Peili.NodeAgent.Placing;
 
 namespace Peili.NodeAgent.Loading;
 
 /// <summary>Makes containerd's tags, pins and leases follow the operator's list. It writes all of them, one change at a time.</summary>
-internal sealed partial class LoadKeeper(
+internal sealed class LoadKeeper(
     AgentOptions options,
-    ContainerdClient containerd,
-    ImageStoreWatcher watcher,
+    INodeStore store,
+    NodeDisk disk,
     LoadedNames names,
     HeldCopies copies,
     ImageCollector collector,
-    TimeProvider time,
-    ILogger<LoadKeeper> logger) : IDisposable
+    TimeProvider time) : IDisposable
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ImagePins _pins = new(containerd);
     private readonly SemaphoreSlim _turn = new(1);
     private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
     private bool _hasDeletedLeftovers;
@@ -43,7 +41,7 @@ internal sealed partial class LoadKeeper(
 
         async Task SetAsync()
         {
-            if (options.Inspect || HostsTarget.IsReleased(options.StatePath))
+            if (!disk.MayWrite)
             {
                 throw new IOException("this node is only inspected, or was released");
             }
@@ -83,14 +81,14 @@ internal sealed partial class LoadKeeper(
     }
 
     /// <summary>Pins a complete image, unless it has left the list.</summary>
-    public Task PinAsync(LoadedImage image, IReadOnlySet<Digest> blobs, CancellationToken cancellationToken) => InTurnAsync(
+    public Task PinAsync(LoadedImage image, PinHold hold, IReadOnlySet<Digest> blobs, CancellationToken cancellationToken) => InTurnAsync(
         async () =>
         {
             if (names.List.Stored.Any(stored => stored.Digest == image.Digest))
             {
                 // By this record, cleanup finds the pins without an agent.
                 new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
-                await _pins.PinAsync(image.Target, cancellationToken);
+                await hold.PinAsync(cancellationToken);
                 copies.SetHeld(image.Digest, blobs);
                 await MoveTagsAsync(isRoutine: true, cancellationToken);
             }
@@ -101,34 +99,10 @@ internal sealed partial class LoadKeeper(
     public Task PrepareAsync(CancellationToken cancellationToken) =>
         InTurnAsync(() => DeleteLeftoversAsync(cancellationToken), cancellationToken);
 
-    /// <summary>Repairs what pulls and kubelet change, until <paramref name="cancellationToken"/> fires.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        await watcher.WaitForFirstListAsync(cancellationToken);
-        var hasFailed = false;
-        while (true)
-        {
-            var list = names.List;
-            try
-            {
-                if (names.IsKnown && !options.Inspect)
-                {
-                    await InTurnAsync(() => ReconcileAsync(isRoutine: true, cancellationToken), cancellationToken);
-                }
-
-                hasFailed = false;
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-            {
-                LogFailed(hasFailed ? LogLevel.Debug : LogLevel.Warning, failure.Message);
-                hasFailed = true;
-            }
-
-            await (list.Images.Count == 0 && !hasFailed
-                ? list.Replaced.WaitAsync(cancellationToken)
-                : Task.Delay(s_period, time, cancellationToken));
-        }
-    }
+    /// <summary>Repairs what pulls and kubelet have changed.</summary>
+    /// <exception cref="IOException">containerd fails.</exception>
+    public Task RepairAsync(CancellationToken cancellationToken) =>
+        InTurnAsync(() => ReconcileAsync(isRoutine: true, cancellationToken), cancellationToken);
 
     public void Dispose() => _turn.Dispose();
 
@@ -153,7 +127,7 @@ internal sealed partial class LoadKeeper(
     {
         if (!_hasDeletedLeftovers)
         {
-            await _pins.DeleteLeasesAsync(cancellationToken);
+            await PinHold.DeleteAllLeasesAsync(store, cancellationToken);
             _hasDeletedLeftovers = true;
         }
     }
@@ -165,15 +139,15 @@ internal sealed partial class LoadKeeper(
         var stored = names.List.Stored.DistinctBy(image => image.Digest).ToDictionary(image => image.Digest);
         copies.RemoveAllBut(stored.Keys.ToHashSet());
         await MoveTagsAsync(isRoutine, cancellationToken);
-        foreach (var (target, hasLabel) in await _pins.ListAsync(cancellationToken))
+        foreach (var (target, hasLabel) in await store.ListPinsAsync(cancellationToken))
         {
             if (!stored.TryGetValue(target, out var image))
             {
-                await _pins.RemoveAsync(ImagePins.NameOf(target), cancellationToken);
+                await store.RemoveImageAsync(ImagePins.NameOf(target), cancellationToken);
             }
             else if (!hasLabel)
             {
-                await _pins.PinAsync(image.Target, cancellationToken);
+                await store.PinAsync(image.Target, cancellationToken);
             }
         }
     }
@@ -186,14 +160,14 @@ internal sealed partial class LoadKeeper(
             if (!permitted.Exists(image => image.Entry.Equals(upload.Image.Entry)))
             {
                 await upload.WithdrawAsync(cancellationToken);
-                await collector.ReleaseAsync(upload.Lease, cancellationToken);
+                await upload.Hold.DeleteLeaseAsync(cancellationToken);
                 _uploads.TryRemove(token, out _);
             }
         }
 
-        foreach (var image in permitted)
+        foreach (var image in permitted.Where(image => !_uploads.ContainsKey(image.Entry.TokenDigest)))
         {
-            _uploads.GetOrAdd(image.Entry.TokenDigest, static (_, image) => new Upload(image), image);
+            _uploads[image.Entry.TokenDigest] = new Upload(image, collector.CreateHold(image));
         }
     }
 
@@ -202,20 +176,20 @@ internal sealed partial class LoadKeeper(
     {
         foreach (var image in names.List.Images.Where(image => image.Entry.Resolves && (!isRoutine || MayBeOutdated(image))))
         {
-            var current = await containerd.GetImageTargetAsync(image.Name, cancellationToken);
+            var current = await store.GetImageTargetAsync(image.Name, cancellationToken);
             if (current != image.Digest && copies.BlobsOf(image.Digest) is { } blobs && await HasAllAsync(blobs, cancellationToken))
             {
-                await _pins.TagAsync(image.Name, image.Target, cancellationToken);
+                await store.TagAsync(image.Name, image.Target, cancellationToken);
             }
             else if (current is not null && current != image.Digest)
             {
-                await _pins.RemoveAsync(image.Name, cancellationToken);
+                await store.RemoveImageAsync(image.Name, cancellationToken);
             }
         }
 
         foreach (var entry in names.Unloaded)
         {
-            await _pins.RemoveAsync(entry.Name, cancellationToken);
+            await store.RemoveImageAsync(entry.Name, cancellationToken);
         }
 
         if (names.Unloaded.Count > 0)
@@ -225,7 +199,7 @@ internal sealed partial class LoadKeeper(
     }
 
     /// <summary>Judges by the snapshot, which lags behind containerd, but costs no call.</summary>
-    private bool MayBeOutdated(LoadedImage image) => watcher.Current?.TryResolve(image.Name, out var target) == true
+    private bool MayBeOutdated(LoadedImage image) => store.Snapshot.TryResolve(image.Name, out var target)
         ? target != image.Digest
         : copies.BlobsOf(image.Digest) is not null;
 
@@ -234,7 +208,7 @@ internal sealed partial class LoadKeeper(
     {
         foreach (var blob in blobs)
         {
-            if (await containerd.GetContentInfoAsync(blob, cancellationToken) is null)
+            if (await store.GetBlobSizeAsync(blob, cancellationToken) is null)
             {
                 return false;
             }
@@ -242,7 +216,4 @@ internal sealed partial class LoadKeeper(
 
         return true;
     }
-
-    [LoggerMessage(EventId = 1501, Message = "Cannot update the tags and pins of loaded images, retrying: {Reason}")]
-    private partial void LogFailed(LogLevel level, string reason);
 }

@@ -5,13 +5,14 @@ using Peili.Containerd.Pinning;
 using Peili.Flavors;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.Disk;
+using Peili.NodeAgent.LoadedImages;
 
 namespace Peili.NodeAgent.Loading;
 
 /// <summary>Tells the operator about this node's loaded images.</summary>
 internal sealed class LoadingReport(
-    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, LoadRoom room)
+    AgentOptions options, ImageStoreWatcher watcher, LoadedNames names, HeldCopies copies, NodeDisk disk)
 {
     public void AddTo(StatusReply status)
     {
@@ -44,7 +45,7 @@ internal sealed class LoadingReport(
     {
         try
         {
-            status.Loading?.Room = room.Read();
+            status.Loading?.Room = disk.ReadRoom(DiskUse.LoadedImages);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

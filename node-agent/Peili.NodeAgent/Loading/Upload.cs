@@ -1,16 +1,17 @@
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.LoadedImages;
+using Peili.NodeAgent.Placing;
 
 namespace Peili.NodeAgent.Loading;
 
 /// <summary>An upload that the operator has permitted.</summary>
-internal sealed class Upload(LoadedImage image) : IDisposable
+internal sealed class Upload(LoadedImage image, PinHold hold) : IDisposable
 {
     private readonly CancellationTokenSource _withdrawn = new();
     private readonly SemaphoreSlim _turn = new(1);
 
     public LoadedImage Image => image;
 
-    public string Lease { get; } = ImageCollector.NewLeaseId();
+    public PinHold Hold => hold;
 
     /// <summary>The blobs that the agent has asked for. It accepts no others.</summary>
     public IReadOnlyList<Descriptor> Missing { get; set; } = [];

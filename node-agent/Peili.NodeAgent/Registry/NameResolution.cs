@@ -1,4 +1,5 @@
 using Peili.Containerd.Cri;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Upstream;

@@ -1,23 +1,25 @@
 using Peili.AgentApi;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Staging;
 
 /// <summary>An image that the operator wants staged. During an attempt the worker changes it, and otherwise the stager.</summary>
-internal sealed class ListedImage
+internal sealed class ListedImage : WantedImage
 {
-    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(5);
 
     private volatile StagingResult _result = StagingResult.Staging;
     private volatile string? _lease;
     private long _bytes;
-    private TimeSpan _backoff = TimeSpan.FromSeconds(1);
 
     /// <param name="name">The reference, spelled out.</param>
     public ListedImage(string name)
+        : base(new Backoff(s_firstRetry, s_maxRetry))
     {
         Name = name;
-        Request = ContentRequest.Parse(name) is { Registry: not null, Digest: not null } request ? request : null;
+        Request = ImageReference.ParseStored(name) is { Digest: not null } reference ? ContentRequest.For(reference) : null;
         if (Request is null)
         {
             _result = new(StagingState.Failed, "the reference is not of the form name@sha256:<64 lower-case digits>") { IsFinal = true };
@@ -43,9 +45,6 @@ internal sealed class ListedImage
     /// <summary>The room that the next attempt needs at least, after the image has lost its place on a full disk.</summary>
     public long MinRoom { get; set; }
 
-    /// <summary>The earliest time of the next attempt.</summary>
-    public DateTimeOffset RetryAt { get; private set; }
-
     /// <summary>True unless it is staged or its state is final.</summary>
     public bool NeedsAttempt => Result is { IsFinal: false, State: not StagingState.Staged };
 
@@ -61,12 +60,5 @@ internal sealed class ListedImage
     {
         Lease = null;
         Interlocked.Exchange(ref _bytes, 0);
-    }
-
-    /// <summary>Delays the next attempt, twice as long as the last time.</summary>
-    public void BackOff(DateTimeOffset now)
-    {
-        RetryAt = now + _backoff;
-        _backoff = _backoff * 2 < s_maxBackoff ? _backoff * 2 : s_maxBackoff;
     }
 }

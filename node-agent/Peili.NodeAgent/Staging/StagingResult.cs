@@ -1,4 +1,6 @@
 using Peili.AgentApi;
+using Peili.NodeAgent.Disk;
+using Peili.NodeAgent.Placing;
 
 namespace Peili.NodeAgent.Staging;
 
@@ -16,9 +18,20 @@ internal sealed record StagingResult(StagingState State, string Message = "")
     public static StagingResult DiskFull { get; } =
         new(StagingState.DiskFull, "it would fill the disk beyond the level at which kept layers are released");
 
+    public static StagingResult ReadOnly { get; } = new(StagingState.NotAllowed, "the node is only inspected, or was released");
+
     /// <summary>True if no further attempt is made while the image is listed.</summary>
     public bool IsFinal { get; init; }
 
-    /// <summary>For a full disk, the estimated bytes that the image still needs; null if the disk filled during the attempt.</summary>
-    public long? NeededBytes { get; init; }
+    /// <summary>Returns the state after a failed attempt.</summary>
+    public static StagingResult Of(Exception failure) => failure switch
+    {
+        NotStagedException notStaged => notStaged.Result,
+        NoRoomException => DiskFull,
+        BlobMissingException => new(StagingState.NoSource, failure.Message),
+        NotSharedException => new(StagingState.NotAllowed, "the image is not shared") { IsFinal = true },
+        NotSupportedException => new(StagingState.Unsupported, failure.Message) { IsFinal = true },
+        InvalidDataException => new(StagingState.Failed, failure.Message) { IsFinal = true },
+        _ => new(StagingState.Failed, failure.Message),
+    };
 }

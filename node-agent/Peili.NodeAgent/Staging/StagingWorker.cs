@@ -1,177 +1,155 @@
-using Grpc.Core;
 using Peili.AgentApi;
-using Peili.Containerd;
-using Peili.Containerd.Cri;
 using Peili.Containerd.Unpacking;
-using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Disk;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Protocol;
 
 namespace Peili.NodeAgent.Staging;
 
 /// <summary>
-/// Makes one attempt to stage an image: it fetches the layers from peers, and has containerd unpack them. Manifests and the config stay
+/// Makes one attempt to stage an image: containerd unpacks each layer while the next ones arrive from peers. Manifests and the config stay
 /// in memory, so the later pull requests them as every pull does, and is authorized as every pull is.
 /// </summary>
 internal sealed class StagingWorker(
-    AgentOptions options,
-    ContainerdClient containerd,
-    ImageStoreWatcher watcher,
-    NodeChecker checker,
-    PeerBlobs peers,
-    RunningPulls pulls,
-    StagingDisk disk,
-    StagingLeases leases,
-    TimeProvider time)
+    INodeStore store, IUnpacker unpacker, IPeerBlobs peers, BlobFetcher fetcher, NodeDisk disk, StagingLeases leases, TimeProvider time)
 {
-    /// <summary>Lazy snapshotters unpack nothing, and most others keep their data where the agent cannot measure it.</summary>
-    private const string SupportedSnapshotter = "overlayfs";
+    /// <summary>The second transfer uses the link while containerd commits the first. More would slow the pull of a pod.</summary>
+    private const int MaxTransfers = 2;
 
-    /// <summary>The size of an unpacked layer is only an estimate, so the disk is measured all the time.</summary>
-    private static readonly TimeSpan s_diskPeriod = TimeSpan.FromMilliseconds(50);
+    /// <summary>Layers unpack to between two and three times their compressed size, as a rule.</summary>
+    private const int Expansion = 3;
 
     private static readonly TimeSpan s_unpackPeriod = TimeSpan.FromSeconds(10);
 
     public StagingProgress Progress { get; } = new(time);
 
-    /// <summary>Continues where the last attempt ended. Throws only if <paramref name="cancellationToken"/> fires.</summary>
-    public async Task<StagingResult> AttemptAsync(ListedImage image, CancellationToken cancellationToken)
+    /// <summary>Continues where the last attempt ended. <see cref="StagingResult.Of"/> lists the exceptions.</summary>
+    public async Task StageAsync(ListedImage image, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(StagingLeases.MaxAttemptOf(image), time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            return await StageAsync(image, deadline, either.Token);
+            await RequireSnapshotterAsync(either.Token);
+            var layers = await ResolveAsync(image.Request!, either.Token);
+            image.Size = layers.Sum(layer => layer.Blob.Size);
+            deadline.CancelAfter(StagingLeases.MaxAttemptOf(image));
+
+            var needed = Math.Max(image.MinRoom, await EstimateAsync(layers, either.Token));
+            await disk.WriteWhileThereIsRoomAsync(DiskUse.StagedImages, needed, token => WriteAsync(image, layers, token), either.Token);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException cancelled) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(StagingState.Failed, $"not finished within {StagingLeases.MaxAttemptOf(image).TotalMinutes:0} minutes");
-        }
-        catch (BlobMissingException missing)
-        {
-            return new(StagingState.NoSource, missing.Message);
-        }
-        catch (NotSupportedException unsupported)
-        {
-            return new(StagingState.Unsupported, unsupported.Message) { IsFinal = true };
-        }
-        catch (Exception failure) when (failure is InvalidDataException or RpcException or IOException or UnauthorizedAccessException)
-        {
-            return new(StagingState.Failed, failure.Message) { IsFinal = failure is InvalidDataException };
+            throw new TimeoutException($"not finished within {StagingLeases.MaxAttemptOf(image).TotalMinutes:0} minutes", cancelled);
         }
     }
 
-    private async Task<StagingResult> StageAsync(ListedImage image, CancellationTokenSource deadline, CancellationToken cancellationToken)
-    {
-        var snapshotter = await FindSnapshotterAsync(cancellationToken);
-        if (snapshotter?.Name != SupportedSnapshotter)
-        {
-            return new(StagingState.Unsupported, $"the snapshotter is {snapshotter?.Name ?? "unknown"}, not {SupportedSnapshotter}");
-        }
+    private static long EstimateSnapshot(ImageLayer layer) => layer.Blob.Size * (layer.IsCompressed ? Expansion : 1);
 
-        var request = image.Request!;
+    private async Task RequireSnapshotterAsync(CancellationToken cancellationToken)
+    {
+        var snapshotter = await unpacker.FindSnapshotterAsync(cancellationToken) ?? "unknown";
+        if (snapshotter != IUnpacker.Snapshotter)
+        {
+            throw new NotStagedException(new(StagingState.Unsupported, $"the snapshotter is {snapshotter}, not {IUnpacker.Snapshotter}"));
+        }
+    }
+
+    private async Task<IReadOnlyList<ImageLayer>> ResolveAsync(ContentRequest image, CancellationToken cancellationToken)
+    {
         var resolver = new ImageResolver(
-            digest => ReadAsync(request, ContentKind.Manifest, digest, cancellationToken),
-            digest => ReadAsync(request, ContentKind.Blob, digest, cancellationToken),
+            digest => ReadAsync(image, ContentKind.Manifest, digest, cancellationToken),
+            digest => ReadAsync(image, ContentKind.Blob, digest, cancellationToken),
             Platform.Node);
-        if (await resolver.ResolveAsync(request.Digest!.Value) is not { } layers)
+        if (await resolver.ResolveAsync(image.Digest!.Value) is { } layers)
         {
-            return new(StagingState.PlatformMissing, $"it has nothing for {Platform.Node}") { IsFinal = true };
+            return layers;
         }
 
-        image.Size = layers.Sum(layer => layer.Blob.Size);
-        deadline.CancelAfter(StagingLeases.MaxAttemptOf(image));
-        var unpacker = new LayerUnpacker(containerd, snapshotter.Name, checker.Report?.SyncsPulls == true);
-        var needed = Math.Max(image.MinRoom, await EstimateAsync(layers, unpacker, cancellationToken));
-        disk.Include(snapshotter);
-        return needed > disk.ReadRoom()
-            ? StagingResult.DiskFull with { NeededBytes = needed }
-            : await WhileThereIsRoomAsync(token => StageLayersAsync(image, layers, unpacker, token), cancellationToken);
+        var reason = $"it has nothing for {Platform.Node}";
+        throw new NotStagedException(new(StagingState.PlatformMissing, reason) { IsFinal = true });
     }
 
-    private async Task<CriSnapshotter?> FindSnapshotterAsync(CancellationToken cancellationToken)
+    private async Task<byte[]> ReadAsync(ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken)
     {
-        using var cri = new CriClient(options.ContainerdSocket);
-        var directory = await cri.GetImageFileSystemAsync(cancellationToken);
-        return CriSnapshotter.Find(directory, await containerd.ListPluginsAsync(cancellationToken));
+        if (store.Snapshot.Contains(digest) && store.Content?.TryReadBlob(digest, Manifest.MaxLength) is { } own)
+        {
+            return own;
+        }
+
+        return await peers.ReadAsync(image, kind, digest, cancellationToken) ?? throw new BlobMissingException(digest);
     }
 
-    private async Task<byte[]> ReadAsync(ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken) =>
-        (watcher.Current?.Contains(digest) == true ? watcher.ContentStore?.TryReadBlob(digest, Manifest.MaxLength) : null)
-        ?? await peers.ReadAsync(image, kind, digest, cancellationToken)
-        ?? throw new BlobMissingException(digest);
-
-    private async Task<long> EstimateAsync(IReadOnlyList<ImageLayer> layers, LayerUnpacker unpacker, CancellationToken cancellationToken)
+    private async Task<long> EstimateAsync(IReadOnlyList<ImageLayer> layers, CancellationToken cancellationToken)
     {
-        var bytes = 0L;
-        foreach (var layer in layers.Reverse())
-        {
-            // The parents of a snapshot exist too.
-            if (await unpacker.IsUnpackedAsync(layer, cancellationToken))
-            {
-                break;
-            }
-
-            bytes += StagingDisk.EstimateSnapshot(layer) + (watcher.Current?.Contains(layer.Blob.Digest) == true ? 0 : layer.Blob.Size);
-        }
-
-        return bytes;
+        var packed = layers.Skip(await CountUnpackedAsync(layers, cancellationToken)).ToList();
+        var absent = packed.Where(layer => !store.Snapshot.Contains(layer.Blob.Digest));
+        return packed.Sum(EstimateSnapshot) + absent.Sum(layer => layer.Blob.Size);
     }
 
-    private async Task<StagingResult> WhileThereIsRoomAsync(Func<CancellationToken, Task> stage, CancellationToken cancellationToken)
+    /// <summary>The parents of a snapshot exist too, so the unpacked layers are the first ones.</summary>
+    private async Task<int> CountUnpackedAsync(IReadOnlyList<ImageLayer> layers, CancellationToken cancellationToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var staging = stage(ending.Token);
-        try
+        var count = layers.Count;
+        while (count > 0 && !await unpacker.IsUnpackedAsync(layers[count - 1], cancellationToken))
         {
-            while (await Task.WhenAny(staging, Task.Delay(s_diskPeriod, time, CancellationToken.None)) != staging)
+            count--;
+        }
+
+        return count;
+    }
+
+    private async Task WriteAsync(ListedImage image, IReadOnlyList<ImageLayer> layers, CancellationToken cancellationToken)
+    {
+        var isNewLease = image.Lease is null;
+        var hold = await leases.AcquireAsync(image, cancellationToken);
+        disk.ReportUse();
+        await hold.AddSnapshotsAsync(IUnpacker.Snapshotter, layers.Select(layer => layer.ChainId), cancellationToken);
+
+        // The blobs of unpacked layers are not fetched. Those that exist stay, for other nodes.
+        var next = await CountUnpackedAsync(layers, cancellationToken);
+        await hold.AddAsync([.. layers.Take(next).Select(layer => layer.Blob)], cancellationToken);
+        if (isNewLease && leases.HasInherited)
+        {
+            image.AddProgress(EstimateInherited(layers.Take(next)));
+        }
+
+        var plan = new FetchPlan(image.Request!, [.. layers.Skip(next).Select(layer => layer.Blob)], hold)
+        {
+            MaxTransfers = MaxTransfers,
+            BeforeTransfer = (_, token) => unpacker.WaitForPullsAsync(token),
+            OnBytes = _ => Progress.Record(),
+            OnStored = (blob, _) => image.AddProgress(blob.Size),
+        };
+        await foreach (var (blob, isStored) in fetcher.FetchInOrderAsync(plan, cancellationToken))
+        {
+            if (!isStored)
             {
-                if (disk.ReadRoom() < 0)
-                {
-                    return StagingResult.DiskFull;
-                }
+                throw new BlobMissingException(blob.Digest);
             }
 
-            await staging;
-            return StagingResult.Staged;
-        }
-        finally
-        {
-            await ending.CancelAsync();
-            await staging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await UnpackAsync(image, layers[next], hold.Lease, cancellationToken);
+            next++;
         }
     }
 
-    private async Task StageLayersAsync(
-        ListedImage image, IReadOnlyList<ImageLayer> layers, LayerUnpacker unpacker, CancellationToken cancellationToken)
+    /// <summary>Estimates the layers that an earlier process has staged: their blobs exist, and no image has them.</summary>
+    private long EstimateInherited(IEnumerable<ImageLayer> unpacked)
     {
-        var lease = await leases.AcquireAsync(image, cancellationToken);
-        foreach (var layer in layers)
-        {
-            // First the lease and then the check, so that what exists also stays.
-            await leases.Client.AddBlobAsync(lease, layer.Blob.Digest, cancellationToken);
-            await leases.Client.AddSnapshotAsync(lease, SupportedSnapshotter, layer.ChainId, cancellationToken);
-            if (await IsDueAsync(layer) && await containerd.GetContentInfoAsync(layer.Blob.Digest, cancellationToken) is null)
-            {
-                _ = await peers.StoreAsync(image.Request!, layer.Blob, lease, cancellationToken, _ => Progress.Record())
-                    ?? throw new BlobMissingException(layer.Blob.Digest);
-                image.AddProgress(layer.Blob.Size);
-            }
+        var snapshot = store.Snapshot;
+        return unpacked.Where(layer => snapshot.Contains(layer.Blob.Digest) && snapshot.ImagesOf(layer.Blob.Digest).Count == 0)
+            .Sum(layer => layer.Blob.Size + EstimateSnapshot(layer));
+    }
 
-            if (await IsDueAsync(layer))
-            {
-                // containerd reports nothing while it unpacks. The call has a deadline.
-                await using var unpacking = time.CreateTimer(_ => Progress.Record(), null, s_unpackPeriod, s_unpackPeriod);
-                image.AddProgress(await unpacker.UnpackAsync(layer, lease, cancellationToken));
-            }
-        }
-
+    private async Task UnpackAsync(ListedImage image, ImageLayer layer, string lease, CancellationToken cancellationToken)
+    {
         // Pulls go first, and may unpack the layer themselves.
-        async Task<bool> IsDueAsync(ImageLayer layer)
+        await unpacker.WaitForPullsAsync(cancellationToken);
+        if (!await unpacker.IsUnpackedAsync(layer, cancellationToken))
         {
-            await pulls.WaitForNoneAsync(cancellationToken);
-            return !await unpacker.IsUnpackedAsync(layer, cancellationToken);
+            // containerd reports nothing while it unpacks. The call has a deadline.
+            await using var unpacking = time.CreateTimer(_ => Progress.Record(), null, s_unpackPeriod, s_unpackPeriod);
+            image.AddProgress(await unpacker.UnpackAsync(layer, lease, cancellationToken));
         }
     }
 }

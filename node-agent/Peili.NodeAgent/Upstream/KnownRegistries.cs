@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
+using Peili.NodeAgent.LoadedImages;
 
 namespace Peili.NodeAgent.Upstream;
 

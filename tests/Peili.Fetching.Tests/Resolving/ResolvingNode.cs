@@ -6,6 +6,7 @@ using Peili.Containerd.Cri;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Grants;
 using Peili.NodeAgent.Hosting;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Resolving;
 using Peili.NodeAgent.Tests.Support;
 using Peili.NodeAgent.Upstream;

@@ -1,5 +1,5 @@
 using System.Net;
-using Peili.NodeAgent.Layers;
+using Peili.NodeAgent.Placing;
 
 namespace Peili.Fetching.Tests.Simulation;
 

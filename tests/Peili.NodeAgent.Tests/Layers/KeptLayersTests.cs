@@ -72,42 +72,10 @@ public sealed class KeptLayersTests
         Released(115).ShouldBe([Of(8)]);
     }
 
-    [Theory]
-    [InlineData(900, 0, 100)]
-    [InlineData(350, 0, 50)]
-    [InlineData(250, 80, 30)]
-    [InlineData(100, 80, 0)]
-    public void The_allowance_is_a_tenth_of_the_disk_or_the_room_below_70_percent(long available, long kept, long allowance) =>
-        new DiskSpace(1000, 1000 - available, available).Allowance(new(), kept).ShouldBe(allowance);
-
-    [Theory]
-    [InlineData(100, 300, 40)]
-    [InlineData(190, 210, 10)]
-    [InlineData(250, 150, 0)]
-    public void Reserved_blocks_count_only_as_the_kubelet_nears_its_threshold(long used, long available, long allowance) =>
-        new DiskSpace(1000, used, available).Allowance(new(), 0).ShouldBe(allowance);
-
-    [Theory]
-    [InlineData(70, 820, 0, 25)]
-    [InlineData(70, 860, 0, -15)]
-    [InlineData(70, 860, 20, 5)]
-    [InlineData(70, 860, 500, 20)]
-    [InlineData(60, 820, 500, -220)]
-    public void Layers_in_use_pass_the_threshold_of_kubelet_only_by_what_it_can_free(int percent, long used, long collectable, long room) =>
-        new DiskSpace(1000, used, 1000 - used).RoomInUse(new() { ReleasePercent = percent }, collectable).ShouldBe(room);
-
     [Fact]
     public void Exempt_layers_stay_although_they_exceed_the_allowance() =>
         _kept.SelectExcess(0, new HashSet<Digest>(), exempt: new HashSet<Digest> { s_base, s_one })
             .Values.SelectMany(layers => layers).ShouldBe([s_two]);
-
-    [Theory]
-    [InlineData(10, 900, 400)]
-    [InlineData(10, 500, 200)]
-    [InlineData(11, 900, 110)]
-    public void ImageSets_exceed_the_default_budget_while_the_disk_allows(int maxPercent, long available, long allowance) =>
-        new DiskSpace(1000, 1000 - available, available).Allowance(new() { MaxPercent = maxPercent }, kept: 0, ofImageSets: 300)
-            .ShouldBe(allowance);
 
     [Fact]
     public void An_image_above_the_budget_goes_before_older_ones()

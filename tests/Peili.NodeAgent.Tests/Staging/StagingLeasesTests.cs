@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.Containerd.Unpacking;
+using Peili.NodeAgent.Placing;
 using Peili.NodeAgent.Staging;
 using Peili.NodeAgent.Tests.Support;
 
@@ -22,7 +24,8 @@ public sealed class StagingLeasesTests
         using var client = new ContainerdClient(containerd.Socket, "k8s.io");
         using var state = new TestDirectory();
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-4));
-        var leases = new StagingLeases(TestOptions.Default with { StatePath = state.PathOf("state") }, client, time);
+        var store = new NodeStore(client, new ImageStoreWatcher(client, options: null, NullLogger<ImageStoreWatcher>.Instance));
+        var leases = new StagingLeases(TestOptions.Default with { StatePath = state.PathOf("state") }, store, time);
         var expired = new ListedImage($"docker.io/library/a@{default(Digest)}") { Result = StagingResult.Staged };
         await leases.AcquireAsync(expired, Cancellation);
         time.Advance(TimeSpan.FromHours(4));
@@ -31,20 +34,20 @@ public sealed class StagingLeasesTests
         var first = await leases.AcquireAsync(renewed, Cancellation);
         var layer = new ImageLayer(default, default, default, null);
         var unpacker = new LayerUnpacker(client, "native", syncsFileSystem: false);
-        await leases.Client.AddSnapshotAsync(first, "native", layer.ChainId, Cancellation);
+        await first.AddSnapshotsAsync("native", [layer.ChainId], Cancellation);
         await containerd.CtrAsync("snapshots", "--snapshotter", "native", "prepare", $"{layer.ChainId}");
         await containerd.CtrAsync("snapshots", "--snapshotter", "native", "label", $"{layer.ChainId}", "containerd.io/gc.root=");
         await containerd.CollectGarbageAsync();
 
         time.Advance(TimeSpan.FromHours(2));
-        await leases.SweepAsync([expired, renewed], inWork: null, waitForCollection: true, Cancellation);
+        await leases.SweepAsync([expired, renewed], waitForCollection: true, Cancellation);
 
         (expired.Lease, expired.Result.State).ShouldBe((null, StagingState.Staging));
-        (await leases.Client.ListAsync(Cancellation)).ShouldHaveSingleItem().Id.ShouldBe(renewed.Lease);
-        renewed.Lease.ShouldNotBe(first);
+        (await store.ListLeasesAsync(Cancellation)).ShouldHaveSingleItem().Id.ShouldBe(renewed.Lease);
+        renewed.Lease.ShouldNotBe(first.Lease);
         (await unpacker.IsUnpackedAsync(layer, Cancellation)).ShouldBeTrue();
 
-        await leases.SweepAsync([], inWork: null, waitForCollection: true, Cancellation);
+        await leases.SweepAsync([], waitForCollection: true, Cancellation);
         (await unpacker.IsUnpackedAsync(layer, Cancellation)).ShouldBeFalse();
     }
 }

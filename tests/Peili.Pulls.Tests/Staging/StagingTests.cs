@@ -87,7 +87,7 @@ public abstract class StagingTests(MirroredCluster nodes) : StagingTest(nodes)
     }
 
     [Fact]
-    public async Task Killed_agent_leaves_no_wrong_snapshot_and_after_its_restart_no_lease()
+    public async Task Killed_agent_leaves_no_wrong_snapshot_and_after_its_next_list_no_lease()
     {
         await PrepareAsync();
         var before = await ListLastingSnapshotsAsync();
@@ -113,6 +113,7 @@ public abstract class StagingTests(MirroredCluster nodes) : StagingTest(nodes)
             points.Add($"{await Snapshots.VerifyAsync(Node, image.Image)} committed, {step}");
             (await ListLeasesAsync()).ShouldHaveSingleItem();
             await PrepareAsync();
+            await StageAsync(Array.Empty<string>());
             await WaitForNoLeaseAsync();
             (await Snapshots.ListAsync(Node)).ShouldBe(before, $"seed {seed}");
             Node.Containerd.Content.ReadIngests().ShouldBeEmpty($"seed {seed}");

@@ -7,11 +7,12 @@ using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Transfers;
 
-namespace Peili.NodeAgent.Layers;
+namespace Peili.NodeAgent.Placing;
 
 /// <summary>The fetch engine for the agent's own use: into the content store, into memory, or as a stream.</summary>
 internal sealed partial class PeerBlobs(
     FetchServices services, ILocalContainerd containerd, BackgroundSessions sessions, WrongContent wrong, ILogger<PeerBlobs> logger)
+    : IPeerBlobs
 {
     /// <summary>An attempt is repeated only after wrong bytes, and then without their sender.</summary>
     private const int MaxAttempts = 4;
@@ -19,14 +20,6 @@ internal sealed partial class PeerBlobs(
     /// <summary>A write may stand still while <see cref="PeerStream"/> waits for a node, and during its last search.</summary>
     private static readonly TimeSpan s_writeStall = PeerStream.MaxWait + (3 * TransferTiming.OutageSearch);
 
-    /// <summary>Writes a layer into containerd's content store.</summary>
-    /// <param name="image">The image of the layer.</param>
-    /// <param name="layer">The layer.</param>
-    /// <param name="lease">The lease that holds it; null if a label does.</param>
-    /// <param name="cancellationToken">Cancels the transfer.</param>
-    /// <param name="onBytes">Told of the bytes as they arrive.</param>
-    /// <returns>The first peer that sent a part of it; null if the layer was not stored.</returns>
-    /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
     public async Task<Peer?> StoreAsync(
         ContentRequest image, Descriptor layer, string? lease, CancellationToken cancellationToken, Action<int>? onBytes = null)
     {
@@ -60,12 +53,6 @@ internal sealed partial class PeerBlobs(
             new(services, content, pull, cancellationToken) { ExpectedLength = layer.Size, Session = session, IsPolled = true };
     }
 
-    /// <summary>Reads and verifies a manifest or config. Returns null if no peer sends it.</summary>
-    /// <param name="image">Its image.</param>
-    /// <param name="kind">Its kind.</param>
-    /// <param name="digest">Its digest.</param>
-    /// <param name="cancellationToken">Cancels the transfer.</param>
-    /// <param name="isThorough">True if a pull fails unless a holder is found.</param>
     public async Task<byte[]?> ReadAsync(
         ContentRequest image, ContentKind kind, Digest digest, CancellationToken cancellationToken, bool isThorough = false)
     {

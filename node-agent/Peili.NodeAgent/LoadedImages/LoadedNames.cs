@@ -4,7 +4,7 @@ using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Configuration;
 using Peili.NodeAgent.Protocol;
 
-namespace Peili.NodeAgent.Upstream;
+namespace Peili.NodeAgent.LoadedImages;
 
 /// <summary>Resolves loaded names. The list is kept on disk, because the operator may be down when the agent starts.</summary>
 internal sealed partial class LoadedNames
@@ -32,6 +32,9 @@ internal sealed partial class LoadedNames
             LogUnreadable(logger, _path, failure.Message);
         }
     }
+
+    /// <summary>Raised after the list has changed.</summary>
+    public event EventHandler? Replaced;
 
     public LoadList List => _list;
 
@@ -87,7 +90,7 @@ internal sealed partial class LoadedNames
         IsKnown = true;
         if (before != list)
         {
-            before.MarkReplaced();
+            Replaced?.Invoke(this, EventArgs.Empty);
         }
     }
 
@@ -101,7 +104,7 @@ internal sealed partial class LoadedNames
 
         return resolved[request.QualifiedRepository].FirstOrDefault(image => request.Digest is { } digest
             ? image.Manifests.Contains(digest)
-            : image.Request.Path.Reference.Tag == request.Path.Reference.Tag);
+            : image.Reference.Tag == request.Path.Reference.Tag);
     }
 
     [LoggerMessage(EventId = 1500, Level = LogLevel.Warning, Message = "Cannot read the loaded names from {Path}: {Reason}")]

@@ -1,19 +1,18 @@
 using Peili.AgentApi;
 
-namespace Peili.NodeAgent.Upstream;
+namespace Peili.NodeAgent.LoadedImages;
 
 /// <summary>One parsed list of the operator.</summary>
 internal sealed class LoadList
 {
-    private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     /// <exception cref="ArgumentException">An entry is malformed.</exception>
     public LoadList(LoadRequest request)
     {
         Request = request;
         Images = [.. request.Images.Select(LoadedImage.Parse)];
-        Resolved = Images.Where(image => image.Entry.Resolves).ToLookup(image => image.Request.QualifiedRepository, StringComparer.Ordinal);
-        InvalidDomains = Images.Select(image => image.Request.Registry!)
+        Resolved = Images.Where(image => image.Entry.Resolves)
+            .ToLookup(image => image.Reference.QualifiedRepository, StringComparer.Ordinal);
+        InvalidDomains = Images.Select(image => image.Reference.Registry)
             .Where(registry => registry.EndsWith(".invalid", StringComparison.Ordinal)).ToHashSet(StringComparer.Ordinal);
     }
 
@@ -27,11 +26,6 @@ internal sealed class LoadList
     /// <summary>The registries of the names that cannot exist (RFC 6761).</summary>
     public IReadOnlySet<string> InvalidDomains { get; }
 
-    /// <summary>Completes when there is a newer list.</summary>
-    public Task Replaced => _replaced.Task;
-
     /// <summary>The images that may be pinned here.</summary>
     public IEnumerable<LoadedImage> Stored => Images.Where(image => image.Entry.Keep || image.Entry.TokenDigest.Length > 0);
-
-    public void MarkReplaced() => _replaced.TrySetResult();
 }

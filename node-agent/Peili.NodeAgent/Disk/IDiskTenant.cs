@@ -1,0 +1,14 @@
+namespace Peili.NodeAgent.Disk;
+
+/// <summary>A part of the agent that uses disk space, and releases it when <see cref="NodeDisk"/> asks.</summary>
+internal interface IDiskTenant
+{
+    /// <summary>Its place in the order of release: the first of its uses.</summary>
+    DiskUse Use { get; }
+
+    /// <summary>False while it has nothing to release.</summary>
+    bool UsesSpace { get; }
+
+    /// <summary>Releases what exceeds its limits, and waits until the space is free. It logs its own failures.</summary>
+    Task ReleaseExcessAsync(CancellationToken cancellationToken);
+}
