@@ -22,6 +22,7 @@ internal static class LargeCommand
     private const string Pair = "pair";
     private const string Unpack = "unpack";
     private const string Staging = "staging";
+    private const string Layers = "layers";
     private const string Model = "model";
     private const int Failure = 1;
     private const int Usage = 64;
@@ -47,13 +48,13 @@ internal static class LargeCommand
                 "--megabytes" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out megabytes)
                     && megabytes is >= 100 and <= 200_000,
                 "--link" => long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out link) && link is >= 10 and <= 10_000,
-                "--only" => (only = value ?? "") is Sources or Herd or Pair or Unpack or Staging or Model,
+                "--only" => (only = value ?? "") is Sources or Herd or Pair or Unpack or Staging or Layers or Model,
                 _ => false,
             };
             if (!isKnown)
             {
                 const string Options = "[--containerd 1.6|1.7|2.1] [--megabytes 100-200000] [--link 10-10000]";
-                return Refuse($"usage: large {Options} [--only sources|herd|pair|unpack|staging|model]", Usage);
+                return Refuse($"usage: large {Options} [--only sources|herd|pair|unpack|staging|layers|model]", Usage);
             }
         }
 
@@ -110,6 +111,11 @@ internal static class LargeCommand
             var stagingBits = Mega(link, otherwise: 100);
             var stagingSize = Mega(megabytes, otherwise: 500);
             figures.AddRange(await StagingMeasurement.RunAsync(release, stagingSize, stagingBits, screen, cancellationToken));
+        }
+
+        if (only is "" or Layers)
+        {
+            figures.AddRange(await StagedLayersMeasurement.RunAsync(release, linkBits, screen, cancellationToken));
         }
 
         if (only is "" or Model)

@@ -43,6 +43,10 @@ internal sealed class OperatorCalls(CertificateAuthority authority, Cancellation
         throw new TimeoutException($"{node.Name} did not stage {image.ByTag} within {s_patience}");
     });
 
+    /// <summary>Sends an empty list, so that the node gives up its staged images.</summary>
+    public Task StageNothingAsync(ClusterNode node) =>
+        CallAsync(node, (client, agent) => client.StageAsync(agent, new StageRequest { Version = NextVersion() }, cancellationToken));
+
     private ulong NextVersion() => Interlocked.Increment(ref _version);
 
     private async Task CallAsync(ClusterNode node, Func<AgentClient, IPEndPoint, Task> call)
