@@ -4,7 +4,7 @@ using Peili.LocalCluster;
 
 namespace Peili.Docs.Tests;
 
-/// <summary>The layout in CONTRIBUTING.md is that of the checkout.</summary>
+/// <summary>The layout in docs/architecture.md is that of the checkout.</summary>
 public sealed partial class LayoutTests
 {
     private const int MostMilliseconds = 60_000;
@@ -43,7 +43,7 @@ public sealed partial class LayoutTests
     {
         var folders = new HashSet<string>(StringComparer.Ordinal);
         var above = "";
-        foreach (var line in Page.Of("CONTRIBUTING.md").Blocks[0].Text.Split('\n'))
+        foreach (var line in Page.Of("docs/architecture.md").Blocks.SelectMany(block => block.Text.Split('\n')))
         {
             var names = Names().Match(line).Groups["name"].Captures.Select(name => name.Value.TrimEnd('/'));
             foreach (var name in names)
@@ -56,6 +56,6 @@ public sealed partial class LayoutTests
         return folders;
     }
 
-    [GeneratedRegex(@"^ *(?:(?<name>[A-Za-z][\w./-]*/)\s+)+", RegexOptions.None, MostMilliseconds)]
+    [GeneratedRegex(@"^ *(?:(?<name>[A-Za-z][\w./-]*/)(?:\s+|$))+", RegexOptions.None, MostMilliseconds)]
     private static partial Regex Names();
 }
