@@ -82,7 +82,8 @@ public sealed class ContainerdAgreementTests
         {
             var index = DrawIndex(random, registry, depth: 2);
 
-            var failure = await Record.ExceptionAsync(() => cri.PullImageAsync($"registry.test/app@{index.Digest}"));
+            var image = $"registry.test/app@{index.Digest}";
+            var failure = await Record.ExceptionAsync(() => cri.PullImageAsync(image, TestContext.Current.CancellationToken));
 
             // CRI records the ID of the image that it has chosen, also if it then fails to compute the size of a nested index.
             var names = (await containerd.CtrAsync("images", "list", "--quiet")).Split('\n');

@@ -1,4 +1,3 @@
-using Peili.Containerd;
 using Peili.Containerd.Tests.Support;
 using Peili.NodeAgent.Tests.Support;
 
