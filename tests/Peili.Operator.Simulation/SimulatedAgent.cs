@@ -51,6 +51,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The state of the layers of every image that its node has.</summary>
     public LayerState Layers { get; set; }
 
+    /// <summary>True if it answers a list of images to watch with an error.</summary>
+    public bool RefusesLists { get; set; }
+
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 

@@ -172,6 +172,12 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
+        if (http.Request.Path == AgentMethods.Watch && agent.RefusesLists)
+        {
+            http.Response.StatusCode = 503;
+            return;
+        }
+
         var body = new byte[http.Request.ContentLength ?? 0];
         await http.Request.Body.ReadExactlyAsync(body);
         await Task.Delay(agent.Hesitation, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -6,6 +6,7 @@ using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.LocalCluster;
 using Peili.Operator.Agents;
+using Peili.Operator.Images;
 using Peili.Operator.Tests.Support;
 
 namespace Peili.Operator.Tests;
@@ -77,6 +78,38 @@ public sealed class AgentCallTests(SharedControlPlane shared)
         puller.Change(agent => agent.Watched = new WatchRequest());
         scene.Time.Leap(TimeSpan.FromMinutes(1));
         await Eventually.IsTrueAsync(() => puller.Watched.Images.Contains(Listed), "the agent has its list again");
+    }
+
+    [Fact]
+    public async Task Every_agent_has_the_repository_of_a_listed_image_before_any_pod_pulls_it()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var agents = await AddNodesAsync(scene, 3);
+
+        await ApplyAsync(scene, """ "copies": 1 """);
+
+        await Eventually.IsTrueAsync(
+            () => agents.TrueForAll(agent => agent.Watched.Repositories is ["docker.io/library/redis"]), "every agent has the repository");
+    }
+
+    [Fact]
+    public async Task A_node_gets_no_pod_until_its_agent_has_accepted_the_name_of_the_image()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await using var kubelets = new SimulatedKubelets(scene.Client, scene.Agents) { Pulls = false };
+        var agent = (await AddNodesAsync(scene, 1))[0];
+        agent.RefusesLists = true;
+
+        await ApplyAsync(scene, """ "copies": 1 """);
+        await StatusAsync(scene, status => status.Nodes.Pulling == 1);
+        await scene.KubectlAsync("patch", "imageset", "test", "--type=merge", "-p", """{"spec": {"movedTags": "Ignore"}}""");
+        await StatusAsync(scene, status => status.ObservedGeneration == 2);
+
+        (await scene.KubectlAsync("get", "pods", "--all-namespaces", "-l", PullPod.SetLabel, "-o", "name")).ShouldBeEmpty();
+        agent.RefusesLists = false;
+        scene.Time.Leap(TimeSpan.FromMinutes(1));
+        await Eventually.IsTrueAsync(() => kubelets.AllPods == 1, "the node has a pod");
+        agent.Watched.Images.ShouldBe([Listed]);
     }
 
     [Fact]

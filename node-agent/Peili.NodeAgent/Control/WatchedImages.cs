@@ -22,7 +22,7 @@ internal sealed class WatchedImages(
         string[] names = [.. request.Images.Select(ImageReference.Normalize)];
         _watched = new Watched(request, names);
         kept.Set(request.Kept.Select(ImageReference.Normalize), names);
-        filler.SetImages(names);
+        filler.SetImages(names, request.Repositories);
         return new WatchReply();
     }
 

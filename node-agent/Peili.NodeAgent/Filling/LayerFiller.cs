@@ -34,11 +34,11 @@ internal sealed partial class LayerFiller(
 
     public override bool IsIdle => _wanted.Count == 0;
 
-    /// <summary>Replaces the images, by containerd's names.</summary>
-    public void SetImages(IReadOnlyList<string> names)
+    /// <summary>Replaces the images, by containerd's names. Pulls from the further repositories may be for ImageSets too.</summary>
+    public void SetImages(IReadOnlyList<string> names, params IEnumerable<string> furtherRepositories)
     {
         List<ImageReference> wanted = [.. names.Select(ImageReference.ParseStored).OfType<ImageReference>()];
-        imageSets.SetImages(wanted);
+        imageSets.SetRepositories(wanted.Select(image => image.QualifiedRepository).Concat(furtherRepositories));
         _wanted = wanted;
         Changed.Set();
     }

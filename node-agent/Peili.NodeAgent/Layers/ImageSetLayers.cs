@@ -19,8 +19,8 @@ internal sealed class ImageSetLayers(TimeProvider time)
     /// <summary>The layers of the images that the operator has named and containerd has.</summary>
     public IReadOnlySet<Digest> Certain => _certain;
 
-    public void SetImages(IEnumerable<ImageReference> images) =>
-        _repositories = images.Select(image => image.QualifiedRepository).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    public void SetRepositories(IEnumerable<string> repositories) =>
+        _repositories = repositories.ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns true if a pull may be for an ImageSet. Its requests name only the repository.</summary>
     public bool MayInclude(ContentRequest request) => _repositories.Contains(request.QualifiedRepository);

@@ -17,6 +17,7 @@ internal sealed class PullPodCreator(
     PullPodAdmission admission,
     RegistryOnlyPulls registryOnly,
     StageRequests staging,
+    WatchRequests watchRequests,
     OperatorOptions options,
     TimeProvider time)
 {
@@ -58,6 +59,11 @@ internal sealed class PullPodCreator(
     /// <summary>Returns the pod to create; null if its agent cannot be told now.</summary>
     private async Task<JsonObject?> PrepareAsync(ImageSet set, Node node, PodProgress pulls, CancellationToken cancellationToken)
     {
+        if (watchRequests.IsBehind(node))
+        {
+            return null;
+        }
+
         var agent = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!))?.Spec.Agent ?? new AgentSpec();
         var rendered = PullPod.Render(set, node, pulls, options.Namespace, agent);
         var (pod, admitted) = await admission.ChooseAsync(rendered, set.Spec.Resources, agent, cancellationToken);

@@ -26,6 +26,7 @@ internal sealed class WatchList
     public WatchList(IEnumerable<ImageSet> sets)
     {
         var (images, kept) = (new SortedSet<string>(StringComparer.Ordinal), new SortedSet<string>(StringComparer.Ordinal));
+        var listed = new List<string>();
         var bytes = 0;
         foreach (var image in sets.OrderBy(set => set.Metadata.CreationTimestamp).ThenBy(set => set.Key.Name, StringComparer.Ordinal)
             .SelectMany(SetImages.Of).OrderBy(image => image.Workload.Length > 0))
@@ -39,6 +40,10 @@ internal sealed class WatchList
                 images.UnionWith(added);
                 kept.UnionWith(keptNames);
                 bytes += more;
+                if (image.Workload.Length == 0)
+                {
+                    listed.Add(reference);
+                }
             }
             else
             {
@@ -50,7 +55,9 @@ internal sealed class WatchList
         _names = new(() => Images.ToDictionary(image => image, ImageReference.Normalize, StringComparer.Ordinal));
         _references = new(() => Images.DistinctBy(NameOf, StringComparer.Ordinal)
             .ToDictionary(image => NameOf(image)!, StringComparer.Ordinal));
-        KeptVersion = kept.Count == 0 ? 0 : VersionOf(["", .. kept]);
+        var repositories = listed.Select(reference => ImageReference.ParseOrNull(reference)?.QualifiedRepository).OfType<string>();
+        ListedRepositories = [.. repositories.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        CommonVersion = kept.Count + ListedRepositories.Count == 0 ? 0 : VersionOf(["", .. kept, "", .. ListedRepositories]);
         Version = images.Count == 0 ? 0 : VersionOf([.. images, "", .. kept]);
     }
 
@@ -66,8 +73,11 @@ internal sealed class WatchList
     /// <summary>The names of the images that their registry has deleted. Every agent needs them.</summary>
     public IReadOnlyList<string> Kept { get; }
 
-    /// <summary>The version of <see cref="Kept"/>; 0 if it is empty.</summary>
-    public ulong KeptVersion { get; }
+    /// <summary>The repositories of the images in <c>spec.images</c>. Every agent needs them, to keep the layers of a first pull.</summary>
+    public IReadOnlyList<string> ListedRepositories { get; }
+
+    /// <summary>The version of what every agent needs; 0 if that is nothing.</summary>
+    public ulong CommonVersion { get; }
 
     /// <summary>A number that tells lists apart, and is the same for every leader.</summary>
     public static ulong VersionOf(IEnumerable<string> references)

@@ -27,7 +27,7 @@ internal sealed class WatchRequests(
     private WatchList _current = WatchList.Empty;
     private DateTimeOffset _publishedAt;
 
-    /// <summary>The recent lists for all agents, the newest last. Each agent also gets the kept images of the newest.</summary>
+    /// <summary>The recent lists for all agents, the newest last. Each agent also gets the common part of the newest.</summary>
     public IReadOnlyList<WatchList> Published => _published;
 
     /// <summary>True while a change of the list for all agents waits for the end of the pause.</summary>
@@ -38,6 +38,10 @@ internal sealed class WatchRequests(
 
     /// <summary>Returns true if a node's agent is of a release without ImageSets.</summary>
     public bool IsOutdated(string node) => _sender.FailureOf(node) is { IsUnknownMethod: true };
+
+    /// <summary>Returns true if a node's agent has yet to accept its partial list. It could not keep the layers of a new image.</summary>
+    public bool IsBehind(Node node) => reports.Of(node.Name) is { Inventory.Version: not 0 }
+        && ListsFor([node]).Any(list => !_sender.IsAccepted(node.Name, list.Version));
 
     /// <summary>Replaces the references that a set stages or pulls, by node.</summary>
     public void SetIncoming(string set, ILookup<string, string> references) => _incoming[set] = references;
@@ -102,7 +106,7 @@ internal sealed class WatchRequests(
             version = all.Length == 0 ? 0 : WatchList.VersionOf(all);
         }
 
-        version ^= published.KeptVersion;
+        version ^= published.CommonVersion;
         return new(node, Serialize, version, reportedVersion);
 
         byte[] Serialize()
@@ -110,6 +114,13 @@ internal sealed class WatchRequests(
             var request = new WatchRequest { Version = version, Partial = true };
             request.Images.AddRange(names.Where(current.HasName).Select(current.ReferenceOf));
             request.Kept.AddRange(published.Kept);
+            request.Repositories.AddRange(published.ListedRepositories);
+            if (request.CalculateSize() > AgentMethods.MaxWatchRequest)
+            {
+                // The limit counts only the images. This node has nearly all of them, and they name their repositories.
+                request.Repositories.Clear();
+            }
+
             return request.ToByteArray();
         }
     }
