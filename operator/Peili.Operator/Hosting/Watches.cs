@@ -120,7 +120,9 @@ internal sealed class Watches(
     {
         cache.Nodes.Subscribe(key => queue.Add(key.Name));
         cache.Pods.Subscribe(EnqueueIfStuck);
-        cache.Mirrors.SubscribeToSpecs(() =>
+
+        // The status changes when another node's agent starts, which makes that node a source.
+        cache.Mirrors.Subscribe(_ =>
         {
             foreach (var pod in cache.Pods.Items.Keys)
             {
