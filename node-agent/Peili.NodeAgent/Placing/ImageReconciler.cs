@@ -23,9 +23,6 @@ internal sealed partial class ImageReconciler<TImage>(
     /// <summary>The image of the last attempt that was started.</summary>
     private TImage? _current;
 
-    /// <summary>The image of the last attempt that succeeded, and the end of that attempt.</summary>
-    private TImage? _placed;
-    private long _placedAt;
     private bool _hasFailed;
     private bool _hasLoggedFailure;
 
@@ -71,7 +68,7 @@ internal sealed partial class ImageReconciler<TImage>(
     private bool IsDue(TImage image)
     {
         // The snapshot of the store lags, so an image may still seem to be missing right after its success.
-        var wasJustPlaced = image == _placed && time.GetElapsedTime(_placedAt) < _period;
+        var wasJustPlaced = image.PlacedAt is { } placedAt && time.GetElapsedTime(placedAt) < _period;
         return !wasJustPlaced && image.Retry.IsDue(time);
     }
 
@@ -111,8 +108,7 @@ internal sealed partial class ImageReconciler<TImage>(
         if (failure is null)
         {
             image.Retry.Reset();
-            _placed = image;
-            _placedAt = time.GetTimestamp();
+            image.PlacedAt = time.GetTimestamp();
         }
         else
         {

@@ -8,6 +8,9 @@ internal abstract class WantedImage(Backoff retry)
     /// <summary>The attempt whose result is not recorded yet; null if there is none.</summary>
     public Attempt? Attempt { get; set; }
 
+    /// <summary>The timestamp of the last attempt that succeeded; null if none has.</summary>
+    public long? PlacedAt { get; set; }
+
     /// <summary>Cancels the attempt, if it still runs, and waits for its end. The reconciler records no result for it.</summary>
     public async Task EndAttemptAsync()
     {
