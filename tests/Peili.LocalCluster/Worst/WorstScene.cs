@@ -47,11 +47,14 @@ public sealed class WorstScene(Cluster cluster, PushedImage image, CancellationT
         await cluster.WaitAnnouncedAsync(node, image.Image, cancellationToken);
     }
 
-    /// <summary>Has a node begin to pull the image.</summary>
+    /// <summary>Has a node begin to pull the image, and waits until it downloads the first layer: only then is it an origin.</summary>
     public async Task BeginAsync(ClusterNode node)
     {
         _others.Add(node.Containerd.PullAsync(image.ByTag, Patience, CancellationToken.None));
-        await UntilAsync(() => node.Containerd.Content.ReadIngests().Count > 0 || _others[^1].IsCompleted);
+        await UntilAsync(() => HasBegunLayer() || _others[^1].IsCompleted);
+
+        bool HasBegunLayer() => node.Containerd.Content.Has(Layer)
+            || node.Containerd.Content.ReadIngests().Any(ingest => ingest.Reference.Contains(Layer.Hex, StringComparison.Ordinal));
     }
 
     public async Task LimitSendingAsync(ClusterNode node, long? bits)
