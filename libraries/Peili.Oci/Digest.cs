@@ -18,7 +18,7 @@ public readonly record struct Digest
     /// <summary>The length of the digest, in bytes.</summary>
     public const int ByteLength = 32;
 
-    private const string Prefix = "sha256:";
+    internal const string Prefix = "sha256:";
 
     private readonly ulong _first;
     private readonly ulong _second;

@@ -61,11 +61,11 @@ public sealed record ImageReference
 
     /// <summary>
     /// Reads a name as in a pod, with Docker's defaults: <c>redis</c> is <c>docker.io/library/redis:latest</c>. Returns null for an
-    /// invalid name, an image's ID, and a digest of another algorithm than SHA-256.
+    /// invalid name, an image's ID, whole or shortened, and a digest of another algorithm than SHA-256.
     /// </summary>
     public static ImageReference? ParseOrNull(string? text)
     {
-        if (text is null || Oci.Digest.TryParse(text, out _) || Oci.Digest.TryParseHex(text, out _))
+        if (text is null || text.StartsWith(Oci.Digest.Prefix, StringComparison.Ordinal) || Oci.Digest.TryParseHex(text, out _))
         {
             return null;
         }

@@ -8,6 +8,9 @@ namespace Peili.Operator.Tests;
 
 public sealed class DeliveryPlanTests
 {
+    private const string UsualDigest = "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
+    private const string OddDigest = "sha256:bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
+
     private const string Image = "registry.example/peili-agent:1";
 
     private static readonly AgentSpec s_onRequest = new() { ImageDelivery = ImageDeliveryMode.OnPullFailure };
@@ -43,17 +46,17 @@ public sealed class DeliveryPlanTests
         var pods = new Dictionary<string, Pod>
         {
             ["target"] = PodOf(Image, id: null),
-            ["odd"] = PodOf(Image, "registry.example/peili-agent@sha256:odd"),
-            ["one"] = PodOf(Image, "registry.example/peili-agent@sha256:usual"),
-            ["two"] = PodOf(Image, "registry.example/peili-agent@sha256:usual"),
-            ["other"] = PodOf("registry.example/peili-agent:0", "registry.example/peili-agent@sha256:usual"),
+            ["odd"] = PodOf(Image, "registry.example/peili-agent@" + OddDigest),
+            ["one"] = PodOf(Image, "registry.example/peili-agent@" + UsualDigest),
+            ["two"] = PodOf(Image, "registry.example/peili-agent@" + UsualDigest),
+            ["other"] = PodOf("registry.example/peili-agent:0", "registry.example/peili-agent@" + UsualDigest),
         };
         Node[] nodes = [.. pods.Keys.Select(name => NodeOf(name, tag: ""))];
 
         DeliveryPlan.For(nodes[0], new AgentSpec(), own: null, nodes, pods.GetValueOrDefault).ShouldBeNull();
         var plan = DeliveryPlan.For(nodes[0], s_onRequest, own: null, nodes, pods.GetValueOrDefault).ShouldNotBeNull();
 
-        plan.Images.ShouldBe([new(Image, "sha256:usual")]);
+        plan.Images.ShouldBe([new(Image, UsualDigest)]);
         plan.Sources.Select(node => node.Name).ShouldBe(["one", "two"]);
     }
 
@@ -63,8 +66,8 @@ public sealed class DeliveryPlanTests
     [InlineData("team/agent:1", "docker.io/team/agent:1")]
     [InlineData("index.docker.io/team/agent:1", "docker.io/team/agent:1")]
     [InlineData("localhost/agent", "localhost/agent:latest")]
-    [InlineData("host:5000/agent:1@sha256:a", "host:5000/agent@sha256:a")]
-    [InlineData("host:5000/agent@sha256:a", "host:5000/agent@sha256:a")]
+    [InlineData("host:5000/agent:1@" + UsualDigest, "host:5000/agent@" + UsualDigest)]
+    [InlineData("host:5000/agent@" + UsualDigest, "host:5000/agent@" + UsualDigest)]
     public void References_are_spelled_as_containerd_stores_them(string reference, string name)
     {
         var plan = DeliveryPlan.For(NodeOf("target", tag: ""), s_onRequest, own: null, [], _ => PodOf(reference, id: null));

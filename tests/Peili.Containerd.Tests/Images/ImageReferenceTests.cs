@@ -22,6 +22,7 @@ public sealed class ImageReferenceTests
     [InlineData("registry.example/a/b", "registry.example/a/b:latest")]
     [InlineData("[fd00::1]:5000/x", "[fd00::1]:5000/x:latest")]
     [InlineData(Digest, Digest)]
+    [InlineData("sha256:1", "sha256:1")]
     [InlineData("x@" + Digest, "docker.io/library/x@" + Digest)]
     [InlineData("localhost:5000/x:1@" + Digest, "localhost:5000/x@" + Digest)]
     [InlineData("registry.example/x@" + Digest, "registry.example/x@" + Digest)]

@@ -42,7 +42,7 @@ public sealed class WorkloadPodTests
             {"metadata": {"generation": {{generation}} },
              "spec": {"containers": [{"name": "main", "image": "redis:7", "volumeMounts": [{"name": "used"}]}],
                "volumes": [{"name": "used", "image": {"reference": "data:1"} }, {"name": "unused", "image": {"reference": "data:2"} }]},
-             "status": {"containerStatuses": [{"name": "main", "image": "{{image}}", "imageID": "{{id}}"}]} }
+             "status": {"containerStatuses": [{"name": "main", "image": "{{image}}", "imageID": "{{WithWholeDigest(id)}}"}]} }
             """);
 
         pod.ListImages().ShouldBe([("redis:7", hasRun), ("data:1", hasRun), ("data:2", false)]);
@@ -71,7 +71,8 @@ public sealed class WorkloadPodTests
     public void A_rewritten_reference_has_the_same_name_and_version(string template, string admitted, bool isRewritten) =>
         ImageReferences.IsRewritten(WithWholeDigest(template), WithWholeDigest(admitted)).ShouldBe(isRewritten);
 
-    private static string WithWholeDigest(string image) => image.Replace("sha256:", "sha256:" + new string('0', 63), StringComparison.Ordinal);
+    private static string WithWholeDigest(string image) =>
+        image.Replace("sha256:", "sha256:" + new string('0', 63), StringComparison.Ordinal);
 
     [Fact]
     public void An_image_stays_until_its_last_pod_is_gone()
