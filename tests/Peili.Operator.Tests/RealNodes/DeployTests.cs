@@ -6,7 +6,7 @@ namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary><c>make deploy</c> on a real Kubernetes with a real registry, and then without it.</summary>
 [Collection(typeof(InstallationCluster))]
-public sealed partial class DeployTests(EmptyRealCluster shared)
+public sealed partial class DeployTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -14,7 +14,9 @@ public sealed partial class DeployTests(EmptyRealCluster shared)
     public async Task Deploy_pushes_or_copies_the_images_and_ends_with_ready_nodes()
     {
         Assert.SkipUnless(Checkout.IsNative("peili-agent") && Checkout.IsNative("peili-operator"), "no native programs (make programs)");
-        var nodes = await shared.GetAsync();
+
+        // Not the shared cluster: once kubelet has pulled an image, it no longer runs the imported copy under another name.
+        await using var nodes = await RealCluster.StartAsync(nodes: 2);
         var cluster = nodes.Kubernetes;
 
         // The script runs on the control plane's machine, which reaches both the API server and the registry.
