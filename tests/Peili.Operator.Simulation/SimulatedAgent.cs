@@ -54,6 +54,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>True if it answers a list of images to watch with an error.</summary>
     public bool RefusesLists { get; set; }
 
+    /// <summary>True once a refused list had an image.</summary>
+    public bool HasRefusedImages { get; set; }
+
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 

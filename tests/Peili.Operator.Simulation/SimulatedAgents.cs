@@ -172,14 +172,15 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
+        var body = new byte[http.Request.ContentLength ?? 0];
+        await http.Request.Body.ReadExactlyAsync(body);
         if (http.Request.Path == AgentMethods.Watch && agent.RefusesLists)
         {
+            agent.HasRefusedImages |= WatchRequest.Parser.ParseFrom(body).Images.Count > 0;
             http.Response.StatusCode = 503;
             return;
         }
 
-        var body = new byte[http.Request.ContentLength ?? 0];
-        await http.Request.Body.ReadExactlyAsync(body);
         await Task.Delay(agent.Hesitation, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         agent.Count(http.Request.Path.Value!, Time.GetUtcNow(), AgentPoller.CounterInterval(_agents.Count));
         var reply = Answer(agent, http.Request.Path.Value!, body).ToByteArray();

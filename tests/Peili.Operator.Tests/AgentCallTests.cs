@@ -101,7 +101,9 @@ public sealed class AgentCallTests(SharedControlPlane shared)
         agent.RefusesLists = true;
 
         await ApplyAsync(scene, """ "copies": 1 """);
-        await StatusAsync(scene, status => status.Nodes.Pulling == 1);
+        await Eventually.IsTrueAsync(() => agent.HasRefusedImages, "the operator has chosen the node");
+
+        // The reconcile that chose it is over when the next one has written its status.
         await scene.KubectlAsync("patch", "imageset", "test", "--type=merge", "-p", """{"spec": {"movedTags": "Ignore"}}""");
         await StatusAsync(scene, status => status.ObservedGeneration == 2);
 
