@@ -85,7 +85,7 @@ spec:
             properties:
               image:
                 description: >-
-                  Name that pods use, with registry and tag. The name of the object is derived from it.
+                  Name that pods use, with a registry and either a tag or a digest. The name of the object is derived from it.
                 type: string
                 maxLength: 255
               copies:
@@ -144,6 +144,30 @@ spec:
                     items:
                       type: string
                       maxLength: 64
+                  blobs:
+                    description: >-
+                      Blobs of the image. One that several images list counts once towards spec.loadedImages.maxSize of a RegistryMirror. At most
+                      512.
+                    type: array
+                    maxItems: 512
+                    x-kubernetes-list-type: atomic
+                    items:
+                      description: "A layer, config, manifest or index of a loaded image."
+                      type: object
+                      required:
+                      - digest
+                      - size
+                      properties:
+                        digest:
+                          description: "Digest of the blob."
+                          type: string
+                          maxLength: 71
+                        size:
+                          description: "Size of the blob in bytes."
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 17592186044416
               upload:
                 description: >-
                   Upload in progress. The name keeps its content until the upload is complete.
@@ -199,6 +223,30 @@ spec:
                         items:
                           type: string
                           maxLength: 64
+                      blobs:
+                        description: >-
+                          Blobs of the image. One that several images list counts once towards spec.loadedImages.maxSize of a RegistryMirror.
+                          At most 512.
+                        type: array
+                        maxItems: 512
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: "A layer, config, manifest or index of a loaded image."
+                          type: object
+                          required:
+                          - digest
+                          - size
+                          properties:
+                            digest:
+                              description: "Digest of the blob."
+                              type: string
+                              maxLength: 71
+                            size:
+                              description: "Size of the blob in bytes."
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 17592186044416
                   tokenDigest:
                     description: >-
                       SHA-256 digest of a random token. The agent accepts blobs only together with the token.

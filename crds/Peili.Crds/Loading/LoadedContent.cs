@@ -1,4 +1,5 @@
 using Peili.Crds.Schema;
+using Peili.Oci;
 
 namespace Peili.Crds;
 
@@ -8,7 +9,10 @@ public sealed record LoadedContent
     /// <summary>The highest number of manifests and of platforms.</summary>
     public const int MaxManifests = 8;
 
-    private const long MaxBytes = 1L << 44;
+    /// <summary>The highest number of listed blobs.</summary>
+    public const int MaxBlobs = 512;
+
+    internal const long MaxBytes = 1L << 44;
 
     /// <summary>Digest of the manifest or index.</summary>
     [Length(71)]
@@ -35,4 +39,17 @@ public sealed record LoadedContent
     [Items(MaxManifests)]
     [Length(64)]
     public IReadOnlyList<string> Platforms { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Blobs of the image. One that several images list counts once towards spec.loadedImages.maxSize of a RegistryMirror. At most 512.
+    /// </summary>
+    [Items(MaxBlobs)]
+    public IReadOnlyList<LoadedBlob> Blobs { get; init => field = value ?? []; } = [];
+
+    /// <summary>Returns the value of <see cref="Blobs"/>. If there are too many, it leaves out the smallest.</summary>
+    public static IReadOnlyList<LoadedBlob> ListBlobs(IEnumerable<Descriptor> blobs) =>
+    [
+        .. blobs.DistinctBy(blob => blob.Digest).OrderByDescending(blob => blob.Size).Take(MaxBlobs)
+            .Select(blob => new LoadedBlob { Digest = blob.Digest.ToString(), Size = blob.Size }),
+    ];
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using k8s.Models;
 using Peili.Crds.Schema;
 using Peili.Kubernetes.Models;
@@ -24,11 +25,17 @@ public sealed record LoadedImage : ApiObject
     /// <summary>The plugin changes this annotation during an upload. The operator withdraws an upload if that stops.</summary>
     public const string HeartbeatAnnotation = "peili.dev/upload-heartbeat";
 
+    /// <summary>The plugin sets this annotation when it loads a name that already has the content, and so needs no upload.</summary>
+    public const string LoadedAtAnnotation = "peili.dev/loaded-at";
+
     /// <summary>Name, content and number of copies.</summary>
     public LoadedImageSpec Spec { get; init => field = value ?? new LoadedImageSpec(); } = new();
 
     /// <summary>Observed state of the LoadedImage, written by the operator.</summary>
     public LoadedImageStatus? Status { get; init; }
+
+    /// <summary>Returns the value of <see cref="LoadedAtAnnotation"/>.</summary>
+    public static string FormatLoadedAt(DateTimeOffset time) => string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:s}Z");
 
     /// <summary>Returns the object for a name, without content.</summary>
     public static LoadedImage Of(string image) =>

@@ -11,7 +11,7 @@ public sealed record LoadedImageSpec
     /// <summary>The highest number of copies.</summary>
     public const int MaxCopies = 16;
 
-    /// <summary>Name that pods use, with registry and tag. The name of the object is derived from it.</summary>
+    /// <summary>Name that pods use, with a registry and either a tag or a digest. The name of the object is derived from it.</summary>
     [Length(LoadedImageNames.MaxLength)]
     public string Image { get; init => field = value ?? ""; } = "";
 

@@ -5,23 +5,29 @@ namespace Peili.Crds;
 /// <summary>Limits of the images that kubectl peili load stores on the nodes.</summary>
 public sealed record LoadedImagesSpec
 {
+    /// <summary>The highest number of prefixes.</summary>
+    public const int MaxPrefixes = 1000;
+
     private const string DefaultMaxSize = "20Gi";
 
     private static readonly IReadOnlyList<string> s_defaultPrefixes = [LoadedImageNames.DefaultDomain];
 
     /// <summary>
     /// Registries and repositories whose names may be loaded, such as registry.example/team. Whoever may write LoadedImages can replace
-    /// these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 64.
+    /// these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 1000.
     /// </summary>
-    [Items(64)]
+    [Items(MaxPrefixes)]
     [Length(255)]
     [Pattern(Patterns.Repository, Patterns.RepositoryMessage)]
     public IReadOnlyList<string> Prefixes { get; init => field = value ?? s_defaultPrefixes; } = s_defaultPrefixes;
 
     /// <summary>
-    /// Maximum size of all loaded images together. An image counts once, whatever its names and copies. Defaults to 20Gi.
+    /// Maximum size of all loaded images together. Each distinct blob counts once, whatever its images and copies. Defaults to 20Gi.
     /// </summary>
     [Length(32)]
     [Pattern(Patterns.Quantity, Patterns.QuantityMessage)]
     public string MaxSize { get; init => field = value ?? DefaultMaxSize; } = DefaultMaxSize;
+
+    /// <summary>Returns <see cref="MaxSize"/> in bytes; 0 if it is invalid.</summary>
+    public decimal ParseMaxSize() => Quantity.TryParse(MaxSize, out var bytes) ? bytes : 0;
 }

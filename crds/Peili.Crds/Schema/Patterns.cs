@@ -38,10 +38,11 @@ internal static class Patterns
     public const string AnyImage = "^[A-Za-z0-9]([-A-Za-z0-9._]|:[A-Za-z0-9_]|/[A-Za-z0-9])*(@sha256:[0-9a-f]{64})?$";
     public const string AnyImageMessage = "must be an image reference as in a pod, such as docker.io/library/redis:7 or one with @sha256:...";
 
-    public const string TaggedImage =
+    public const string LoadedName =
         @"^([a-z0-9]+(-+[a-z0-9]+)*(\.[a-z0-9]+(-+[a-z0-9]+)*)*)(:[0-9]{1,5})?"
-        + @"(/[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*)+:[A-Za-z0-9_][-A-Za-z0-9_.]{0,127}$";
-    public const string TaggedImageMessage = "must be an image with its registry and a tag, such as local.peili.invalid/app:1";
+        + @"(/[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*)+(:[A-Za-z0-9_][-A-Za-z0-9_.]{0,127}|@sha256:[0-9a-f]{64})$";
+    public const string LoadedNameMessage =
+        "must be an image with its registry and either a tag or a digest, such as local.peili.invalid/app:1";
 
     public const string Digest = "^sha256:[0-9a-f]{64}$";
     public const string DigestMessage = "must be sha256: and 64 hexadecimal digits";

@@ -752,9 +752,9 @@ spec:
                   prefixes:
                     description: >-
                       Registries and repositories whose names may be loaded, such as registry.example/team. Whoever may write LoadedImages can
-                      replace these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 64.
+                      replace these images on every node. An empty list allows none. Defaults to local.peili.invalid. At most 1000.
                     type: array
-                    maxItems: 64
+                    maxItems: 1000
                     x-kubernetes-list-type: atomic
                     items:
                       type: string
@@ -765,7 +765,8 @@ spec:
                     - local.peili.invalid
                   maxSize:
                     description: >-
-                      Maximum size of all loaded images together. An image counts once, whatever its names and copies. Defaults to 20Gi.
+                      Maximum size of all loaded images together. Each distinct blob counts once, whatever its images and copies. Defaults to
+                      20Gi.
                     type: string
                     maxLength: 32
                     pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
