@@ -38,6 +38,14 @@ public sealed record Platform
     /// <summary>The platform of a node with this architecture.</summary>
     public static Platform Linux(string architecture) => new(LinuxOs, architecture);
 
+    /// <summary>Reads <c>os/architecture</c> or <c>os/architecture/variant</c>. Returns null for anything else.</summary>
+    public static Platform? ParseOrNull(string? text) => text?.Split('/') switch
+    {
+        [var os, var architecture] => new Platform(os, architecture),
+        [var os, var architecture, var variant] => new Platform(os, architecture, variant),
+        _ => null,
+    };
+
     /// <summary>
     /// Returns the entry that containerd runs on this platform: the first of exactly this platform, or else the first without one.
     /// Returns null if there is none.

@@ -77,6 +77,21 @@ public sealed class LoadedImageControllerTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task New_image_causes_no_reconcile_of_the_stored_ones()
+    {
+        const int Stored = 30;
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await StoreAsync(scene, ImageOf("first"));
+        await CreateAsync(scene, [.. Enumerable.Range(0, Stored).Select(number => ImageOf($"app{number}"))]);
+        await SettleAsync(scene);
+        using var counts = new ReconcileCounts(scene);
+
+        await CreateAsync(scene, ImageOf("last"));
+
+        counts.Of("loadedimage").ShouldBeLessThan(Stored);
+    }
+
+    [Fact]
     public async Task Copy_of_a_silent_node_is_replaced_when_its_grace_ends()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
@@ -118,10 +133,20 @@ public sealed class LoadedImageControllerTests(SharedControlPlane shared)
         var prefixes = new JsonObject { ["prefixes"] = new JsonArray("local.peili.invalid") };
         await scene.ApplyAsync("default", new JsonObject { ["loadedImages"] = prefixes });
         await scene.MirrorsAsync();
-        await scene.Client.CreateAsync(CrdKinds.LoadedImage, image, Cancellation);
-        var cached = scene.Services.GetRequiredService<ClusterCache>().LoadedImages;
-        await Eventually.IsTrueAsync(() => cached.Items.GetValueOrDefault(image.Key)?.Status is { Copies: 1 }, "the image is stored");
+        await CreateAsync(scene, image);
         return agent;
+    }
+
+    private static async Task CreateAsync(OperatorScene scene, params LoadedImage[] images)
+    {
+        foreach (var image in images)
+        {
+            await scene.Client.CreateAsync(CrdKinds.LoadedImage, image, Cancellation);
+        }
+
+        var cached = scene.Services.GetRequiredService<ClusterCache>().LoadedImages;
+        await Eventually.IsTrueAsync(
+            () => images.All(image => cached.Items.GetValueOrDefault(image.Key)?.Status is { Copies: 1 }), "the images are stored");
     }
 
     /// <summary>A list that was sent is checked once more after ten seconds.</summary>

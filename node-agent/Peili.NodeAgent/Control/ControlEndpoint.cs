@@ -39,8 +39,7 @@ internal sealed partial class ControlEndpoint(
             return;
         }
 
-        var isList = http.Request.Path.Value is AgentMethods.Watch or AgentMethods.Stage or AgentMethods.Load;
-        if (!ProtobufBody.IsPost(http, 0, isList ? AgentMethods.MaxWatchRequest : AgentMethods.MaxRequest, out var length))
+        if (!ProtobufBody.IsPost(http, 0, MaxLengthOf(http.Request.Path.Value!), out var length))
         {
             return;
         }
@@ -65,6 +64,13 @@ internal sealed partial class ControlEndpoint(
             http.Response.StatusCode = (int)HttpStatusCode.InternalServerError;
         }
     }
+
+    private static int MaxLengthOf(string method) => method switch
+    {
+        AgentMethods.Load => AgentMethods.MaxLoadRequest,
+        AgentMethods.Watch or AgentMethods.Stage => AgentMethods.MaxWatchRequest,
+        _ => AgentMethods.MaxRequest,
+    };
 
     private async Task<IMessage> AnswerAsync(string method, byte[] body) => method switch
     {

@@ -28,4 +28,7 @@ internal sealed class LoadList
 
     /// <summary>The images that may be pinned here.</summary>
     public IEnumerable<LoadedImage> Stored => Images.Where(image => image.Entry.Keep || image.Entry.TokenDigest.Length > 0);
+
+    /// <summary>Returns an entry for each of containerd's names that the list decides about.</summary>
+    public IEnumerable<LoadEntry> ListRecords() => Images.Where(image => image.Entry.Resolves).SelectMany(image => image.ListRecords());
 }

@@ -61,6 +61,17 @@ internal sealed partial class LoadedNames
     /// <summary>Returns true for a loaded tag, and for a manifest of a loaded image in its repository.</summary>
     public bool Contains(ContentRequest request) => Find(request) is not null;
 
+    /// <summary>Returns true if a name in the request's repository is loaded. A request for a blob names no image.</summary>
+    public bool HasRepository(ContentRequest request) =>
+        _list.Resolved is { Count: > 0 } names && names.Contains(request.QualifiedRepository);
+
+    /// <summary>Returns true if a registry has loaded names, and none of these names needs it.</summary>
+    /// <remarks>Any digest in a loaded repository counts, because containerd keeps the earlier digests of a tag.</remarks>
+    public bool AreAllLoaded(IEnumerable<string> names, string registry) =>
+        _list.Images.Any(image => image.Reference.Registry == registry)
+        && names.Select(ContentRequest.Parse).Where(name => name?.Registry == registry)
+            .All(name => name!.Digest is null ? Contains(name) : HasRepository(name));
+
     /// <summary>Returns true if no registry may be asked or probed for this.</summary>
     public bool HasNoRegistry(ContentRequest request) =>
         request.Registry is { } registry && (IsOwnDomain(registry) || _list.InvalidDomains.Contains(registry) || Contains(request));

@@ -22,9 +22,17 @@ internal sealed class LoadKeeper(
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>A bundle brings many lists a second, and containerd reads all its images to list the pins.</summary>
+    private static readonly TimeSpan s_pinListInterval = TimeSpan.FromSeconds(1);
+
     private readonly SemaphoreSlim _turn = new(1);
     private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
     private bool _hasDeletedLeftovers;
+
+    /// <summary>The digest for which each name was last checked in containerd. A new list costs calls only for what it changes.</summary>
+    private readonly Dictionary<string, Digest> _checkedTags = new(StringComparer.Ordinal);
+    private readonly HashSet<Digest> _pins = [];
+    private long? _pinsListedAt;
 
     /// <summary>Returns the upload of a token; null if the list has none.</summary>
     public Upload? FindUpload(string tokenDigest) => _uploads.GetValueOrDefault(tokenDigest);
@@ -46,8 +54,8 @@ internal sealed class LoadKeeper(
                 throw new IOException("this node is only inspected, or was released");
             }
 
-            var listed = request.Images.Where(entry => entry.Resolves).Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
-            var earlier = names.List.Request.Images.Where(entry => entry.Resolves).Concat(names.Unloaded);
+            var listed = list.ListRecords().Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
+            var earlier = names.List.ListRecords().Concat(names.Unloaded);
             await DeleteLeftoversAsync(deadline.Token);
             names.Set(list, [.. earlier.Where(entry => !listed.Contains(entry.Name))]);
             await ReconcileAsync(isRoutine: false, deadline.Token);
@@ -70,6 +78,7 @@ internal sealed class LoadKeeper(
 
             Task ClearAsync()
             {
+                _checkedTags.Clear();
                 names.Clear();
                 return ReconcileAsync(isRoutine: false, deadline.Token);
             }
@@ -88,6 +97,7 @@ internal sealed class LoadKeeper(
             {
                 // By this record, cleanup finds the pins without an agent.
                 new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
+                _pins.Add(image.Digest);
                 await hold.PinAsync(cancellationToken);
                 copies.SetHeld(image.Digest, blobs);
                 await MoveTagsAsync(isRoutine: true, cancellationToken);
@@ -139,6 +149,12 @@ internal sealed class LoadKeeper(
         var stored = names.List.Stored.DistinctBy(image => image.Digest).ToDictionary(image => image.Digest);
         copies.RemoveAllBut(stored.Keys.ToHashSet());
         await MoveTagsAsync(isRoutine, cancellationToken);
+        var arePinsFresh = _pinsListedAt is { } listedAt && time.GetElapsedTime(listedAt) < s_pinListInterval;
+        if (arePinsFresh && _pins.All(stored.ContainsKey))
+        {
+            return;
+        }
+
         foreach (var (target, hasLabel) in await store.ListPinsAsync(cancellationToken))
         {
             if (!stored.TryGetValue(target, out var image))
@@ -150,6 +166,10 @@ internal sealed class LoadKeeper(
                 await store.PinAsync(image.Target, cancellationToken);
             }
         }
+
+        _pins.Clear();
+        _pins.UnionWith(stored.Keys);
+        _pinsListedAt = time.GetTimestamp();
     }
 
     private async Task ReconcileUploadsAsync(CancellationToken cancellationToken)
@@ -174,8 +194,15 @@ internal sealed class LoadKeeper(
     /// <summary>A node without a copy only loses an outdated tag. kubelet then pulls the name again, whatever the pull policy.</summary>
     private async Task MoveTagsAsync(bool isRoutine, CancellationToken cancellationToken)
     {
-        foreach (var image in names.List.Images.Where(image => image.Entry.Resolves && (!isRoutine || MayBeOutdated(image))))
+        foreach (var entry in names.Unloaded)
         {
+            _checkedTags.Remove(entry.Name);
+        }
+
+        var resolved = names.List.Images.Where(image => image.Entry.Resolves);
+        foreach (var image in resolved.Where(image => MayBeOutdated(image) || (!isRoutine && !WasChecked(image))))
+        {
+            _checkedTags.Remove(image.Name);
             var current = await store.GetImageTargetAsync(image.Name, cancellationToken);
             if (current != image.Digest && copies.BlobsOf(image.Digest) is { } blobs && await HasAllAsync(blobs, cancellationToken))
             {
@@ -185,6 +212,8 @@ internal sealed class LoadKeeper(
             {
                 await store.RemoveImageAsync(image.Name, cancellationToken);
             }
+
+            _checkedTags[image.Name] = image.Digest;
         }
 
         foreach (var entry in names.Unloaded)
@@ -197,6 +226,8 @@ internal sealed class LoadKeeper(
             names.Set(names.List, []);
         }
     }
+
+    private bool WasChecked(LoadedImage image) => _checkedTags.TryGetValue(image.Name, out var digest) && digest == image.Digest;
 
     /// <summary>Judges by the snapshot, which lags behind containerd, but costs no call.</summary>
     private bool MayBeOutdated(LoadedImage image) => store.Snapshot.TryResolve(image.Name, out var target)

@@ -26,6 +26,7 @@ internal sealed class LoadingReport(
         status.Loading = new LoadingStatus
         {
             Version = list.Request.Version,
+            MaxRequest = AgentMethods.MaxLoadRequest,
             Copies = { stored.Select(image => image.Digest).Distinct().Select(copies.Describe) },
             CannotPin = ReleaseNumber.TryParse(watcher.State.Version?.Version, out var release) && !ImagePins.IsSupported(release),
         };

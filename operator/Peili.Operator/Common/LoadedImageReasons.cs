@@ -14,7 +14,7 @@ internal static class LoadedImageReasons
     /// <remarks>Keep the archive. The next node that joins gets a copy.</remarks>
     public const string SingleNode = nameof(SingleNode);
 
-    /// <summary><c>Degraded</c> is true: a node's agent is older than 0.4.0, does not respond, or does not mirror.</summary>
+    /// <summary><c>Degraded</c> is true: a node's agent is too old, does not respond, or does not mirror.</summary>
     /// <remarks>Upgrade or repair that agent. Until then its pods get no image, or an earlier one.</remarks>
     public const string NameUnconfirmed = nameof(NameUnconfirmed);
 
@@ -56,7 +56,7 @@ internal static class LoadedImageReasons
     /// <remarks>Use another name.</remarks>
     public const string NameReserved = nameof(NameReserved);
 
-    /// <summary>The loaded images exceed <c>spec.loadedImages.maxSize</c>, or have over 200 names. This one gets no new copies.</summary>
+    /// <summary>The loaded images exceed <c>spec.loadedImages.maxSize</c>, or 2,000 names. This one gets no new copies.</summary>
     /// <remarks>Unload images, or raise the size.</remarks>
     public const string OverBudget = nameof(OverBudget);
 

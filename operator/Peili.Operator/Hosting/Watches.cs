@@ -197,7 +197,11 @@ internal sealed class Watches(
     {
         cache.LoadedImages.Subscribe(key =>
         {
-            queue.Add(ControllerQueue.SharedKey);
+            if (loadInputs.UpdateImage(key))
+            {
+                queue.Add(ControllerQueue.SharedKey);
+            }
+
             queue.Add(key.Name);
         });
         cache.Mirrors.SubscribeToSpecs(() => queue.Add(ControllerQueue.SharedKey));

@@ -7,13 +7,30 @@ using Peili.Operator.Cluster;
 namespace Peili.Operator.Loading;
 
 /// <summary>
-/// Detects the changes of a node or its agent's report that need a new <see cref="LoadPlan"/>. Most do not: kubelets and agents keep
-/// reporting, and a plan reads all nodes. The free space only orders the candidates for a new copy, so it needs none.
+/// Detects the changes of a LoadedImage, a node or its agent's report that need a new <see cref="LoadPlan"/>. Most do not: kubelets and
+/// agents keep reporting, and a plan reads all nodes. The free space only orders the candidates for a new copy, so it needs none.
 /// </summary>
 internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, NodeInputs> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<NamespacedName, (string? Uid, long? Generation)> _images = [];
+
+    /// <summary>Returns true if a LoadedImage is new or gone, or has another spec than at the last call.</summary>
+    public bool UpdateImage(NamespacedName key)
+    {
+        lock (_lock)
+        {
+            _images.Remove(key, out var before);
+            if (cache.LoadedImages.Items.GetValueOrDefault(key)?.Metadata is not { } metadata)
+            {
+                return true;
+            }
+
+            _images[key] = (metadata.Uid, metadata.Generation);
+            return _images[key] != before;
+        }
+    }
 
     /// <summary>Reads the inputs of a node. Returns true if they differ from those of the last call.</summary>
     public bool Update(string name)

@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Oci;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Loading;
@@ -14,7 +15,17 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
     /// <summary>An agent that restarts is back within this time. No registry can replace a copy, so the wait is short.</summary>
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(30);
 
+    private readonly Dictionary<string, LoadedCopy> _copies =
+        Status.Copies.DistinctBy(copy => copy.Digest).ToDictionary(copy => copy.Digest, StringComparer.Ordinal);
+
+    public LoadingStatus Status { get; } = Status;
+
     public string Name => Node.Name;
+
+    public Platform Platform => Platform.Linux(Node.Architecture);
+
+    /// <summary>The size in bytes of the longest list that its agent accepts.</summary>
+    public int MaxListSize => Status.MaxRequest > 0 ? Status.MaxRequest : AgentMethods.MaxLegacyLoadRequest;
 
     public bool IsReachable => Silence is null;
 
@@ -27,14 +38,16 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
     /// <summary>The time until the copies of a silent node are replaced; null if it responds, or that time is over.</summary>
     public TimeSpan? RemainingGrace => Silence < s_grace ? s_grace - Silence : null;
 
-    public LoadedCopy? CopyOf(string digest) => Status.Copies.FirstOrDefault(copy => copy.Digest == digest);
+    public LoadedCopy? CopyOf(string digest) => _copies.GetValueOrDefault(digest);
 
     public bool Holds(string digest) => IsReachable && CopyOf(digest)?.State == CopyState.Held;
 
     public bool IsCopying(string digest) => IsReachable && IsReady && CopyOf(digest) is null or { State: CopyState.Copying };
 
-    public bool CanTake(string name, LoadedContent content) => IsReachable && IsReady
-        && content.Platforms.Contains(Node.Platform, StringComparer.Ordinal) && LoadedImageNames.IsAllowed(Limits.Prefixes, name);
+    /// <summary>Returns true if it could store an image of this name now.</summary>
+    public bool Accepts(ParsedImage image) => IsReachable && IsReady && image.IsAllowedBy(Limits);
+
+    public bool CanTake(ParsedImage image, ParsedContent content) => Accepts(image) && content.RunsOn(Platform);
 
     /// <summary>Nodes with a lower number get a new copy first.</summary>
     public int PriorityFor(LoadedContent content) => (Status.HasRoom && Status.Room < content.Size ? 2 : 0) + (Status.CannotPin ? 1 : 0);

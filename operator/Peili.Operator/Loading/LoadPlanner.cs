@@ -21,6 +21,7 @@ internal sealed class LoadPlanner(
 
     private LoadPlan? _plan;
     private Dictionary<string, MirrorNodes> _mirrors = [];
+    private ILookup<PlannedImage, Node>? _copying;
     private string[]? _operatorImages;
 
     /// <summary>Makes a new plan and sends it. Returns the time after which it expires without any change; null if it does not.</summary>
@@ -42,26 +43,29 @@ internal sealed class LoadPlanner(
 
         _plan = plan;
         _mirrors = mirrors;
+        _copying = ListCopying(plan).DistinctBy(copy => copy.Node.Name).ToLookup(copy => copy.Image, copy => copy.Node);
         return Deadlines.Earliest(plan.Involved.Select(node => node.RemainingGrace).Append(requests.RepeatAfter));
     }
 
-    /// <summary>Returns the decisions about an image; null if it has changed since the last plan.</summary>
-    public PlannedImage? Find(LoadedImage image) => _plan?.Images.FirstOrDefault(
-        planned => planned.Image.Key == image.Key && planned.Image.Metadata.ResourceVersion == image.Metadata.ResourceVersion);
+    /// <summary>Returns the decisions about an image; null if its spec has changed since the last plan.</summary>
+    public PlannedImage? Find(LoadedImage image) => _plan?.Find(image) is { } planned && planned.HasSpecOf(image) ? planned : null;
 
-    public LoadedImageStatus StatusOf(PlannedImage planned)
+    /// <summary>Returns the status that an image should have; null if it has it.</summary>
+    public LoadedImageStatus? FindNewStatus(PlannedImage planned, LoadedImageStatus? stored)
     {
         var uploadError = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
-        return LoadStatusReport.Of(planned, uploadError, _mirrors.Values, time.GetUtcNow());
+        var wanted = LoadStatusReport.Of(planned, uploadError, _mirrors.Values, stored, time.GetUtcNow());
+        return LoadStatusReport.AreSame(stored, wanted) ? null : wanted;
     }
 
-    /// <summary>Returns the nodes that work on a copy of the image, and have not failed.</summary>
-    public IReadOnlyList<Node> FindCopying(PlannedImage planned) =>
-    [
-        .. planned.Keepers
-            .Where(node => node.IsCopying(planned.Image.Spec.Content!.Digest) && requests.ErrorOf(node.Name) is null)
-            .Select(node => node.Node),
-    ];
+    /// <summary>Returns the nodes that work on a copy, and have not failed. A node with several counts only for the first image.</summary>
+    public IReadOnlyList<Node> FindCopying(PlannedImage planned) => [.. _copying?[planned] ?? []];
+
+    private IEnumerable<(PlannedImage Image, Node Node)> ListCopying(LoadPlan plan) =>
+        from image in plan.Images
+        from node in image.Keepers
+        where node.IsCopying(image.Image.Spec.Content!.Digest) && requests.ErrorOf(node.Name) is null
+        select (image, node.Node);
 
     /// <summary>Adds each node with an agent to its RegistryMirror, and returns those that can load images.</summary>
     private List<LoadNode> ObserveNodes(Dictionary<string, MirrorNodes> mirrors)

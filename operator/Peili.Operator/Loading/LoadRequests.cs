@@ -1,8 +1,4 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using Google.Protobuf;
 using Peili.AgentApi;
-using Peili.Crds;
 using Peili.Operator.Agents;
 
 namespace Peili.Operator.Loading;
@@ -12,7 +8,8 @@ internal sealed class LoadRequests(AgentReports reports, AgentAddresses addresse
 {
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
 
-    private readonly ListSender<LoadRequest> _sender = new(reports, addresses.Of, agents.LoadAsync, s_retryInterval, time);
+    private readonly ListSender<AgentList> _sender =
+        new(reports, addresses.Of, (agent, list, token) => agents.LoadAsync(agent, list.ToRequest(), token), s_retryInterval, time);
 
     /// <summary>The time after which to send again; null if all agents that respond have their lists.</summary>
     public TimeSpan? RepeatAfter { get; private set; }
@@ -22,26 +19,16 @@ internal sealed class LoadRequests(AgentReports reports, AgentAddresses addresse
 
     public async Task SendAsync(LoadPlan plan, IReadOnlyList<LoadNode> nodes, CancellationToken cancellationToken)
     {
-        var involved = plan.Involved.Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
-        var shared = new Dictionary<LoadedImagesSpec, LoadRequest>();
-        var reachable = nodes.Where(node => node.IsReachable).ToDictionary(node => node.Name, StringComparer.Ordinal);
-        _sender.Retain(reachable.ContainsKey);
-        RepeatAfter = await _sender.SendAsync([.. reachable.Values.Select(ListFor)], cancellationToken);
-
-        NodeList<LoadRequest> ListFor(LoadNode node)
+        var lists = new Dictionary<string, NodeList<AgentList>>(StringComparer.Ordinal);
+        foreach (var node in nodes.Where(node => node.IsReachable))
         {
-            var request = involved.Contains(node.Name) ? RequestOf(plan, node) : SharedRequestOf(node);
-            return new(node.Node, request, request.Version, node.Status.Version);
+            if (plan.ListFor(node) is { } list)
+            {
+                lists[node.Name] = new(node.Node, list, list.Version, node.Status.Version);
+            }
         }
 
-        LoadRequest SharedRequestOf(LoadNode node) =>
-            shared.TryGetValue(node.Limits, out var known) ? known : shared[node.Limits] = RequestOf(plan, node);
-    }
-
-    private static LoadRequest RequestOf(LoadPlan plan, LoadNode node)
-    {
-        var request = new LoadRequest { Images = { plan.EntriesFor(node) } };
-        request.Version = request.Images.Count == 0 ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(request.ToByteArray()));
-        return request;
+        _sender.Retain(lists.ContainsKey);
+        RepeatAfter = await _sender.SendAsync([.. lists.Values], cancellationToken);
     }
 }

@@ -13,9 +13,10 @@ internal static class LoadStatusReport
     /// <param name="planned">The image.</param>
     /// <param name="uploadError">The error of the last call to its upload's node.</param>
     /// <param name="mirrors">The nodes of each RegistryMirror that mirrors.</param>
+    /// <param name="before">Its stored status, which has the times of the last transitions.</param>
     /// <param name="now">The time of a transition.</param>
     public static LoadedImageStatus Of(
-        PlannedImage planned, string? uploadError, IReadOnlyCollection<MirrorNodes> mirrors, DateTimeOffset now)
+        PlannedImage planned, string? uploadError, IReadOnlyCollection<MirrorNodes> mirrors, LoadedImageStatus? before, DateTimeOffset now)
     {
         var image = planned.Image;
         var holders = planned.Keepers.Where(node => node.Holds(image.Spec.Content!.Digest)).ToList();
@@ -41,8 +42,14 @@ internal static class LoadStatusReport
         };
 
         Condition Dated(Condition condition) => (condition with { ObservedGeneration = image.Metadata.Generation })
-            .In(image.Status?.Conditions, now).First(other => other.Type == condition.Type);
+            .In(before?.Conditions, now).First(other => other.Type == condition.Type);
     }
+
+    /// <summary>Compares field by field, because each plan checks every image.</summary>
+    public static bool AreSame(LoadedImageStatus? stored, LoadedImageStatus wanted) => stored is not null
+        && stored.ObservedGeneration == wanted.ObservedGeneration && stored.Copies == wanted.Copies
+        && stored.UploadNode == wanted.UploadNode && stored.Nodes.SequenceEqual(wanted.Nodes, StringComparer.Ordinal)
+        && stored.Conditions.SequenceEqual(wanted.Conditions);
 
     private static Condition Ready(PlannedImage planned, List<LoadNode> holders)
     {

@@ -10,10 +10,11 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Loading;
 
 /// <summary>
-/// Reconciles LoadedImages. The shared item has <see cref="LoadPlanner"/> place all copies and uploads, and enqueues every image.
-/// The item of an image writes its status, follows its copies, and withdraws its upload if that is abandoned.
+/// Reconciles LoadedImages. The shared item has <see cref="LoadPlanner"/> place all copies and uploads, and enqueues the images
+/// that need it. The item of an image writes its status, follows its copies, and withdraws its upload if that is abandoned.
 /// </summary>
 internal sealed class LoadedImageController(
+    OperatorOptions options,
     ClusterCache cache,
     ClusterWriter writer,
     ControllerQueues queues,
@@ -24,6 +25,9 @@ internal sealed class LoadedImageController(
     AgentAddresses addresses,
     TimeProvider time) : IEntityController<LoadedImage>, ISharedReconciler
 {
+    /// <summary>The number of statuses that are enqueued for one moment.</summary>
+    private const int StatusBatch = 10;
+
     /// <summary>Somebody waits for the copies of a new image, and agents announce a change only every two seconds.</summary>
     private static readonly TimeSpan s_copyPollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -40,11 +44,7 @@ internal sealed class LoadedImageController(
         var images = cache.LoadedImages.Items.Values.ToList();
         await Parallel.ForEachAsync(FindUploaded(images), cancellationToken, AskAsync);
         var requeueAfter = await planner.PlanAsync(images, cancellationToken);
-        foreach (var image in images)
-        {
-            queues.LoadedImages.Add(image.Key.Name);
-        }
-
+        EnqueueImages();
         return requeueAfter;
     }
 
@@ -57,7 +57,11 @@ internal sealed class LoadedImageController(
             return ReconciliationResult<LoadedImage>.Success(image, uploadDeadline);
         }
 
-        await WriteStatusAsync(image, planner.StatusOf(planned), cancellationToken);
+        if (planner.FindNewStatus(planned, image.Status) is { } status)
+        {
+            await WriteStatusAsync(image, status, cancellationToken);
+        }
+
         var nextPoll = await PollCopiesAsync(planned, cancellationToken);
         return ReconciliationResult<LoadedImage>.Success(image, Deadlines.Earliest(uploadDeadline, nextPoll));
     }
@@ -69,13 +73,41 @@ internal sealed class LoadedImageController(
         return Task.FromResult(ReconciliationResult<LoadedImage>.Success(image));
     }
 
-    private async Task WriteStatusAsync(LoadedImage image, LoadedImageStatus status, CancellationToken cancellationToken)
+    /// <summary>
+    /// Enqueues the images whose status is outdated, at the rate of writes. A lost node changes hundreds of statuses, and the next plan
+    /// must not wait behind them.
+    /// </summary>
+    private void EnqueueImages()
     {
-        if (image.Status is { } before && StatusJson.Same(before, status, CrdJson.Default.LoadedImageStatus))
+        var outdated = new List<LoadedImage>();
+        foreach (var image in cache.LoadedImages.Items.Values)
         {
-            return;
+            if (planner.Find(image) is not { } planned)
+            {
+                continue;
+            }
+
+            if (planner.FindCopying(planned).Count > 0)
+            {
+                queues.LoadedImages.Add(image.Key.Name);
+            }
+            else if (planner.FindNewStatus(planned, image.Status) is not null)
+            {
+                outdated.Add(image);
+            }
         }
 
+        // The plugin waits for the status of a new spec.
+        var batchTime = TimeSpan.FromSeconds(StatusBatch) / options.WritesPerSecond;
+        foreach (var (position, image) in outdated.OrderBy(image => image.Status?.ObservedGeneration == image.Metadata.Generation).Index())
+        {
+            var batch = position / StatusBatch;
+            queues.LoadedImages.AddAfter(image.Key.Name, batch * batchTime);
+        }
+    }
+
+    private async Task WriteStatusAsync(LoadedImage image, LoadedImageStatus status, CancellationToken cancellationToken)
+    {
         try
         {
             await writer.ApplyStatusAsync(
@@ -100,7 +132,7 @@ internal sealed class LoadedImageController(
     {
         var copying = planner.FindCopying(planned);
 
-        // A node that copies several images is not queried for each of them.
+        // Each plan enqueues the image, and must not cause a query.
         var recently = time.GetUtcNow() - (s_copyPollInterval / 2);
         await Parallel.ForEachAsync(copying.Where(node => reports.Of(node.Name)?.AskedAt < recently), cancellationToken, AskAsync);
         return copying.Count > 0 ? s_copyPollInterval : null;

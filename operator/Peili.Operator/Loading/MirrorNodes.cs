@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Oci;
 using Peili.Operator.Agents;
 using Peili.Operator.Common;
 using Peili.Operator.Resources;
@@ -45,19 +46,19 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
         _obstacles[node.Name] = new Obstacle(node, cause, $"Repair the node; kubectl peili check {node.Name} has the details");
 
     /// <summary>Returns null if all nodes that should pull the name can do so.</summary>
-    public Shortfall? FindShortfall(string name, LoadedContent content)
+    public Shortfall? FindShortfall(ParsedImage image, ParsedContent content)
     {
-        if (Count == 0 || !LoadedImageNames.IsAllowed(Spec.LoadedImages.Prefixes, name))
+        if (Count == 0 || !image.IsAllowedBy(Spec.LoadedImages))
         {
             return null;
         }
 
-        if (MirrorScope.FindRemedy(Spec, LoadedImageNames.Parse(name), content.Digest) is { } remedy)
+        if (MirrorScope.FindRemedy(Spec, image.Reference, content.Digest) is { } remedy)
         {
             return new Shortfall(LoadedImageReasons.NameExcluded, $"The RegistryMirror {mirror.Key.Name} does not mirror the name", remedy);
         }
 
-        var obstacles = _obstacles.Values.Where(one => content.Platforms.Contains(one.Node.Platform, StringComparer.Ordinal)).ToList();
+        var obstacles = _obstacles.Values.Where(one => content.RunsOn(one.Platform)).ToList();
         if (obstacles is not [var first, ..])
         {
             return null;
@@ -68,5 +69,8 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
             LoadedImageReasons.NameUnconfirmed, $"Pods may not get the image on {first.Node.Name} ({first.Cause}){others}", first.Remedy);
     }
 
-    private sealed record Obstacle(Node Node, string Cause, string Remedy);
+    private sealed record Obstacle(Node Node, string Cause, string Remedy)
+    {
+        public Platform Platform { get; } = Platform.Linux(Node.Architecture);
+    }
 }

@@ -1,13 +1,43 @@
 using Peili.Crds;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Loading;
 
 /// <summary>The decisions about one LoadedImage.</summary>
-internal sealed class PlannedImage(LoadedImage image)
+internal sealed class PlannedImage
 {
-    public LoadedImage Image => image;
+    /// <param name="image">The object.</param>
+    /// <param name="last">The same object in the last plan; null if it is new.</param>
+    public PlannedImage(LoadedImage image, PlannedImage? last)
+    {
+        Image = image;
+        if (last?.HasSpecOf(image) == true)
+        {
+            Invalidity = last.Invalidity;
+            Parsed = last.Parsed;
+            return;
+        }
 
-    public string Name => image.Spec.Image;
+        // An invalid upload must not cost the content its copies.
+        var errors = LoadedImageValidation.Validate(image);
+        var ofContent = errors.FirstOrDefault(error => !error.Field.StartsWith("spec.upload", StringComparison.Ordinal));
+        if (errors is [var first, ..])
+        {
+            Invalidity = new LoadRefusal(LoadedImageReasons.InvalidImage, (ofContent ?? first).ToString());
+        }
+
+        Parsed = ofContent is null ? new ParsedImage(image.Spec, hasValidUpload: errors.Count == 0) : null;
+    }
+
+    public LoadedImage Image { get; }
+
+    public string Name => Image.Spec.Image;
+
+    /// <summary>Null if its name or content is invalid.</summary>
+    public ParsedImage? Parsed { get; }
+
+    /// <summary>An error in its spec; null if there is none.</summary>
+    public LoadRefusal? Invalidity { get; }
 
     /// <summary>False if its spec cannot be sent to agents.</summary>
     public bool IsListed { get; set; }
@@ -23,4 +53,11 @@ internal sealed class PlannedImage(LoadedImage image)
     public LoadRefusal? UploadRefusal { get; set; }
 
     public LoadNode? UploadNode { get; set; }
+
+    /// <summary>A node whose agent should resolve the name, but accepts no list of that length.</summary>
+    public LoadNode? OmittedOn { get; set; }
+
+    /// <summary>Returns true if another version of the object differs at most in its status or metadata.</summary>
+    public bool HasSpecOf(LoadedImage other) =>
+        other.Metadata.Generation is { } generation && Image.Metadata.Generation == generation && Image.Metadata.Uid == other.Metadata.Uid;
 }

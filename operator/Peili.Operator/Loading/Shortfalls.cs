@@ -12,16 +12,24 @@ internal static class Shortfalls
     public static IEnumerable<Shortfall> Of(PlannedImage planned, Condition ready, IReadOnlyCollection<MirrorNodes> mirrors)
     {
         var spec = planned.Image.Spec;
-        var content = spec.Content!;
         if (ready.Status == "False")
         {
             yield return new Shortfall(ready.Reason, ready.Message, RemedyFor(ready.Reason));
             yield break;
         }
 
-        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned.Name, content)).OfType<Shortfall>())
+        var content = planned.Parsed!.Content!;
+        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned.Parsed, content)).OfType<Shortfall>())
         {
             yield return shortfall;
+        }
+
+        if (planned.OmittedOn is { } full)
+        {
+            yield return new Shortfall(
+                LoadedImageReasons.NameUnconfirmed,
+                $"Pods may not get the image on {full.Name} (its agent of 0.4.0 accepts no more names)",
+                "Complete the rollout of newer agents, or unload images");
         }
 
         if (planned.Keepers.FirstOrDefault(node => node.Holds(content.Digest) && node.Status.CannotPin) is { } old)

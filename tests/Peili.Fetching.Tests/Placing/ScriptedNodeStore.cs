@@ -44,6 +44,9 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
 
     public int UnpackedLayers => _unpacked.Count;
 
+    /// <summary>The number of calls that read a name or list the pins.</summary>
+    public int ImageReads { get; private set; }
+
     public bool Has(Descriptor blob) => _blobs.ContainsKey(blob.Digest);
 
     /// <summary>Stores what a pull leaves that discards layers.</summary>
@@ -117,15 +120,21 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     public Task LeaseSnapshotAsync(string lease, string snapshotter, Digest chainId, CancellationToken cancellationToken) =>
         Change(() => _leases[lease].Snapshots.Add(chainId));
 
-    public Task<IReadOnlyDictionary<Digest, bool>> ListPinsAsync(CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyDictionary<Digest, bool>>(
+    public Task<IReadOnlyDictionary<Digest, bool>> ListPinsAsync(CancellationToken cancellationToken)
+    {
+        ImageReads++;
+        return Task.FromResult<IReadOnlyDictionary<Digest, bool>>(
             _images.Where(image => image.Key == ImagePins.NameOf(image.Value)).ToDictionary(image => image.Value, _ => true));
+    }
 
     public Task PinAsync(Descriptor target, CancellationToken cancellationToken) =>
         TagAsync(ImagePins.NameOf(target.Digest), target, cancellationToken);
 
-    public Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken) =>
-        Task.FromResult<Digest?>(_images.TryGetValue(name, out var target) ? target : null);
+    public Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken)
+    {
+        ImageReads++;
+        return Task.FromResult<Digest?>(_images.TryGetValue(name, out var target) ? target : null);
+    }
 
     public Task TagAsync(string name, Descriptor target, CancellationToken cancellationToken) =>
         Change(() => _images[name] = target.Digest);

@@ -33,7 +33,7 @@ public sealed class LoadPlanTests
         var plan = Plan([Image(name, content: 1, upload: 2)], [node]);
 
         (plan.Images[0].UploadRefusal?.Reason).ShouldBe(refusal);
-        plan.EntriesFor(node).Count().ShouldBe(refusal is null ? 2 : 0);
+        EntriesFor(plan, node).Count().ShouldBe(refusal is null ? 2 : 0);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class LoadPlanTests
     {
         var plan = Plan([Image(App, 1) with { Metadata = new ObjectMeta { Name = "other" } }], [NodeOf("a")]);
 
-        plan.EntriesFor(NodeOf("a")).ShouldBeEmpty();
+        EntriesFor(plan, NodeOf("a")).ShouldBeEmpty();
     }
 
     [Fact]
@@ -51,9 +51,9 @@ public sealed class LoadPlanTests
 
         var plan = Plan([Image("gone.example/app:1", 1)], nodes);
 
-        plan.EntriesFor(nodes[0]).ShouldHaveSingleItem()
+        EntriesFor(plan, nodes[0]).ShouldHaveSingleItem()
             .ShouldSatisfyAllConditions(entry => entry.Keep.ShouldBeTrue(), entry => entry.Resolves.ShouldBeFalse());
-        plan.EntriesFor(nodes[1]).ShouldBeEmpty();
+        EntriesFor(plan, nodes[1]).ShouldBeEmpty();
     }
 
     [Fact]
@@ -78,6 +78,63 @@ public sealed class LoadPlanTests
         Plan([.. stored, upload], [NodeOf("a")]).Images.ShouldAllBe(image => image.UploadRefusal == null);
         Plan([.. stored, upload with { Spec = upload.Spec with { Upload = other } }], [NodeOf("a")]).Images
             .Select(image => image.UploadRefusal?.Reason).OfType<string>().ShouldBe([LoadedImageReasons.OtherPlatforms]);
+    }
+
+    [Fact]
+    public void Budget_counts_a_blob_of_several_images_once()
+    {
+        LoadedImage[] stored = [.. Enumerable.Range(1, 7).Select(number => WithBase(Image($"{App}{number}", number)))];
+
+        Plan(stored, [NodeOf("a")]).Images.ShouldAllBe(image => image.Refusal == null);
+        Plan([.. stored, WithBase(Image(App, null, upload: 8))], [NodeOf("a")]).Images[^1].UploadRefusal.ShouldNotBeNull()
+            .Message.ShouldContain("need 1100 bytes");
+
+        // 300 of 400 bytes are shared.
+        static LoadedImage WithBase(LoadedImage image) =>
+            With(image, content => content with { Blobs = [new LoadedBlob { Digest = DigestOf(100), Size = 300 }] });
+    }
+
+    [Fact]
+    public void Name_by_digest_reaches_agents_as_a_tag_and_takes_no_other_content()
+    {
+        var name = $"docker.io/team/app@{DigestOf(1)}";
+        var node = NodeOf("a");
+
+        var plan = Plan([Image(name, content: 1, upload: 2)], [node]);
+
+        var entry = EntriesFor(plan, node).ShouldHaveSingleItem();
+        entry.Name.ShouldBe($"docker.io/team/app:peili-{1:x64}");
+        (entry.ByDigest && entry.Resolves && entry.Keep).ShouldBeTrue();
+        plan.Images[0].UploadRefusal.ShouldNotBeNull().Message.ShouldContain("must be the digest in spec.image");
+        Plan([Image(name, content: 2)], [node]).Images[0].Refusal.ShouldNotBeNull().Reason.ShouldBe(LoadedImageReasons.InvalidImage);
+    }
+
+    [Theory]
+    [InlineData("linux/amd64", true)]
+    [InlineData("linux/amd64/v1", true)]
+    [InlineData("linux/x86_64", true)]
+    [InlineData("linux/amd64/v3", false)]
+    [InlineData("amd64", false)]
+    public void Node_takes_only_the_variant_that_containerd_pulls(string platform, bool isTaken)
+    {
+        var image = With(Image(App, content: 1, upload: 2), content => content with { Platforms = [platform] });
+
+        var planned = Plan([image], [NodeOf("a")]).Images[0];
+
+        planned.Keepers.Count.ShouldBe(isTaken ? 1 : 0);
+        (planned.UploadRefusal?.Reason).ShouldBe(isTaken ? null : LoadedImageReasons.NoSuitableNode);
+    }
+
+    [Fact]
+    public void Upload_stays_on_its_node_before_the_status_shows_it()
+    {
+        var image = Image(App, null, upload: 1);
+        image = image with { Metadata = image.Metadata with { Generation = 1 } };
+        LoadNode[] nodes = [NodeOf("a"), NodeOf("b")];
+        foreach (var node in nodes)
+        {
+            Plan([image], nodes, Plan([image], [node])).Images[0].UploadNode.ShouldBe(node);
+        }
     }
 
     [Fact]
@@ -214,7 +271,8 @@ public sealed class LoadPlanTests
             mirror.Add(node.Node, ReportOf(node));
         }
 
-        var status = LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [mirror, .. others], DateTimeOffset.UnixEpoch);
+        var planned = Plan([Image(App, 1)], nodes).Images[0];
+        var status = LoadStatusReport.Of(planned, null, [mirror, .. others], null, DateTimeOffset.UnixEpoch);
         return status.Find(LoadedImageStatus.Degraded).ShouldNotBeNull();
     }
 
@@ -222,7 +280,9 @@ public sealed class LoadPlanTests
         new() { Reply = new StatusReply { Loading = node.Status, Registries = { new AgentApi.RegistryState { State = hosts } } } };
 
     private static string Ready(LoadNode[] nodes) =>
-        LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [], DateTimeOffset.UnixEpoch).Conditions[0].Reason;
+        LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [], null, DateTimeOffset.UnixEpoch).Conditions[0].Reason;
+
+    private static IEnumerable<LoadEntry> EntriesFor(LoadPlan plan, LoadNode node) => plan.ListFor(node)!.ToRequest().Images;
 
     private static string[] Keepers(params LoadNode[] nodes) => Keepers(Plan([Image(App, 1)], nodes));
 
@@ -243,6 +303,15 @@ public sealed class LoadPlanTests
             Image = name,
             Content = content is null ? null : ContentOf(content.Value),
             Upload = upload is null ? null : new LoadedUpload { Content = ContentOf(upload.Value), TokenDigest = DigestOf(0) },
+        },
+    };
+
+    private static LoadedImage With(LoadedImage image, Func<LoadedContent, LoadedContent> change) => image with
+    {
+        Spec = image.Spec with
+        {
+            Content = image.Spec.Content is { } content ? change(content) : null,
+            Upload = image.Spec.Upload is { } upload ? upload with { Content = change(upload.Content) } : null,
         },
     };
 
