@@ -1,4 +1,6 @@
+using Peili.Crds;
 using Peili.NodeAgent.Operations.Copies;
+using Peili.Oci;
 
 namespace Peili.Kubectl.Coverage;
 
@@ -6,6 +8,7 @@ namespace Peili.Kubectl.Coverage;
 internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason = null, string? Remedy = null)
 {
     private const string KeepCopies = "List the image in an ImageSet with copies: 2.";
+    private const string LoadIt = "Load it with kubectl peili load. No registry can have this name.";
     private const string Retry = "Run the command again. If it persists, run kubectl peili nodes --wrong.";
 
     /// <summary>For a container that the kubelet never pulls for.</summary>
@@ -38,7 +41,26 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {pool.Mirror} answered", "See the errors below.");
 
     /// <summary>For an agent's result.</summary>
-    public static CoverageFinding Of(ImageCopies copies, string mirror, string platform) => copies.Obstacle switch
+    public static CoverageFinding Of(ImageCopies copies, string mirror, string platform)
+    {
+        var finding = OfObstacle(copies, mirror, platform);
+        if (!ImageReference.TryParse(copies.Image, out var name) || !LoadedImageNames.NeedsLoading(name))
+        {
+            return finding;
+        }
+
+        // No registry has this name, so neither an ImageSet nor another policy would help.
+        return copies.Obstacle switch
+        {
+            PullObstacle.None when copies.OnlyOn is not null => finding with { Remedy = "Load it again: kubectl peili load --copies 2." },
+            PullObstacle.MissingBlobs or PullObstacle.PlatformNotHeld => finding with { Remedy = LoadIt },
+            PullObstacle.NoHolder or PullObstacle.TagNotResolved or PullObstacle.NotPublic or PullObstacle.RegistryNotProbed =>
+                new(CoverageVerdict.Incomplete, "no node has it as a loaded image", LoadIt),
+            _ => finding,
+        };
+    }
+
+    private static CoverageFinding OfObstacle(ImageCopies copies, string mirror, string platform) => copies.Obstacle switch
     {
         PullObstacle.None when copies.OnlyOn is null => new(CoverageVerdict.Safe),
         PullObstacle.None => new(CoverageVerdict.OneCopy, $"it depends on {copies.OnlyOn}{Silent(copies)}", KeepCopies),

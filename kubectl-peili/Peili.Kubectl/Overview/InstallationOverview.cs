@@ -49,6 +49,8 @@ internal sealed record InstallationOverview(
         var agents = await Allowed.OrNullAsync(reading.AgentPods, "the agents' pods", unread) is { } pods ? new AgentsOverview(pods.Count, pods.Count(pod => pod.IsReady)) : null;
         var sets = await Allowed.OrNullAsync(reading.ImageSets, "the ImageSets", unread) ?? [];
         var loaded = await Allowed.OrNullAsync(LoadedImageProblems.ReadAsync(installation, cancellationToken), "the LoadedImages", unread);
+        var down = mirrors.SelectMany(mirror => mirror.Status?.Outages ?? []).Select(outage => outage.Host).ToList();
+        var supply = loaded is null ? null : await ImageSupply.ReadAsync(installation, loaded, down.Count > 0, cancellationToken);
         return new InstallationOverview(
             installation.Server,
             installation.Namespace,
@@ -63,8 +65,9 @@ internal sealed record InstallationOverview(
             ],
             SavedOverview.Of(nodes),
             [
-                .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now),
-                .. loaded ?? [],
+                .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now, supply),
+                .. LoadedImageProblems.Find(loaded ?? []),
+                .. supply?.FindMissing(sets, down) ?? [],
                 .. AgentPullPolicy.ProblemsOf(reading.AgentPods.IsCompletedSuccessfully ? await reading.AgentPods : []),
             ],
             unread);

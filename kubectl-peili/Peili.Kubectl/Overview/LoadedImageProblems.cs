@@ -8,17 +8,39 @@ namespace Peili.Kubectl.Overview;
 /// <summary>Finds the loaded images whose spec is not met.</summary>
 internal static class LoadedImageProblems
 {
-    public static async Task<IReadOnlyList<Problem>> ReadAsync(Installation installation, CancellationToken cancellationToken)
+    private const int MaxListed = 5;
+
+    public static async Task<IReadOnlyList<LoadedImage>> ReadAsync(Installation installation, CancellationToken cancellationToken)
     {
         try
         {
-            var images = await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken);
-            return [.. images.Items.Select(Of).OfType<Problem>()];
+            return (await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken)).Items;
         }
         catch (ApiException unknown) when (unknown.IsNotFound)
         {
             // The definitions are older than 0.4.0.
             return [];
+        }
+    }
+
+    /// <summary>Lists the problems. One cause, such as a lost node, affects hundreds of images, so a few stand for each reason.</summary>
+    public static IEnumerable<Problem> Find(IEnumerable<LoadedImage> images)
+    {
+        var affected = images.Where(image => ImagesTable.ShortfallOf(image) is not null)
+            .OrderBy(image => image.Spec.Image, StringComparer.Ordinal);
+        foreach (var same in affected.GroupBy(image => ImagesTable.ShortfallOf(image)!.Reason, StringComparer.Ordinal))
+        {
+            var problems = same.Select(image => Of(image)!).ToList();
+            foreach (var problem in problems.Take(MaxListed))
+            {
+                yield return problem;
+            }
+
+            if (problems.Count > MaxListed)
+            {
+                var others = $"{problems.Count - MaxListed} more loaded images, {same.Key}: kubectl peili images lists them";
+                yield return new Problem(problems.Exists(problem => problem.IsWrong), others, problems[0].Next);
+            }
         }
     }
 

@@ -14,9 +14,10 @@ internal static class ProblemFinder
 
     /// <summary>The problems: the operator's first, for without it nothing that the others say is of today; then RegistryMirrors, ImageSets and nodes.</summary>
     public static IReadOnlyList<Problem> Find(
-        string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
+        string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now,
+        ImageSupply? supply = null)
     {
-        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, now),
+        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, supply, now),
             .. OfImageSets(sets), .. sets.SelectMany(ImageSetGaps.Find),
             .. OfNodes(nodes), .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
@@ -92,15 +93,17 @@ internal static class ProblemFinder
         }
     }
 
-    private static IEnumerable<Problem> OfOutages(IReadOnlyList<RegistryMirror> mirrors, DateTimeOffset now) =>
+    private static IEnumerable<Problem> OfOutages(IReadOnlyList<RegistryMirror> mirrors, ImageSupply? supply, DateTimeOffset now) =>
         from mirror in mirrors
         from outage in mirror.Status?.Outages ?? []
-        select new Problem(
-            true,
-            $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes "
-            + $"of RegistryMirror {mirror.Metadata.Name}, "
-            + $"for {Age.Of(outage.Since, now)} ({outage.Reason}). {outage.Message.ReplaceLineEndings(" ")}",
-            "docs/operations.md, PeiliUpstreamDown");
+        select supply?.Replaces(outage.Host) == true
+            ? new Problem(false, $"Registry {outage.Host} is down ({outage.Reason}), but no pod needs it: the images are loaded.", "")
+            : new Problem(
+                true,
+                $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes "
+                + $"of RegistryMirror {mirror.Metadata.Name}, "
+                + $"for {Age.Of(outage.Since, now)} ({outage.Reason}). {outage.Message.ReplaceLineEndings(" ")}",
+                "docs/operations.md, PeiliUpstreamDown");
 
     private static IEnumerable<Problem> OfImageSets(IReadOnlyList<ImageSet> sets)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
@@ -9,7 +10,12 @@ namespace Peili.NodeAgent.Membership;
 
 /// <summary>Finds holders in the overlay's directory.</summary>
 internal sealed class OverlayLocator(
-    IOverlayHost overlay, IRegistryHealth upstream, KnownRegistries known, AgentMeters meters, TimeProvider time) : IPeerLocator
+    IOverlayHost overlay,
+    IRegistryHealth upstream,
+    KnownRegistries known,
+    AgentMeters meters,
+    TimeProvider time,
+    LoadedNames? loaded = null) : IPeerLocator
 {
     private static readonly KeyValuePair<string, object?>[] OutcomeLabels =
         [.. Enum.GetValues<LookupOutcome>().Select(outcome => new KeyValuePair<string, object?>("outcome", Labels.Of(outcome)))];
@@ -34,7 +40,8 @@ internal sealed class OverlayLocator(
             var registry = request.Registry;
             var result = await PatientLookup.FindAsync(
                 () => node.LookupAsync(key, isThorough || (registry is not null && upstream.Read(registry).IsDown), cancellationToken),
-                () => registry is not null && !upstream.Read(registry, mayRefresh: true).IsUp && known.Contains(registry),
+                () => registry is not null && !upstream.Read(registry, mayRefresh: loaded?.HasRepository(request) != true).IsUp
+                    && known.Contains(registry),
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);

@@ -35,6 +35,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>True if the agent fetches for itself, as for staging. It has no upstream to fall back to.</summary>
     public bool IsBackground { get; init; }
 
+    /// <summary>True for a loaded image. Its registry is not asked, so only the nodes can deliver it.</summary>
+    public bool IsLoaded { get; init; }
+
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 

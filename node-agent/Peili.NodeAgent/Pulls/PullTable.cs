@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Upstream;
 
@@ -8,7 +9,7 @@ namespace Peili.NodeAgent.Pulls;
 /// The running and the recent pulls of this node. A request for a blob names only a repository, so it belongs to the pull that last
 /// resolved a name there.
 /// </summary>
-internal sealed partial class PullTable(IRegistryHealth health, TimeProvider time, ILogger<PullTable> logger)
+internal sealed partial class PullTable(IRegistryHealth health, TimeProvider time, ILogger<PullTable> logger, LoadedNames? loaded = null)
 {
     public const int MaxRunning = 4096;
     public const int MaxFinished = 100;
@@ -36,7 +37,7 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
                 _running.Remove(earlier);
             }
 
-            Add(new Pull(resolution, isRetry, time));
+            Add(new Pull(resolution, isRetry, time) { IsLoaded = loaded?.Contains(resolution) == true });
         }
     }
 
@@ -49,13 +50,13 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
         {
             return _latest.GetValueOrDefault(KeyOf(content, isBackground)) is { } pull && pull.Idle < TransferTiming.Attempt
                 ? pull
-                : Add(new Pull(content, isRetry: false, time) { IsBackground = isBackground });
+                : Add(new Pull(content, isRetry: false, time) { IsBackground = isBackground, IsLoaded = loaded?.Contains(content) == true });
         }
     }
 
     public PullState StateOf(Pull pull)
     {
-        if (pull.IsBackground)
+        if (pull.IsBackground || pull.IsLoaded)
         {
             return pull.Measure(UpstreamCondition.Down);
         }

@@ -11,7 +11,8 @@ namespace Peili.NodeAgent.Upstream;
 /// </summary>
 /// <param name="routes">Reads hosts.toml.</param>
 /// <param name="images">The images on this node; null for none.</param>
-internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? images = null)
+/// <param name="loaded">The loaded names; null for none.</param>
+internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? images = null, LoadedNames? loaded = null)
 {
     private const int Most = 256;
 
@@ -40,6 +41,10 @@ internal sealed class KnownRegistries(UpstreamRoutes routes, ImageStoreWatcher? 
 
     /// <summary>Returns true if this node has an image of a registry.</summary>
     public bool HasImagesOf(string registry) => images?.Current is { } current && HasImages(current, registry);
+
+    /// <summary>Returns true if this node has an image that it may have to pull from a registry again. A loaded image needs none.</summary>
+    public bool DependsOn(string registry) =>
+        HasImagesOf(registry) && loaded?.AreAllLoaded(images!.Current!.Targets.Keys, registry) != true;
 
     /// <summary>
     /// Finds a registry by image names, and by the labels of blobs, which omit the port. An image has no name before its first pull ends.

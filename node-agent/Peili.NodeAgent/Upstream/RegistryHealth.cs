@@ -228,7 +228,7 @@ internal sealed partial class RegistryHealth(
                 }
 
                 // A mistyped registry or one broken image must not be reported for ever.
-                if (state.IsIdle && !(outage.IsGeneral && known.HasImagesOf(state.Registry)))
+                if (state.IsIdle && !(outage.IsGeneral && known.DependsOn(state.Registry)))
                 {
                     _registries.TryRemove(KeyValuePair.Create(state.Registry, state));
                     return;
