@@ -18,6 +18,13 @@ internal static class WorkloadKinds
         Of("batch", "CronJob"), Of("batch", "Job"), Of("", "ReplicationController"), Pod,
     ];
 
+    /// <summary>Further kinds that name images: the old revisions of StatefulSets and DaemonSets, and ImageSets.</summary>
+    public static IReadOnlyList<ResourceKind<WorkloadObject>> Referring { get; } =
+    [
+        Of("apps", "ControllerRevision"),
+        new(CrdKinds.Group, CrdKinds.Version, "imagesets", nameof(ImageSet), IsNamespaced: false, WorkloadJson.Default.WorkloadObject),
+    ];
+
     public static bool IsBuiltIn(string apiVersion, string kind) =>
         BuiltIn.Any(known => known.Kind == kind && known.Group == apiVersion[..Math.Max(apiVersion.IndexOf('/'), 0)]);
 
