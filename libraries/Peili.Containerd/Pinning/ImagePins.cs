@@ -68,9 +68,18 @@ public sealed class ImagePins(ContainerdClient client)
         }
     }
 
-    /// <summary>Removes all pins and leases, and returns the number of pins.</summary>
+    /// <summary>Restores the records that loaded names replaced, removes all pins and leases, and returns the number of pins.</summary>
     public async Task<int> RemoveAllAsync(CancellationToken cancellationToken)
     {
+        foreach (var backup in await _records.ListByPrefixAsync(OriginalRecords.Prefix, cancellationToken))
+        {
+            if (OriginalRecords.FromBackup(backup) is { } original)
+            {
+                await _records.PutAsync(original, ["target", "labels"], cancellationToken);
+                await RemoveAsync(backup.Name, cancellationToken);
+            }
+        }
+
         await DeleteLeasesAsync(cancellationToken);
         var pins = await ListAsync(cancellationToken);
         foreach (var target in pins.Keys)

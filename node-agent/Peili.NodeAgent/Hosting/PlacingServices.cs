@@ -38,6 +38,7 @@ internal static class PlacingServices
         services.AddSingleton<LoadedNames>();
         services.AddSingleton<HeldCopies>();
         services.AddSingleton<ImageCollector>();
+        services.AddSingleton<OriginalNames>();
         services.AddSingleton<LoadKeeper>();
         services.AddSingleton<LoadedCopies>();
         services.AddReconciler<LoadedCopies, WantedCopy>("loaded images");

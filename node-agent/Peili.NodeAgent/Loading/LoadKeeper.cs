@@ -17,6 +17,7 @@ internal sealed class LoadKeeper(
     NodeDisk disk,
     LoadedNames names,
     HeldCopies copies,
+    OriginalNames originals,
     ImageCollector collector,
     TimeProvider time) : IDisposable
 {
@@ -57,6 +58,7 @@ internal sealed class LoadKeeper(
             var listed = list.ListRecords().Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
             var earlier = names.List.ListRecords().Concat(names.Unloaded);
             await DeleteLeftoversAsync(deadline.Token);
+            await originals.BackUpAsync(list, earlier.Select(entry => entry.Name), deadline.Token);
             names.Set(list, [.. earlier.Where(entry => !listed.Contains(entry.Name))]);
             await ReconcileAsync(isRoutine: false, deadline.Token);
         }
@@ -218,13 +220,16 @@ internal sealed class LoadKeeper(
 
         foreach (var entry in names.Unloaded)
         {
-            await store.RemoveImageAsync(entry.Name, cancellationToken);
+            await originals.RemoveUnlessOriginalAsync(entry.Name, cancellationToken);
         }
 
         if (names.Unloaded.Count > 0)
         {
             names.Set(names.List, []);
         }
+
+        // Last, so that a restart in between cannot remove a name that was just restored.
+        await originals.RestoreAsync(names.List, cancellationToken);
     }
 
     private bool WasChecked(LoadedImage image) => _checkedTags.TryGetValue(image.Name, out var digest) && digest == image.Digest;

@@ -56,6 +56,12 @@ internal interface INodeStore
     /// <summary>Creates a name, or moves it.</summary>
     Task TagAsync(string name, Descriptor target, CancellationToken cancellationToken);
 
+    /// <summary>Lists the records whose names begin with a prefix.</summary>
+    Task<IReadOnlyList<Image>> ListImagesAsync(string prefix, CancellationToken cancellationToken);
+
+    /// <summary>Creates a record, or replaces its target and all its labels.</summary>
+    Task PutImageAsync(Image image, CancellationToken cancellationToken);
+
     /// <summary>Removes a name or a pin, if it exists.</summary>
     Task RemoveImageAsync(string name, CancellationToken cancellationToken);
 }

@@ -11,6 +11,7 @@ internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher w
 
     private readonly LeaseClient _leases = new(containerd);
     private readonly ImagePins _pins = new(containerd);
+    private readonly ImageRecords _records = new(containerd);
 
     public ImageStoreSnapshot Snapshot => watcher.Current ?? ImageStoreSnapshot.Empty;
 
@@ -53,6 +54,12 @@ internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher w
 
     public Task TagAsync(string name, Descriptor target, CancellationToken cancellationToken) =>
         _pins.TagAsync(name, target, cancellationToken);
+
+    public Task<IReadOnlyList<Image>> ListImagesAsync(string prefix, CancellationToken cancellationToken) =>
+        _records.ListByPrefixAsync(prefix, cancellationToken);
+
+    public Task PutImageAsync(Image image, CancellationToken cancellationToken) =>
+        _records.PutAsync(image, ["target", "labels"], cancellationToken);
 
     public Task RemoveImageAsync(string name, CancellationToken cancellationToken) => _pins.RemoveAsync(name, cancellationToken);
 }

@@ -21,6 +21,7 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     private readonly Dictionary<Digest, long> _unpacked = [];
     private readonly Dictionary<Digest, HashSet<Digest>> _links = [];
     private readonly Dictionary<string, Digest> _images = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, IReadOnlyDictionary<string, string>> _labels = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ScriptedLease> _leases = new(StringComparer.Ordinal);
 
     public ImageStoreSnapshot Snapshot { get; private set; } = ImageStoreSnapshot.Empty;
@@ -139,7 +140,27 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     public Task TagAsync(string name, Descriptor target, CancellationToken cancellationToken) =>
         Change(() => _images[name] = target.Digest);
 
-    public Task RemoveImageAsync(string name, CancellationToken cancellationToken) => Change(() => _images.Remove(name));
+    public Task<IReadOnlyList<Image>> ListImagesAsync(string prefix, CancellationToken cancellationToken)
+    {
+        var images =
+            from image in _images
+            where image.Key.StartsWith(prefix, StringComparison.Ordinal)
+            let labels = _labels.GetValueOrDefault(image.Key) ?? new Dictionary<string, string>()
+            select new Image(image.Key, new Descriptor("", image.Value, _blobs.GetValueOrDefault(image.Value)), labels);
+        return Task.FromResult<IReadOnlyList<Image>>([.. images]);
+    }
+
+    public Task PutImageAsync(Image image, CancellationToken cancellationToken)
+    {
+        _labels[image.Name] = image.Labels;
+        return TagAsync(image.Name, image.Target, cancellationToken);
+    }
+
+    public Task RemoveImageAsync(string name, CancellationToken cancellationToken)
+    {
+        _labels.Remove(name);
+        return Change(() => _images.Remove(name));
+    }
 
     public Task<string?> FindSnapshotterAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(IUnpacker.Snapshotter);
 
