@@ -39,6 +39,16 @@ public sealed class Progress : IDisposable
         }
     }
 
+    /// <summary>Removes the line until the next <see cref="Say"/>, so that a question can be asked.</summary>
+    public void Hide()
+    {
+        lock (_drawing)
+        {
+            _what = null;
+            Erase();
+        }
+    }
+
     /// <summary>Says how much is done.</summary>
     public void Count(int done, int total)
     {

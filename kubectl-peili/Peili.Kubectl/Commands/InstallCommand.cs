@@ -39,6 +39,12 @@ internal static partial class InstallCommand
         HelpName = "PATH",
     };
 
+    private static readonly Option<string[]> s_tolerate = new("--tolerate")
+    {
+        Description = "Key of a taint that the operator tolerates. Repeatable; an empty key clears the list (default: the last run's).",
+        HelpName = "KEY",
+    };
+
     public static Command Create()
     {
         var command = new HelpfulCommand(
@@ -52,7 +58,7 @@ internal static partial class InstallCommand
             kubectl peili install --registry registry.example/team
             """)
         {
-            s_mode, s_registry, s_images, s_socket, SetupOptions.DryRun, SetupOptions.Timeout,
+            s_mode, s_registry, s_images, s_socket, s_tolerate, SetupOptions.DryRun, SetupOptions.Timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -135,8 +141,31 @@ internal static partial class InstallCommand
         };
         var version = PluginVersion.Current.Split('+')[0];
         return new InstallOptions(
-            version, registry, images ?? ReleaseImages.DefaultFolder, mode, socket, parsed.GetValue(SetupOptions.DryRun));
+            version, registry, images ?? ReleaseImages.DefaultFolder, mode, socket, parsed.GetValue(SetupOptions.DryRun))
+        {
+            ToleratedTaints = ReadTaintKeys(parsed),
+        };
     }
+
+    private static string[]? ReadTaintKeys(ParseResult parsed)
+    {
+        if (parsed.GetValue(s_tolerate) is not [_, ..] values)
+        {
+            return null;
+        }
+
+        string[] keys = [.. values.Where(key => key.Length > 0).Distinct(StringComparer.Ordinal)];
+        if (keys.FirstOrDefault(key => !TaintKeyPattern().IsMatch(key)) is { } invalid)
+        {
+            throw new UsageException($"--tolerate must be the key of a taint, without value and effect, not \"{invalid}\"");
+        }
+
+        return keys;
+    }
+
+    [GeneratedRegex(
+        @"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?\z", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex TaintKeyPattern();
 
     [GeneratedRegex(@"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*\z", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex RegistryPattern();

@@ -7,6 +7,11 @@ namespace Peili.Kubectl.Commands;
 /// <summary><c>kubectl peili uninstall</c>: restores the nodes, and removes Peili.</summary>
 internal static class UninstallCommand
 {
+    private static readonly Option<bool> s_yes = new("--yes", "-y")
+    {
+        Description = "Do not ask before removing loaded images. Without a terminal, the command never asks.",
+    };
+
     public static Command Create()
     {
         var command = new HelpfulCommand(
@@ -15,7 +20,7 @@ internal static class UninstallCommand
             + "after an interruption. Exit status 0: removed; 1: removed, but a node keeps the images; 3: failed.",
             "kubectl peili uninstall --dry-run")
         {
-            SetupOptions.DryRun, SetupOptions.Timeout,
+            s_yes, SetupOptions.DryRun, SetupOptions.Timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -26,6 +31,7 @@ internal static class UninstallCommand
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var uninstaller = new Uninstaller(installation, new Steps(progress, SetupOptions.TimeoutOf(parsed)));
-        return await uninstaller.RunAsync(parsed.GetValue(SetupOptions.DryRun), cancellationToken) ? ExitStatus.Success : ExitStatus.Wrong;
+        var isComplete = await uninstaller.RunAsync(parsed.GetValue(SetupOptions.DryRun), parsed.GetValue(s_yes), cancellationToken);
+        return isComplete ? ExitStatus.Success : ExitStatus.Wrong;
     }
 }

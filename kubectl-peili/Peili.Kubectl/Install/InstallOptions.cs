@@ -9,4 +9,8 @@ namespace Peili.Kubectl.Install;
 /// <param name="Mode">The mode of the RegistryMirror <c>default</c>; null to leave it.</param>
 /// <param name="Socket">Its socket of containerd; null to leave it.</param>
 /// <param name="IsDryRun">True to change nothing.</param>
-internal sealed record InstallOptions(string Version, string? Registry, string Images, MirrorMode? Mode, string? Socket, bool IsDryRun);
+internal sealed record InstallOptions(string Version, string? Registry, string Images, MirrorMode? Mode, string? Socket, bool IsDryRun)
+{
+    /// <summary>The keys of further taints that the operator tolerates; null to leave them.</summary>
+    public IReadOnlyList<string>? ToleratedTaints { get; init; }
+}

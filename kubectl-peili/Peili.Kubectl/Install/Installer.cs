@@ -4,6 +4,7 @@ using Peili.Flavors;
 using Peili.Kubectl.Api;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Resources;
 
 namespace Peili.Kubectl.Install;
 
@@ -30,7 +31,10 @@ internal sealed class Installer(Installation installation, InstallOptions option
         var mirror = await DefaultMirror.ReadAsync(_client, options, cancellationToken);
         var space = new InstallNamespace(_client, manifests, steps);
         var isPrivileged = await space.CheckAsync(cancellationToken);
-        var candidates = release is null ? [] : await FindCandidatesAsync(release, manifests, mirror, cancellationToken);
+        var nodes = (await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken)).Items;
+        OperatorTolerations.Apply(manifests, options.ToleratedTaints, await installation.ReadDeploymentAsync(cancellationToken));
+        var candidates = release is null ? [] : FindCandidates(release, nodes, manifests, mirror);
+        var placement = await PlaceOperatorAsync(nodes, manifests, cancellationToken);
         var agentImage = UseImages(manifests, release);
         if (options.IsDryRun)
         {
@@ -42,10 +46,12 @@ internal sealed class Installer(Installation installation, InstallOptions option
             await ShowPlanAsync(manifests, candidates, cancellationToken);
             steps.Report($"would run agents of {agentImage}");
             steps.Report($"would {mirror.Description ?? "leave the RegistryMirrors as they are"}");
+            Warn(placement);
             return null;
         }
 
         steps.Report($"{(isUpgrade ? "upgrading to" : "installing")} Peili {options.Version} in {installation.Server}");
+        Warn(placement);
         await space.PrepareAsync(cancellationToken);
         if (release is not null)
         {
@@ -79,6 +85,36 @@ internal sealed class Installer(Installation installation, InstallOptions option
         return agentImage;
     }
 
+    /// <summary>Moves the operator to the host's network if it could not start otherwise. Returns a warning; null for none.</summary>
+    private async Task<string?> PlaceOperatorAsync(
+        IReadOnlyList<Node> nodes, IReadOnlyList<Manifest> manifests, CancellationToken cancellationToken)
+    {
+        var pod = Manifests.OperatorPodOf(manifests);
+        var reachable = nodes.Where(node => node.CanRunAgents && !node.IsUnreachable).ToList();
+        var admitting = reachable.FindAll(node => SeedNodes.AdmitsOperator(node, pod));
+        if (reachable.Count > 0 && admitting.Count == 0)
+        {
+            // With a registry this is no error, because an autoscaler may add a node.
+            return SeedNodes.ExplainNoPlace(reachable, pod);
+        }
+
+        if (!await HostNetwork.IsNeededAsync(_client, admitting, cancellationToken))
+        {
+            return null;
+        }
+
+        HostNetwork.Apply(manifests, await HostNetwork.FindApiServerAsync(_client, cancellationToken));
+        return HostNetwork.Notice;
+    }
+
+    private void Warn(string? warning)
+    {
+        if (warning is not null)
+        {
+            steps.Report($"warning: {warning}");
+        }
+    }
+
     /// <summary>Undoes a failed move to a registry.</summary>
     private async Task RestoreCopiedImagesAsync(IReadOnlyList<Manifest> manifests, CancellationToken cancellationToken)
     {
@@ -106,12 +142,11 @@ internal sealed class Installer(Installation installation, InstallOptions option
     }
 
     /// <summary>Returns the candidates for the first copies, one list for each architecture.</summary>
-    private async Task<List<List<PipeTarget>>> FindCandidatesAsync(
-        ReleaseImages release, IReadOnlyList<Manifest> manifests, DefaultMirror mirror, CancellationToken cancellationToken)
+    private List<List<PipeTarget>> FindCandidates(
+        ReleaseImages release, IReadOnlyList<Node> nodes, IReadOnlyList<Manifest> manifests, DefaultMirror mirror)
     {
         var flavors = FlavorCatalog.Load();
-        var nodes = await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
-        var groups = SeedNodes.Choose(nodes.Items, Manifests.OperatorPodOf(manifests), flavors);
+        var groups = SeedNodes.Choose(nodes, Manifests.OperatorPodOf(manifests), flavors);
         if (groups.FirstOrDefault(group => !release.Has(group.Key)) is { } lacking)
         {
             throw new IOException(

@@ -10,6 +10,10 @@ internal static class SeedNodes
     /// <summary>For each architecture: one for each replica of the operator.</summary>
     public const int Wanted = 2;
 
+    /// <summary>Nodes of a new cluster have these for a while.</summary>
+    public static IReadOnlyList<string> TemporaryTaints { get; } =
+        ["node.kubernetes.io/not-ready", "node.kubernetes.io/network-unavailable", "node.cloudprovider.kubernetes.io/uninitialized"];
+
     /// <summary>Returns the candidates of each architecture, the best first.</summary>
     /// <param name="nodes">All nodes.</param>
     /// <param name="operatorPod">The template of the operator's pods.</param>
@@ -28,8 +32,7 @@ internal static class SeedNodes
 
         if (!AdmitsOperator(able[0], operatorPod))
         {
-            var taints = string.Join(", ", able[0].Taints.Select(taint => taint.Key));
-            throw new IOException($"no node can run the operator: all are cordoned or tainted ({able[0].Name}: {taints})");
+            throw new IOException(ExplainNoPlace(able, operatorPod));
         }
 
         // RegistryMirrors of an existing installation may leave out a whole architecture.
@@ -39,11 +42,25 @@ internal static class SeedNodes
         return needed.Exists(group => AdmitsOperator(group.First(), operatorPod)) ? needed : [groups[0], .. needed];
     }
 
-    /// <summary>Nodes of a new cluster have these for a while.</summary>
-    private static bool IsTemporary(Taint taint) =>
-        taint.Key is "node.kubernetes.io/not-ready" or "node.cloudprovider.kubernetes.io/uninitialized";
+    public static bool IsTemporary(Taint taint) => TemporaryTaints.Contains(taint.Key, StringComparer.Ordinal);
 
-    private static bool AdmitsOperator(Node node, JsonNode operatorPod) => !node.IsLeaving && node.Taints.All(
-        taint => taint.Effect == "PreferNoSchedule" || IsTemporary(taint)
-            || operatorPod["tolerations"]!.AsArray().Any(toleration => (string?)toleration!["key"] == taint.Key));
+    /// <summary>Returns true if the operator can run on a node, at the latest when its temporary taints are gone.</summary>
+    public static bool AdmitsOperator(Node node, JsonNode operatorPod) => !node.IsLeaving && FindObstacles(node, operatorPod).Count == 0;
+
+    /// <summary>Returns the problem and its remedy, for nodes of which none admits the operator.</summary>
+    public static string ExplainNoPlace(IReadOnlyList<Node> nodes, JsonNode operatorPod)
+    {
+        var best = nodes.OrderBy(node => node.IsLeaving).ThenBy(node => FindObstacles(node, operatorPod).Count).First();
+        var taints = string.Join(", ", best.Taints.Select(taint => taint.Key));
+        var options = string.Join(' ', FindObstacles(best, operatorPod).Select(key => $"--tolerate {key}"));
+        var remedy = best.IsLeaving ? $"Run kubectl uncordon {best.Name}" : $"Add {options}";
+        return $"no node can run the operator: all are cordoned or tainted ({best.Name}: {taints}). {remedy}";
+    }
+
+    /// <summary>Returns the keys of the taints that keep the operator off a node for good.</summary>
+    private static List<string> FindObstacles(Node node, JsonNode operatorPod) =>
+    [
+        .. node.Taints.Where(taint => taint.Effect != "PreferNoSchedule" && !IsTemporary(taint)).Select(taint => taint.Key)
+            .Where(key => !OperatorTolerations.Contains(operatorPod, key)).Distinct(StringComparer.Ordinal),
+    ];
 }

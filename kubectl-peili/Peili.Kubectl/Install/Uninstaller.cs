@@ -19,8 +19,8 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
     private readonly ApiClient _client = installation.Client;
 
     /// <summary>Returns false if a node keeps Peili's images.</summary>
-    /// <exception cref="IOException">Helm manages the installation, or no operator is there to restore the nodes.</exception>
-    public async Task<bool> RunAsync(bool isDryRun, CancellationToken cancellationToken)
+    /// <exception cref="IOException">Helm manages the installation, no operator can restore the nodes, or the user declines.</exception>
+    public async Task<bool> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellationToken)
     {
         steps.Progress.Say($"querying {installation.Server}");
         var manifests = Manifests.For((await _client.GetVersionAsync(cancellationToken)).GitVersion, installation.Namespace);
@@ -29,6 +29,8 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         {
             throw new IOException("the operator is gone, and only it can restore the nodes: run kubectl peili install, then uninstall");
         }
+
+        await WarnOfLossAsync(asks: !isDryRun && !isConfirmed, cancellationToken);
 
         // RegistryMirrors go last: their agents undo what the other resources did on the nodes.
         var kinds = OwnResources.KindsOf(manifests).Where(kind => kind.Kind != CrdKinds.NodeMirrorStatus.Kind)
@@ -65,6 +67,24 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         await steps.WaitAsync(token => FindRemainingAsync(objects, token), cancellationToken);
         steps.Report($"Peili is removed from {installation.Server}");
         return isComplete;
+    }
+
+    private async Task WarnOfLossAsync(bool asks, CancellationToken cancellationToken)
+    {
+        var warning = await LossWarning.ReadAsync(_client, cancellationToken);
+        foreach (var line in warning)
+        {
+            steps.Report(line);
+        }
+
+        if (warning.Count > 0 && asks)
+        {
+            steps.Progress.Hide();
+            if (!await LossWarning.ConfirmAsync(cancellationToken))
+            {
+                throw new IOException("cancelled; nothing was removed");
+            }
+        }
     }
 
     private async Task<string?> DeleteAllAsync(ResourceKind<ApiObject> kind, CancellationToken cancellationToken)

@@ -46,10 +46,10 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
 
     private IEnumerable<PodSource> SourcesOfBuiltIn(WorkloadObject item)
     {
-        // A static pod never starts elsewhere.
+        // A static pod never starts elsewhere, and neither does the pod by which the operator makes a drain wait.
         var owner = item.Controller;
-        var isManaged = owner is not null
-            && (owner is { Kind: "Node", ApiVersion: "v1" } || WorkloadKinds.IsBuiltIn(owner.ApiVersion, owner.Kind));
+        var isBoundToNode = owner is { Kind: "Node", ApiVersion: "v1" } or { Kind: "RegistryMirror", ApiVersion: "peili.dev/v1alpha1" };
+        var isManaged = owner is not null && (isBoundToNode || WorkloadKinds.IsBuiltIn(owner.ApiVersion, owner.Kind));
         if (isManaged || !IsLive(item) || IsOldRevision(item))
         {
             return [];

@@ -49,6 +49,11 @@ internal static class RunCommand
         CustomParser = ParseLoopback,
     };
 
+    private static readonly Option<bool> s_noPage = new("--no-page")
+    {
+        Description = "Serve no web page. On the host's network, every process of the node could read it.",
+    };
+
     private static readonly Option<IPEndPoint> s_metricsAddress = new("--metrics-address")
     {
         Description = "Address of /metrics, with TLS and the bearer token in the Secret peili-metrics.",
@@ -109,7 +114,7 @@ internal static class RunCommand
             "Run the operator until SIGTERM. Replicas elect a leader through a Lease; the others stand by. Exit status 75: lost leadership, restart the process.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_namespace, s_agentImage, s_probeAddress, s_metricsAddress, s_pageAddress, s_startupTaint, s_logLevel,
-            s_logFormat, s_writesPerSecond, s_leaseDuration, s_renewDeadline, s_retryPeriod,
+            s_logFormat, s_writesPerSecond, s_leaseDuration, s_renewDeadline, s_retryPeriod, s_noPage,
         };
         command.SetAction(RunAsync);
         return command;
@@ -138,7 +143,7 @@ internal static class RunCommand
                 ?? throw new IOException("--agent-image or PEILI_AGENT_IMAGE is required"),
             Identity = $"{Variable("POD_NAME") ?? Environment.MachineName}_{Guid.NewGuid():N}",
             ProbeAddress = parsed.GetRequiredValue(s_probeAddress),
-            PageAddress = parsed.GetRequiredValue(s_pageAddress),
+            PageAddress = parsed.GetValue(s_noPage) ? null : parsed.GetRequiredValue(s_pageAddress),
             MetricsAddress = parsed.GetRequiredValue(s_metricsAddress),
             StartupTaint = parsed.GetValue(s_startupTaint) ?? Variable("PEILI_STARTUP_TAINT"),
             WritesPerSecond = parsed.GetValue(s_writesPerSecond),

@@ -78,6 +78,7 @@ public sealed class WorkloadTreeTests
     [Fact]
     public void Static_pods_and_what_has_finished_are_no_workloads() => Describe(
         Create("v1 Pod etcd", "v1 Node node-a", "etcd:3"),
+        Create("v1 Pod peili-guard", "peili.dev/v1alpha1 RegistryMirror default", "peili-agent:1"),
         Create("batch/v1 Job done", null, "job:1", """{"status": {"conditions": [{"type": "Complete", "status": "True"}]}}"""),
         Create("batch/v1 Job running", null, "job:2"),
         Create("v1 Pod ended", null, "shell:0", """{"status": {"phase": "Succeeded"}}"""),

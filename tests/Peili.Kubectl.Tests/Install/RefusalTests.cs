@@ -34,6 +34,7 @@ public sealed class RefusalTests : IDisposable
     [InlineData("--registry registry.example --images .", "exclude each other")]
     [InlineData("--mode Dry", "Mirror or Inspect")]
     [InlineData("--containerd-socket ../containerd.sock", "absolute path")]
+    [InlineData("--tolerate dedicated=edge:NoSchedule", "key of a taint")]
     [InlineData("--timeout 0s", "positive duration")]
     public async Task Invalid_option_is_named(string options, string message)
     {

@@ -23,7 +23,11 @@ public sealed class SeedNodesTests
 
     [Fact]
     public void Cluster_without_a_place_for_the_operator_is_refused() =>
-        Should.Throw<IOException>(() => Choose(NodeOf("a", taint: "gpu"))).Message.ShouldContain("(a: gpu)");
+        Should.Throw<IOException>(() => Choose(NodeOf("a", taint: "gpu"))).Message.ShouldEndWith("(a: gpu). Add --tolerate gpu");
+
+    [Fact]
+    public void Node_without_routes_for_pods_admits_the_operator() =>
+        Choose(NodeOf("a", taint: "node.kubernetes.io/network-unavailable")).ShouldBe(["a"]);
 
     private static string[] Choose(params Node[] nodes) =>
     [
