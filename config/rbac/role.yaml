@@ -22,6 +22,10 @@ rules:
 - apiGroups: [""]
   resources: [pods/exec]
   verbs: [get, create]
+# Makes a drain wait for the last copy of a loaded image.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [list, create, patch, delete]
 # The namespace itself, which counts as within it: its Pod Security labels, when spec.podSecurity is Apply.
 - apiGroups: [""]
   resources: [namespaces]

@@ -191,6 +191,8 @@ public sealed class ConfigTests(Servers servers)
         (true, "create daemonsets.apps --namespace=peili-system"),
         (true, "create leases.coordination.k8s.io --namespace=peili-system"),
         (true, "patch pods --namespace=peili-system"),
+        (true, "create poddisruptionbudgets.policy --namespace=peili-system"),
+        (false, "create poddisruptionbudgets.policy --namespace=default"),
         (true, "patch nodes"),
         (true, "patch namespaces/peili-system --namespace=peili-system"),
         (true, "list events --namespace=peili-system"),

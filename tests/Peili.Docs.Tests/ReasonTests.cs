@@ -15,10 +15,11 @@ public sealed partial class ReasonTests
         // Types and values of conditions, and actions of events
         "Ready", "Stalled", "Progressing", "Degraded", "Conflicted", "PodSecurityReady", "UpstreamAvailable", "AgentReachable",
         "PeersReachable", "ContainerdCompatible", "LayersKept", "True", "False", "Unknown",
-        "Pull", "Reconcile", "Deliver", "Release", "Remediate", "RemoveStartupTaint", "Rotate",
+        "Pull", "Reconcile", "Deliver", "Release", "Remediate", "RemoveStartupTaint", "Rotate", "Drain",
 
         // Kinds and values of Kubernetes
         "ConfigMap", "DaemonSet", "Event", "Namespace", "Node", "NodeMirrorStatus", "Pod", "Secret", "Service", "ServiceAccount",
+        "PodDisruptionBudget",
         "Job", "ReplicaSet", "StatefulSet", "OutOf",
         "Always", "IfNotPresent", "Never", "InternalIP", "ExternalIP", "Opaque", "Helm", "ToBeDeletedByClusterAutoscaler",
 

@@ -952,10 +952,26 @@ spec:
                         self.matches(r'^[0-9]{1,15}(\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$')
                       message: "must be a quantity, such as 500m, 64Mi or 1Gi"
                     default: "20Gi"
+                  drainTimeout:
+                    description: >-
+                      Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its
+                      pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+                    type: string
+                    minLength: 1
+                    maxLength: 16
+                    x-kubernetes-validations:
+                    - rule: "self.matches(r'^(0|([0-9]+(\\.[0-9]+)?(ms|s|m|h))+)$')"
+                      message: "must be a duration with the units ms, s, m or h, such as 1.5s or 1m30s"
+                    - rule: >-
+                        !self.matches(r'^(0|([0-9]+(\.[0-9]+)?(ms|s|m|h))+)$') || duration(self) == duration('0s') || (duration(self) >= duration('30s')
+                        && duration(self) <= duration('24h'))
+                      message: "must be 0s, or between 30s and 24h"
+                    default: "30m"
                 default:
                   prefixes:
                   - local.peili.invalid
                   maxSize: "20Gi"
+                  drainTimeout: "30m"
               relay:
                 description: >-
                   Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from
@@ -1183,6 +1199,7 @@ spec:
                 prefixes:
                 - local.peili.invalid
                 maxSize: "20Gi"
+                drainTimeout: "30m"
               relay:
                 mode: "On"
                 wait: "2s"
@@ -2224,10 +2241,20 @@ spec:
                     maxLength: 32
                     pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
                     default: "20Gi"
+                  drainTimeout:
+                    description: >-
+                      Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its
+                      pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+                    type: string
+                    minLength: 1
+                    maxLength: 16
+                    pattern: "^(0|([0-9]+(\\.[0-9]+)?(ms|s|m|h))+)$"
+                    default: "30m"
                 default:
                   prefixes:
                   - local.peili.invalid
                   maxSize: "20Gi"
+                  drainTimeout: "30m"
               relay:
                 description: >-
                   Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from
@@ -2412,6 +2439,7 @@ spec:
                 prefixes:
                 - local.peili.invalid
                 maxSize: "20Gi"
+                drainTimeout: "30m"
               relay:
                 mode: "On"
                 wait: "2s"

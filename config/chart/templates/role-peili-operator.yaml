@@ -65,6 +65,15 @@ rules:
   - get
   - create
 - apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+  - create
+  - patch
+  - delete
+- apiGroups:
   - ""
   resources:
   - namespaces

@@ -5,5 +5,7 @@ internal sealed record PodSpec
 {
     public string? NodeName { get; init; }
 
+    public long? ActiveDeadlineSeconds { get; init; }
+
     public IReadOnlyList<Container>? Containers { get; init; }
 }

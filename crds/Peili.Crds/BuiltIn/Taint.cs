@@ -8,4 +8,6 @@ internal sealed record Taint
     public string? Value { get; init; }
 
     public string Effect { get; init; } = "";
+
+    public DateTimeOffset? TimeAdded { get; init; }
 }

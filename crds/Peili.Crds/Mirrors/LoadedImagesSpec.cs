@@ -9,6 +9,7 @@ public sealed record LoadedImagesSpec
     public const int MaxPrefixes = 1000;
 
     private const string DefaultMaxSize = "20Gi";
+    private const string DefaultDrainTimeout = "30m";
 
     private static readonly IReadOnlyList<string> s_defaultPrefixes = [LoadedImageNames.DefaultDomain];
 
@@ -27,6 +28,18 @@ public sealed record LoadedImagesSpec
     [Length(32)]
     [Pattern(Patterns.Quantity, Patterns.QuantityMessage)]
     public string MaxSize { get; init => field = value ?? DefaultMaxSize; } = DefaultMaxSize;
+
+    /// <summary>
+    /// Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its pods
+    /// and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+    /// </summary>
+    [Length(16, Min = 1)]
+    [Pattern(Patterns.Duration, Patterns.DurationMessage)]
+    [Rule(
+        "!self.matches(r'" + Patterns.Duration + "') || duration(self) == duration('0s')"
+        + " || (duration(self) >= duration('30s') && duration(self) <= duration('24h'))",
+        Messages.DrainTimeoutRange)]
+    public string DrainTimeout { get; init => field = value ?? DefaultDrainTimeout; } = DefaultDrainTimeout;
 
     /// <summary>Returns <see cref="MaxSize"/> in bytes; 0 if it is invalid.</summary>
     public decimal ParseMaxSize() => Quantity.TryParse(MaxSize, out var bytes) ? bytes : 0;

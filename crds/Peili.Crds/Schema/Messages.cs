@@ -29,6 +29,8 @@ internal static class Messages
         "must not have privateImages Verified together with resolveTags Always or upstream.pullCredentials Ignore: "
         + "no pull would get a grant";
 
+    public const string DrainTimeoutRange = "must be 0s, or between 30s and 24h";
+
     public const string SilenceRange = "must be between 1s and 30s";
 
     public const string RegistriesOfMirrors = "must list under registries every registry that one of additionalMirrors lists, or none at all";

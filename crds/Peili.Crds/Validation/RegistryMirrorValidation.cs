@@ -65,10 +65,20 @@ public static class RegistryMirrorValidation
 
         check.AllMatch("spec.loadedImages.prefixes", spec.LoadedImages.Prefixes, Patterns.Repository, Patterns.RepositoryMessage);
         check.Matches("spec.loadedImages.maxSize", spec.LoadedImages.MaxSize, Patterns.Quantity, Patterns.QuantityMessage);
+        CheckDrainTimeout(check, spec.LoadedImages.DrainTimeout);
         check.Matches("spec.relay.minRate", spec.Relay.MinRate, Patterns.Rate, Patterns.RateMessage);
         check.MatchesIfAny("spec.uploads.rate", spec.Uploads.Rate, Patterns.PositiveRate, Patterns.PositiveRateMessage);
         check.Matches("spec.updateStrategy.maxUnavailable", spec.UpdateStrategy.MaxUnavailable, Patterns.IntOrPercent, Patterns.IntOrPercentMessage);
         Check(check, spec.Bootstrap, spec.Ports);
+    }
+
+    private static void CheckDrainTimeout(FieldCheck check, string value)
+    {
+        if (check.Matches("spec.loadedImages.drainTimeout", value, Patterns.Duration, Patterns.DurationMessage))
+        {
+            var isInRange = GoDuration.TryParse(value, out var timeout) && timeout.TotalSeconds is 0 or (>= 30 and <= 24 * 3600);
+            check.Holds("spec.loadedImages.drainTimeout", isInRange, Messages.DrainTimeoutRange);
+        }
     }
 
     private static void Check(FieldCheck check, UpstreamSpec upstream)

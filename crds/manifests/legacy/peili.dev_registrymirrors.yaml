@@ -771,10 +771,20 @@ spec:
                     maxLength: 32
                     pattern: "^[0-9]{1,15}(\\.[0-9]{1,9})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$"
                     default: "20Gi"
+                  drainTimeout:
+                    description: >-
+                      Maximum time that a drain waits while its node has the last copy of a loaded image. 0s turns the wait off, and removes its
+                      pods and PodDisruptionBudgets. Otherwise a duration between 30s and 24h. Defaults to 30m.
+                    type: string
+                    minLength: 1
+                    maxLength: 16
+                    pattern: "^(0|([0-9]+(\\.[0-9]+)?(ms|s|m|h))+)$"
+                    default: "30m"
                 default:
                   prefixes:
                   - local.peili.invalid
                   maxSize: "20Gi"
+                  drainTimeout: "30m"
               relay:
                 description: >-
                   Relaying of layers that a node is still downloading. With it, many nodes that pull the same new image download it once from
@@ -959,6 +969,7 @@ spec:
                 prefixes:
                 - local.peili.invalid
                 maxSize: "20Gi"
+                drainTimeout: "30m"
               relay:
                 mode: "On"
                 wait: "2s"

@@ -1,6 +1,6 @@
 namespace Peili.Operator.Cluster;
 
-/// <summary>The queues of the six controllers.</summary>
+/// <summary>The queues of the seven controllers.</summary>
 internal sealed class ControllerQueues(ClusterCache cache, TimeProvider time) : IDisposable
 {
     public ControllerQueue Installation { get; } = new("installation", workers: 1, cache, time);
@@ -16,7 +16,9 @@ internal sealed class ControllerQueues(ClusterCache cache, TimeProvider time) : 
 
     public ControllerQueue LoadedImages { get; } = new("loadedimage", workers: 1, cache, time);
 
-    public IReadOnlyList<ControllerQueue> All => [Installation, Mirrors, Nodes, Delivery, ImageSets, LoadedImages];
+    public ControllerQueue Drains { get; } = new("drain", workers: 1, cache, time);
+
+    public IReadOnlyList<ControllerQueue> All => [Installation, Mirrors, Nodes, Delivery, ImageSets, LoadedImages, Drains];
 
     public void Dispose()
     {

@@ -43,6 +43,13 @@ internal static class EventReasons
     /// <remarks>The message has the cause. See <see href="install.md#limits">the limits</see>.</remarks>
     public const string DeliveryFailed = nameof(DeliveryFailed);
 
+    /// <summary>On a Node: it has the last copy of a loaded image, so <see href="loaded-images.md#drains">a drain waits</see>.</summary>
+    public const string DrainWaits = nameof(DrainWaits);
+
+    /// <summary>On a Node: a drain no longer waits, although the node has the last copy of a loaded image.</summary>
+    /// <remarks>Keep the node until <c>kubectl peili images</c> shows another copy, or save the image.</remarks>
+    public const string DrainTimedOut = nameof(DrainTimedOut);
+
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
     public const string CleanedUp = nameof(CleanedUp);
 

@@ -4,6 +4,7 @@ using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Delivery;
+using Peili.Operator.Drains;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Loading;
@@ -13,7 +14,7 @@ using Peili.Operator.Workloads;
 
 namespace Peili.Operator.Hosting;
 
-/// <summary>Runs the six controllers and their sources of changes on the leader. <see cref="Watches"/> fills the queues.</summary>
+/// <summary>Runs the seven controllers and their sources of changes on the leader. <see cref="Watches"/> fills the queues.</summary>
 internal sealed partial class Controllers(
     ClusterCache cache,
     ControllerQueues queues,
@@ -25,6 +26,7 @@ internal sealed partial class Controllers(
     DeliveryController delivery,
     ImageSetController imageSets,
     LoadedImageController loadedImages,
+    DrainController drains,
     WorkloadCache workloads,
     AgentReports reports,
     AgentPoller poller,
@@ -45,6 +47,7 @@ internal sealed partial class Controllers(
             runner.LoopOf(queues.Delivery, delivery, cache.Nodes, name => new($"the delivery of images to {name}", MirrorOf(name))),
             runner.LoopOf(queues.ImageSets, imageSets, cache.ImageSets, name => new($"ImageSet {name}")),
             runner.LoopOf(queues.LoadedImages, loadedImages, cache.LoadedImages, name => new($"LoadedImage {name}")),
+            runner.LoopOf(queues.Drains, drains, cache.Nodes, name => new($"the guard pod of {name}", MirrorOf(name))),
             watches.EnqueueWhenSyncedAsync,
             workloads.RunAsync,
             PollAsync,

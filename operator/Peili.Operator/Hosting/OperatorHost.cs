@@ -13,6 +13,7 @@ using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
 using Peili.Operator.Delivery;
+using Peili.Operator.Drains;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Loading;
@@ -151,6 +152,9 @@ internal static class OperatorHost
         services.AddSingleton<LoadInputs>();
         services.AddSingleton<LoadPlanner>();
         services.AddSingleton<LoadedImageController>();
+        services.AddSingleton<GuardBudgets>();
+        services.AddSingleton<DrainEvents>();
+        services.AddSingleton<DrainController>();
         services.AddSingleton<StartupTaint>();
         services.AddSingleton<NodeCleanup>();
         services.AddSingleton<NodeReassignment>();

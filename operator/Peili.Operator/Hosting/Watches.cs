@@ -3,6 +3,7 @@ using Peili.Kubernetes.Models;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Drains;
 using Peili.Operator.Images;
 using Peili.Operator.Installation;
 using Peili.Operator.Loading;
@@ -40,6 +41,7 @@ internal sealed class Watches(
         WatchForDelivery(queues.Delivery);
         WatchForImageSets(queues.ImageSets);
         WatchForLoadedImages(queues.LoadedImages);
+        WatchForDrains(queues.Drains);
     }
 
     /// <summary>Enqueues each shared item once its view is complete. An empty list raises no event, and a CRD may be missing.</summary>
@@ -47,6 +49,7 @@ internal sealed class Watches(
     {
         return Task.WhenAll(
             EnqueueAsync(queues.ImageSets, cache.ImageSets.WaitForSyncAsync(cancellationToken)),
+            EnqueueAsync(queues.Drains, Task.WhenAll(cache.LoadedImages.WaitForSyncAsync(cancellationToken), poller.AskedAll)),
             EnqueueAsync(queues.LoadedImages, Task.WhenAll(cache.LoadedImages.WaitForSyncAsync(cancellationToken), poller.AskedAll)));
 
         async Task EnqueueAsync(ControllerQueue queue, Task synced)
@@ -227,6 +230,47 @@ internal sealed class Watches(
                 queue.AddSoon(ControllerQueue.SharedKey);
             }
         }
+    }
+
+    private void WatchForDrains(ControllerQueue queue)
+    {
+        cache.LoadedImages.Subscribe(_ => Enqueue());
+        cache.Mirrors.SubscribeToSpecs(Enqueue);
+        cache.Pods.Subscribe(EnqueueIfGuard);
+        cache.ConfigMaps.Subscribe(EnqueueIfGuard);
+        reports.Changed += _ => EnqueueIfLoaded();
+        cache.Nodes.Subscribe(key =>
+        {
+            if (cache.Nodes.Items.GetValueOrDefault(key) is { IsLeaving: true })
+            {
+                // The budgets already hold all drains but one. That one evicts its guard at once, unless the rules change first.
+                queue.AddSoon(ControllerQueue.SharedKey);
+            }
+            else
+            {
+                EnqueueIfLoaded();
+            }
+        });
+
+        void EnqueueIfGuard(NamespacedName key)
+        {
+            if (key.Name.StartsWith(GuardPod.Name, StringComparison.Ordinal))
+            {
+                Enqueue();
+            }
+        }
+
+        void EnqueueIfLoaded()
+        {
+            if (cache.LoadedImages.Items.Count > 0)
+            {
+                Enqueue();
+            }
+        }
+
+        // A drain may follow a load or an uncordon at once. A plan reads all images and nodes, so the delay grows with them.
+        void Enqueue() => queue.AddAfter(
+            ControllerQueue.SharedKey, TimeSpan.FromMilliseconds(20 + cache.LoadedImages.Items.Count + (cache.Nodes.Items.Count * 0.4)));
     }
 
     private void SubscribeToInstallationObjects(Action changed)

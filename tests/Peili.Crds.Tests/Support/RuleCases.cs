@@ -34,6 +34,14 @@ public static class RuleCases
                 """{"privateImages":"Verified","upstream":{"pullCredentials":"Ignore"}}""",
             ]),
         new(
+            Messages.DrainTimeoutRange,
+            [
+                """{"loadedImages":{"drainTimeout":"0s"}}""",
+                """{"loadedImages":{"drainTimeout":"30s"}}""",
+                """{"loadedImages":{"drainTimeout":"24h"}}""",
+            ],
+            ["""{"loadedImages":{"drainTimeout":"29s"}}""", """{"loadedImages":{"drainTimeout":"25h"}}"""]),
+        new(
             Messages.SilenceRange,
             ["""{"upstream":{"silenceTimeout":"1s"}}""", """{"upstream":{"silenceTimeout":"30s"}}"""],
             ["""{"upstream":{"silenceTimeout":"999ms"}}""", """{"upstream":{"silenceTimeout":"1m"}}"""]),

@@ -39,7 +39,8 @@ public sealed class LoadedNamesTests
         // The snapshot does not show the tag yet.
         await node.LoadAsync([NameOf(new ScriptedImage("rebuilt", 1), 0), .. entries[1..], NameOf(s_image, 600)]);
 
-        (node.Store.ImageReads - before).ShouldBe(2);
+        // One for each change, and one for an image that the node may have under the new name.
+        (node.Store.ImageReads - before).ShouldBe(3);
         node.Store.Images.ShouldBeEmpty();
     });
 

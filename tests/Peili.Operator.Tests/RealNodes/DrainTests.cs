@@ -1,0 +1,111 @@
+using System.Text.Json.Nodes;
+using Peili.LocalCluster.Processes;
+
+namespace Peili.Operator.Tests.RealNodes;
+
+/// <summary><c>kubectl drain</c> of nodes with loaded images. It evicts only guard pods here, because the cluster is shared.</summary>
+[Collection(nameof(ImageSetCluster))]
+public sealed class DrainTests(SharedRealCluster shared)
+{
+    private const string Guards = "app.kubernetes.io/name=peili-guard";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task First_holder_drains_freely_and_the_last_one_waits_for_the_new_copy()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "drain-both");
+        var cluster = scene.Cluster;
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(611, 30_000_000)));
+        var holders = (await scene.ReadAsync()).Status!.Nodes;
+        var target = cluster.Nodes.Single(node => !holders.Contains(node.Name));
+        await WaitForBudgetsAsync(cluster, "peili-copies 2 1");
+        try
+        {
+            // The copy would take four minutes.
+            await target.Machine.LimitReceivingAsync(1_000_000, Cancellation);
+            (await DrainAsync(cluster, holders[0], "120s")).OutputOrThrow("drain");
+            await WaitForBudgetsAsync(cluster, "peili-last-copies 1 0");
+
+            var waiting = await DrainAsync(cluster, holders[1], "2s");
+            waiting.ExitCode.ShouldNotBe(0);
+            waiting.Error.ShouldContain("disruption budget");
+            await WaitForAsync(cluster, $"get events -A --field-selector=reason=DrainWaits,involvedObject.name={holders[1]}", scene.Name);
+
+            await target.Machine.LimitReceivingAsync(null, Cancellation);
+            (await DrainAsync(cluster, holders[1], "240s")).OutputOrThrow("drain");
+            (await target.Containerd.ReadImageStatusAsync(scene.Name, Cancellation)).ShouldNotBeNull();
+
+            // No node is left that could take the copy.
+            (await DrainAsync(cluster, target.Name, "120s")).OutputOrThrow("drain");
+        }
+        finally
+        {
+            await target.Machine.LimitReceivingAsync(null, Cancellation);
+            await cluster.KubectlAsync(["uncordon", .. cluster.Nodes.Select(node => node.Name)]);
+        }
+
+        await WaitForBudgetsAsync(cluster, "peili-copies 2 1");
+        await SetTimeoutAsync(cluster, "0s");
+        await WaitUntilNothingIsLeftAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Wait_ends_without_the_operator_and_unload_removes_the_guards()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "drain-alone");
+        var cluster = scene.Cluster;
+        await SetTimeoutAsync(cluster, "30s");
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(612, 1000)), "--copies", "1");
+        var holder = (await scene.ReadAsync()).Status!.Nodes[0];
+        await WaitForAsync(cluster, "get pods -n peili-system -l peili.dev/drain=Blocked -o wide", holder);
+        try
+        {
+            await ScaleOperatorAsync(cluster, 0);
+
+            await WaitForAsync(cluster, $"get pods -n peili-system -l {Guards} -o jsonpath={{..status.reason}}", "DeadlineExceeded");
+            (await DrainAsync(cluster, holder, "120s")).OutputOrThrow("drain");
+        }
+        finally
+        {
+            await cluster.KubectlAsync("uncordon", holder);
+            await ScaleOperatorAsync(cluster, 2);
+        }
+
+        await scene.PluginAsync(0, "unload", scene.Name);
+        await WaitUntilNothingIsLeftAsync(cluster);
+        await scene.WaitUntilNothingIsLeftAsync();
+    }
+
+    private static Task<CommandResult> DrainAsync(RealCluster cluster, string node, string timeout) =>
+        cluster.Kubernetes.KubectlAsync(["drain", node, $"--pod-selector={Guards}", $"--timeout={timeout}"], Cancellation);
+
+    private static Task SetTimeoutAsync(RealCluster cluster, string timeout) => cluster.ApplyMirrorAsync(
+        "default",
+        new JsonObject
+        {
+            ["loadedImages"] = new JsonObject { ["drainTimeout"] = timeout },
+            ["keepLayers"] = new JsonObject { ["releasePercent"] = 100 },
+        });
+
+    private static async Task ScaleOperatorAsync(RealCluster cluster, int replicas)
+    {
+        await cluster.KubectlAsync("scale", "deployment/peili-operator", "-n", "peili-system", $"--replicas={replicas}");
+        await cluster.KubectlAsync("rollout", "status", "deployment/peili-operator", "-n", "peili-system", "--timeout=180s");
+    }
+
+    /// <summary>Waits until there is one budget, with this name, number of pods and number of allowed evictions.</summary>
+    private static Task WaitForBudgetsAsync(RealCluster cluster, string expected)
+    {
+        const string Fields = "jsonpath={range .items[*]}{.metadata.name} {.status.currentHealthy} {.status.disruptionsAllowed}{end}";
+        return RealCluster.IsTrueAsync(
+            async () => await cluster.KubectlAsync("get", "pdb", "-n", "peili-system", "-l", Guards, "-o", Fields) == expected, expected);
+    }
+
+    private static Task WaitForAsync(RealCluster cluster, string command, string text) => RealCluster.IsTrueAsync(
+        async () => (await cluster.KubectlAsync(command.Split(' '))).Contains(text, StringComparison.Ordinal), $"{command} shows {text}");
+
+    private static Task WaitUntilNothingIsLeftAsync(RealCluster cluster) => RealCluster.IsTrueAsync(
+        async () => await cluster.KubectlAsync("get", "pods,pdb,configmaps", "-n", "peili-system", "-l", Guards, "-o", "name") == "",
+        "guards, budgets and their program are gone");
+}
