@@ -10,6 +10,7 @@ namespace Peili.Pulls.Tests;
 public sealed class PreviousReleaseImagesTests(DiscardingCluster2_1 nodes) : StagingTest(nodes), IClassFixture<DiscardingCluster2_1>
 {
     private const string LoadedName = "local.peili.invalid/upgraded:dev";
+    private const string RepositoryByDigest = "local.peili.invalid/by-digest";
 
     [Fact]
     public async Task Node_loses_no_kept_staged_or_loaded_image()
@@ -49,6 +50,7 @@ public sealed class PreviousReleaseImagesTests(DiscardingCluster2_1 nodes) : Sta
         await EventuallyAsync(async () => await ReadMetricAsync("peili_agent_layers_kept_bytes") == keptBytes);
         var images = await CtrAsync("images", "ls", "-q");
         images.ShouldContain(LoadedName);
+        images.ShouldContain($"{RepositoryByDigest}@{loaded.Image.Root.Digest}");
         images.ShouldContain($"peili.invalid/pinned:{loaded.Image.Root.Hex}");
 
         async Task ShouldHaveAllAsync()
@@ -74,7 +76,9 @@ public sealed class PreviousReleaseImagesTests(DiscardingCluster2_1 nodes) : Sta
             Resolves = true,
             Keep = true,
         };
-        return AsOperatorAsync((client, agent) => client.LoadAsync(agent, new LoadRequest { Version = 1, Images = { entry } }, Cancelled));
+        var byDigest = new LoadEntry(entry) { Name = $"{RepositoryByDigest}:peili-{image.Root.Hex}", ByDigest = true };
+        var request = new LoadRequest { Version = 1, Images = { entry, byDigest } };
+        return AsOperatorAsync((client, agent) => client.LoadAsync(agent, request, Cancelled));
     }
 
     private Task WaitForCopyAsync() => AsOperatorAsync(async (client, agent) =>

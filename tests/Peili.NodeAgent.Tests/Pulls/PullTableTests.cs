@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
+using Peili.AgentApi;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.LoadedImages;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
 using Peili.NodeAgent.Tests.Support;
@@ -59,6 +61,26 @@ public sealed class PullTableTests : IDisposable
         _pulls.OtherZones.Adopt(TransferTiming.MaxDelay);
 
         _pulls.StateOf(Begin("app:1")).StaysInZone.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void Pull_of_a_loaded_name_does_not_count_on_its_registry()
+    {
+        var state = Directory.CreateTempSubdirectory("peili-pulls-");
+        var names = new LoadedNames(TestOptions.Default with { StatePath = state.FullName }, _log.For<LoadedNames>());
+        var entry = new LoadEntry { Name = "registry.test/app:1", Digest = $"sha256:{1:x64}", Resolves = true };
+        names.Set(new LoadList(new LoadRequest { Images = { entry } }), []);
+        state.Delete(recursive: true);
+        var pulls = new PullTable(_upstream.Health, _time, _log.For<PullTable>(), names);
+
+        UpstreamOf("registry.test/app:1").ShouldBe(UpstreamCondition.Down);
+        UpstreamOf("registry.test/app:2").ShouldBe(UpstreamCondition.Unknown);
+
+        UpstreamCondition UpstreamOf(string name)
+        {
+            pulls.Begin(ContentRequest.Parse(name)!, isRetry: false);
+            return pulls.StateOf(pulls.Of(ContentRequest.Parse($"registry.test/app@sha256:{2:x64}")!)).Upstream;
+        }
     }
 
     [Fact]
