@@ -14,8 +14,8 @@ internal static class ProblemFinder
 
     /// <summary>The problems: the operator's first, for without it nothing that the others say is of today; then RegistryMirrors, ImageSets and nodes.</summary>
     public static IReadOnlyList<Problem> Find(
-        string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now,
-        ImageSupply? supply = null)
+        string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors,
+        IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now, ImageSupply? supply = null)
     {
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, supply, now),
             .. OfImageSets(sets), .. sets.SelectMany(ImageSetGaps.Find),

@@ -26,7 +26,7 @@ internal sealed record LoadedImage(LoadEntry Entry, ImageReference Reference, De
         return new LoadedImage(entry, entry.ByDigest ? byTag.WithDigest(target.Digest) : byTag, target, manifests);
     }
 
-    /// <summary>Returns an entry for each name that a node may have of it. An agent of 0.4.0 creates the stand-in tag of a digest.</summary>
+    /// <summary>Returns an entry for each name that a node may have. An agent of 0.4.0 creates the stand-in tag of a digest.</summary>
     public IEnumerable<LoadEntry> ListRecords() =>
         Entry.ByDigest ? [Entry, new LoadEntry(Entry) { Name = Name, ByDigest = false }] : [Entry];
 

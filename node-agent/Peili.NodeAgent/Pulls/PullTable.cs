@@ -37,7 +37,7 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
                 _running.Remove(earlier);
             }
 
-            Add(new Pull(resolution, isRetry, time) { IsLoaded = loaded?.Contains(resolution) == true });
+            Add(new Pull(resolution, isRetry, time) { IsLoaded = IsLoaded(resolution) });
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
         {
             return _latest.GetValueOrDefault(KeyOf(content, isBackground)) is { } pull && pull.Idle < TransferTiming.Attempt
                 ? pull
-                : Add(new Pull(content, isRetry: false, time) { IsBackground = isBackground, IsLoaded = loaded?.Contains(content) == true });
+                : Add(new Pull(content, isRetry: false, time) { IsBackground = isBackground, IsLoaded = IsLoaded(content) });
         }
     }
 
@@ -148,6 +148,8 @@ internal sealed partial class PullTable(IRegistryHealth health, TimeProvider tim
             return _running.Count(pull => pull.HasRequests && !pull.IsBackground);
         }
     }
+
+    private bool IsLoaded(ContentRequest request) => loaded?.Contains(request) == true;
 
     private Pull Add(Pull pull)
     {

@@ -158,7 +158,7 @@ internal sealed class LoadPlan
             + $"{string.Join(", ", content.Platforms)}. Unload that name, and load one archive with all platforms");
     }
 
-    /// <summary>Adds an upload to the ledger if it fits in place of the name's content. That content stays, as the upload may fail.</summary>
+    /// <summary>Adds an upload to the ledger if it fits in place of the name's content. That stays, as the upload may fail.</summary>
     private LoadRefusal? ReserveBudget(ParsedImage image, LoadedContent upload)
     {
         _ledger.Add(upload);
@@ -179,7 +179,7 @@ internal sealed class LoadPlan
         return refusal;
     }
 
-    /// <summary>Returns the node that already accepts this upload. The cached status may not show the choice of the last plan yet.</summary>
+    /// <summary>Returns the node that already accepts this upload. The cached status may not show the last plan's choice yet.</summary>
     private LoadNode? FindUploadNode(PlannedImage image, LoadPlan? last)
     {
         if (last?.Find(image.Image) is { UploadNode: { } chosen } earlier && earlier.HasSpecOf(image.Image))
