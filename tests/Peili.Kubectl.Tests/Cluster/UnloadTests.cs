@@ -28,6 +28,13 @@ public sealed class UnloadTests : IClassFixture<Scene>, IAsyncLifetime
         metadata: {name: once, namespace: builds}
         spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: "{{Prefix}}/app:job"}]} } }
         ---
+        apiVersion: batch/CRON_VERSION
+        kind: CronJob
+        metadata: {name: nightly, namespace: builds}
+        spec:
+          schedule: "@yearly"
+          jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: "{{Prefix}}/app:cronjob"}]} } } }
+        ---
         apiVersion: apps/v1
         kind: ControllerRevision
         metadata: {name: db-1, namespace: builds}
@@ -63,8 +70,9 @@ public sealed class UnloadTests : IClassFixture<Scene>, IAsyncLifetime
     public async Task Only_old_images_below_the_prefix_go_that_no_workload_names()
     {
         await KubectlAsync("", "create", "namespace", "builds");
-        await KubectlAsync(Workloads, "create", "--validate=false", "-f", "-");
-        await KubectlAsync("", "create", "cronjob", "nightly", "-n", "builds", "--schedule=@yearly", $"--image={Prefix}/app:cronjob");
+        var hasBeta = (await KubectlAsync("", "api-versions")).Contains("batch/v1beta1", StringComparison.Ordinal);
+        var workloads = Workloads.Replace("CRON_VERSION", hasBeta ? "v1beta1" : "v1", StringComparison.Ordinal);
+        await KubectlAsync(workloads, "create", "--validate=false", "-f", "-");
         try
         {
             (await UnloadAsync("--prefix", Prefix, "--older-than", "1d")).ShouldContain("0 unloaded, 0 in use, 5 newer");
