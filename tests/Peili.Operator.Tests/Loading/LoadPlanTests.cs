@@ -33,7 +33,7 @@ public sealed class LoadPlanTests
         var plan = Plan([Image(name, content: 1, upload: 2)], [node]);
 
         (plan.Images[0].UploadRefusal?.Reason).ShouldBe(refusal);
-        EntriesFor(plan, node).Count().ShouldBe(refusal is null ? 2 : 0);
+        EntriesFor(plan, node).Length.ShouldBe(refusal is null ? 2 : 0);
     }
 
     [Fact]
@@ -282,7 +282,7 @@ public sealed class LoadPlanTests
     private static string Ready(LoadNode[] nodes) =>
         LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [], null, DateTimeOffset.UnixEpoch).Conditions[0].Reason;
 
-    private static IEnumerable<LoadEntry> EntriesFor(LoadPlan plan, LoadNode node) => plan.ListFor(node)!.ToRequest().Images;
+    private static LoadEntry[] EntriesFor(LoadPlan plan, LoadNode node) => [.. plan.ListFor(node)!.ToRequest().Images];
 
     private static string[] Keepers(params LoadNode[] nodes) => Keepers(Plan([Image(App, 1)], nodes));
 
