@@ -211,7 +211,35 @@ public sealed class ContainerdClient : IDisposable
         await writer.CopyFromAsync(content);
     }
 
-    /// <summary>Begins the same write before the content is at hand. Its bytes can be read from the store while they arrive.</summary>
+    /// <summary>Writes the rest of a blob. If the write breaks off, the owner's lease keeps what has arrived.</summary>
+    /// <param name="blob">The digest and size that the whole content must have.</param>
+    /// <param name="offset">0, or what <see cref="ListResumableAsync"/> has returned for the blob.</param>
+    /// <param name="rest">The content from that offset on.</param>
+    /// <param name="stallTimeout">The maximum time without progress.</param>
+    /// <param name="owner">The lease that holds the ingest, and then the blob.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <exception cref="IOException">The content cannot be read, or stalls.</exception>
+    /// <exception cref="InvalidDataException">The content has another digest. Nothing of it is kept.</exception>
+    public async Task ResumeContentAsync(
+        Descriptor blob, long offset, Stream rest, TimeSpan stallTimeout, LeasedWrite owner, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(owner);
+
+        await using var writer = new ContentWriter(this, blob, owner, stallTimeout, _timeProvider, cancellationToken);
+        writer.ResumeAt(owner.Lease, offset);
+        await writer.CopyFromAsync(rest);
+    }
+
+    /// <summary>Returns the bytes that have arrived of each blob whose <see cref="ResumeContentAsync"/> has broken off.</summary>
+    public async Task<IReadOnlyDictionary<Digest, long>> ListResumableAsync(string lease, CancellationToken cancellationToken)
+    {
+        var prefix = ContentWriter.ResumablePrefixOf(lease);
+        var request = new ListStatusesRequest { Filters = { $"ref~=\"^{prefix}\"" } };
+        var response = await _content.ListStatusesAsync(request, Options(_callTimeout, cancellationToken));
+        return response.Statuses.ToDictionary(status => Digest.Parse($"sha256:{status.Ref[prefix.Length..]}"), status => status.Offset);
+    }
+
+    /// <summary>Begins a write before the content is at hand. Its bytes can be read from the store while they arrive.</summary>
     /// <exception cref="IOException">containerd does not create the ingest.</exception>
     public async Task<IContentWriter> OpenWriterAsync(
         Descriptor blob, ContentStore store, TimeSpan stallTimeout, LeasedWrite? owner, CancellationToken cancellationToken)

@@ -24,6 +24,8 @@ internal sealed class ContentWriter : IContentWriter
     private readonly AsyncDuplexStreamingCall<WriteContentRequest, Empty> _call;
     private bool _isStored;
     private bool _ownsIngest = true;
+    private bool _isResumable;
+    private bool _isRefused;
 
     public ContentWriter(
         ContainerdClient client, Descriptor blob, LeasedWrite? owner, TimeSpan stallTimeout, TimeProvider time, CancellationToken cancelled)
@@ -47,6 +49,17 @@ internal sealed class ContentWriter : IContentWriter
     }
 
     public GrowingBlob? Ingest { get; private set; }
+
+    /// <summary>The beginning of the names of a lease's resumable ingests. No other write empties them.</summary>
+    public static string ResumablePrefixOf(string lease) => $"{lease}-resumable-";
+
+    /// <summary>Continues an earlier write under the lease. If this one breaks off too, its ingest stays until the lease goes.</summary>
+    public void ResumeAt(string lease, long offset)
+    {
+        _request.Ref = ResumablePrefixOf(lease) + _blob.Digest.Hex;
+        _request.Offset = offset;
+        _isResumable = true;
+    }
 
     /// <summary>Has containerd create the ingest, or empty that of an earlier write, and opens its file for reading.</summary>
     public Task OpenIngestAsync(ContentStore store) => TranslateFailuresAsync(async () =>
@@ -74,7 +87,8 @@ internal sealed class ContentWriter : IContentWriter
         _stalled.Dispose();
 
         // The ingest of a cancelled write is reused by the next one, or expires after a day.
-        if (_ownsIngest && !_isStored && !_cancelled.IsCancellationRequested)
+        var isKept = _isResumable && !_isRefused;
+        if (_ownsIngest && !_isStored && !isKept && !_cancelled.IsCancellationRequested)
         {
             await _client.AbortIngestAsync(_request.Ref, _cancelled);
         }
@@ -87,7 +101,7 @@ internal sealed class ContentWriter : IContentWriter
         var storing = Task.CompletedTask;
         try
         {
-            for (var offset = 0L; offset < _blob.Size; offset += BlockSize)
+            for (var offset = _request.Offset; offset < _blob.Size; offset += BlockSize)
             {
                 var length = (int)Math.Min(BlockSize, _blob.Size - offset);
                 var turn = offset / BlockSize % 2;
@@ -157,6 +171,7 @@ internal sealed class ContentWriter : IContentWriter
         }
         catch (RpcException refusal) when (refusal.StatusCode == StatusCode.FailedPrecondition)
         {
+            _isRefused = true;
             throw new InvalidDataException(refusal.Message, refusal);
         }
         catch (Exception failure) when (failure is RpcException or IOException or OperationCanceledException)

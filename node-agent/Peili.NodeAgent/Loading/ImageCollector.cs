@@ -50,13 +50,18 @@ internal sealed class ImageCollector(
         return collected;
     }
 
-    /// <summary>Stores an uploaded blob. containerd verifies it.</summary>
-    public async Task StoreAsync(LoadedImage image, Descriptor blob, Stream content, PinHold hold, CancellationToken cancellationToken)
+    /// <summary>Stores an uploaded blob from an offset on. containerd verifies the whole blob.</summary>
+    public async Task StoreAsync(Upload upload, Descriptor blob, long offset, Stream rest, CancellationToken cancellationToken)
     {
-        await hold.RequireRoomAsync(blob, cancellationToken);
-        var owner = new LeasedWrite(hold.Lease, RegistryName.WithoutPort(image.Reference.Registry), image.Reference.Repository);
-        await store.WriteBlobAsync(blob, content, owner, cancellationToken);
+        await upload.Hold.RequireRoomAsync(blob with { Size = blob.Size - offset }, cancellationToken);
+        var name = upload.Image.Reference;
+        var owner = new LeasedWrite(upload.Hold.Lease, RegistryName.WithoutPort(name.Registry), name.Repository);
+        await store.WriteBlobAsync(blob, offset, rest, owner, cancellationToken);
     }
+
+    /// <summary>Returns the bytes that have arrived of each blob whose upload has broken off.</summary>
+    public Task<IReadOnlyDictionary<Digest, long>> ListPartialAsync(PinHold hold, CancellationToken cancellationToken) =>
+        store.ListPartialBlobsAsync(hold.Lease, cancellationToken);
 
     private async Task FetchAsync(
         LoadedImage image, IEnumerable<Descriptor> blobs, PinHold hold, CollectedImage collected, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
@@ -35,11 +36,12 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         }
         else if (blob is not null && HttpMethods.IsPut(http.Request.Method))
         {
-            await RunAsync(http, upload, token => ReceiveBlobAsync(http, upload, blob.Value, token));
+            // An aborted request only ends the body. The write then ends in order, so that the next one finds its exact offset.
+            await RunAsync(http, upload, token => ReceiveBlobAsync(http, upload, blob.Value, token), CancellationToken.None);
         }
         else if (path == LoadRoutes.Missing && HttpMethods.IsPost(http.Request.Method))
         {
-            await RunAsync(http, upload, token => ListMissingAsync(http, upload, token));
+            await RunAsync(http, upload, token => ListMissingAsync(http, upload, token), http.RequestAborted);
         }
         else
         {
@@ -47,11 +49,11 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         }
     }
 
-    private static async Task RunAsync(HttpContext http, Upload upload, Func<CancellationToken, Task> request)
+    private static async Task RunAsync(HttpContext http, Upload upload, Func<CancellationToken, Task> request, CancellationToken cancelled)
     {
         try
         {
-            await upload.RunAsync(request, http.RequestAborted);
+            await upload.RunAsync(request, cancelled);
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException or RpcException or UnauthorizedAccessException)
         {
@@ -62,9 +64,21 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            var status = failure is InvalidDataException ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.InsufficientStorage;
-            await WriteAsync(http, status, failure.Message);
+            await WriteAsync(http, StatusOf(failure), failure.Message);
         }
+    }
+
+    private static HttpStatusCode StatusOf(Exception failure)
+    {
+        if (failure is InvalidDataException)
+        {
+            return HttpStatusCode.UnprocessableEntity;
+        }
+
+        // containerd restarts, has not closed the earlier write yet, or has another offset. The plugin asks again.
+        var call = failure as RpcException ?? failure.InnerException as RpcException;
+        var mayPass = call?.StatusCode is StatusCode.Unavailable or StatusCode.OutOfRange;
+        return mayPass ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.InsufficientStorage;
     }
 
     private static Task WriteAsync(HttpContext http, HttpStatusCode status, string text)
@@ -89,15 +103,25 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         {
             await keeper.PinAsync(upload.Image, upload.Hold, collected.Blobs, cancellationToken);
             await upload.Hold.DeleteLeaseAsync(cancellationToken);
+            upload.IsInterrupted = false;
         }
 
-        await WriteAsync(http, HttpStatusCode.OK, string.Concat(collected.Missing.Select(blob => $"{blob.Digest}\n")));
+        var wantsOffsets = upload.IsInterrupted && http.Request.Query.ContainsKey(LoadRoutes.WithOffsets);
+        var offsets = wantsOffsets ? await collector.ListPartialAsync(upload.Hold, cancellationToken) : null;
+        await WriteAsync(http, HttpStatusCode.OK, string.Concat(collected.Missing.Select(LineOf)));
+
+        string LineOf(Descriptor blob) => offsets?.GetValueOrDefault(blob.Digest) is > 0 and var offset
+            ? string.Create(CultureInfo.InvariantCulture, $"{blob.Digest} {offset}\n")
+            : $"{blob.Digest}\n";
     }
 
     private async Task ReceiveBlobAsync(HttpContext http, Upload upload, Digest digest, CancellationToken cancellationToken)
     {
         var blob = upload.Missing.FirstOrDefault(missing => missing.Digest == digest);
-        if (blob == default || blob.Size != http.Request.ContentLength)
+        var offset = 0L;
+        var isValid = !http.Request.Query.TryGetValue(LoadRoutes.Offset, out var text)
+            || long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out offset);
+        if (!isValid || blob == default || blob.Size - offset != http.Request.ContentLength)
         {
             throw new InvalidDataException($"the image lacks no blob {digest} of this size");
         }
@@ -105,7 +129,7 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = blob.Size;
         try
         {
-            await collector.StoreAsync(upload.Image, blob, http.Request.Body, upload.Hold, cancellationToken);
+            await upload.TransferAsync(() => collector.StoreAsync(upload, blob, offset, http.Request.Body, cancellationToken), http.Abort);
         }
         catch (InvalidDataException wrong)
         {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.AgentApi;
 using Peili.Containerd.Pinning;
@@ -27,7 +26,7 @@ internal sealed class LoadKeeper(
     private static readonly TimeSpan s_pinListInterval = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly ConcurrentDictionary<string, Upload> _uploads = new(StringComparer.Ordinal);
+    private readonly Uploads _uploads = new(collector, time);
     private bool _hasDeletedLeftovers;
 
     /// <summary>The digest for which each name was last checked in containerd. A new list costs calls only for what it changes.</summary>
@@ -36,7 +35,10 @@ internal sealed class LoadKeeper(
     private long? _pinsListedAt;
 
     /// <summary>Returns the upload of a token; null if the list has none.</summary>
-    public Upload? FindUpload(string tokenDigest) => _uploads.GetValueOrDefault(tokenDigest);
+    public Upload? FindUpload(string tokenDigest) => _uploads.Find(tokenDigest);
+
+    /// <summary>True while blobs wait for another attempt. Only a reconcile removes them.</summary>
+    public bool HasInterruptedUploads => _uploads.HasInterrupted;
 
     /// <summary>Applies a new list.</summary>
     /// <exception cref="ArgumentException">An entry is malformed.</exception>
@@ -78,11 +80,12 @@ internal sealed class LoadKeeper(
             await InTurnAsync(ClearAsync, deadline.Token);
             return null;
 
-            Task ClearAsync()
+            async Task ClearAsync()
             {
                 _checkedTags.Clear();
                 names.Clear();
-                return ReconcileAsync(isRoutine: false, deadline.Token);
+                await ReconcileAsync(isRoutine: false, deadline.Token);
+                await _uploads.DeleteInterruptedAsync(TimeSpan.Zero, deadline.Token);
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
@@ -147,7 +150,7 @@ internal sealed class LoadKeeper(
     private async Task ReconcileAsync(bool isRoutine, CancellationToken cancellationToken)
     {
         await DeleteLeftoversAsync(cancellationToken);
-        await ReconcileUploadsAsync(cancellationToken);
+        await _uploads.ReconcileAsync(names.List, cancellationToken);
         var stored = names.List.Stored.DistinctBy(image => image.Digest).ToDictionary(image => image.Digest);
         copies.RemoveAllBut(stored.Keys.ToHashSet());
         await MoveTagsAsync(isRoutine, cancellationToken);
@@ -172,25 +175,6 @@ internal sealed class LoadKeeper(
         _pins.Clear();
         _pins.UnionWith(stored.Keys);
         _pinsListedAt = time.GetTimestamp();
-    }
-
-    private async Task ReconcileUploadsAsync(CancellationToken cancellationToken)
-    {
-        var permitted = names.List.Images.Where(image => image.Entry.TokenDigest.Length > 0).ToList();
-        foreach (var (token, upload) in _uploads)
-        {
-            if (!permitted.Exists(image => image.Entry.Equals(upload.Image.Entry)))
-            {
-                await upload.WithdrawAsync(cancellationToken);
-                await upload.Hold.DeleteLeaseAsync(cancellationToken);
-                _uploads.TryRemove(token, out _);
-            }
-        }
-
-        foreach (var image in permitted.Where(image => !_uploads.ContainsKey(image.Entry.TokenDigest)))
-        {
-            _uploads[image.Entry.TokenDigest] = new Upload(image, collector.CreateHold(image));
-        }
     }
 
     /// <summary>A node without a copy only loses an outdated tag. kubelet then pulls the name again, whatever the pull policy.</summary>

@@ -60,7 +60,7 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
 
     public override string Holds => "the tags and pins of loaded images";
 
-    public override bool IsIdle => _options.Inspect || _names.List.Images.Count == 0;
+    public override bool IsIdle => _options.Inspect || (_names.List.Images.Count == 0 && !_keeper.HasInterruptedUploads);
 
     public override async Task UpdateHoldsAsync(CancellationToken cancellationToken)
     {

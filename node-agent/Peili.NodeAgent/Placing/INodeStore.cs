@@ -23,7 +23,10 @@ internal interface INodeStore
     /// <summary>Writes a blob under a lease.</summary>
     /// <exception cref="IOException">The content cannot be read, or stalls.</exception>
     /// <exception cref="InvalidDataException">The content has another digest.</exception>
-    Task WriteBlobAsync(Descriptor blob, Stream content, LeasedWrite owner, CancellationToken cancellationToken);
+    Task WriteBlobAsync(Descriptor blob, long offset, Stream rest, LeasedWrite owner, CancellationToken cancellationToken);
+
+    /// <summary>Returns the offsets at which writes under a lease have broken off, and can continue.</summary>
+    Task<IReadOnlyDictionary<Digest, long>> ListPartialBlobsAsync(string lease, CancellationToken cancellationToken);
 
     /// <summary>Makes a manifest or index hold its children.</summary>
     Task LinkAsync(Digest parent, IEnumerable<Digest> children, CancellationToken cancellationToken);

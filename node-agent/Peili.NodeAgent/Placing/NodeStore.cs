@@ -22,8 +22,11 @@ internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher w
     public async Task<long?> GetBlobSizeAsync(Digest blob, CancellationToken cancellationToken) =>
         (await containerd.GetContentInfoAsync(blob, cancellationToken))?.Size;
 
-    public Task WriteBlobAsync(Descriptor blob, Stream content, LeasedWrite owner, CancellationToken cancellationToken) =>
-        containerd.WriteContentAsync(blob, content, s_writeStall, cancellationToken, owner);
+    public Task WriteBlobAsync(Descriptor blob, long offset, Stream rest, LeasedWrite owner, CancellationToken cancellationToken) =>
+        containerd.ResumeContentAsync(blob, offset, rest, s_writeStall, owner, cancellationToken);
+
+    public Task<IReadOnlyDictionary<Digest, long>> ListPartialBlobsAsync(string lease, CancellationToken cancellationToken) =>
+        containerd.ListResumableAsync(lease, cancellationToken);
 
     public Task LinkAsync(Digest parent, IEnumerable<Digest> children, CancellationToken cancellationToken) =>
         _pins.LinkAsync(parent, children, cancellationToken);

@@ -53,6 +53,32 @@ public sealed class LoadingTests
     });
 
     [Fact]
+    public Task Interrupted_upload_leaves_its_lease_to_the_next_one_for_a_limited_time() => PlacingNode.RunAsync(async node =>
+    {
+        var first = await InterruptUploadAsync(node, "first");
+        await node.LoadAsync();
+        await node.WaitAsync(Uploads.Retention.TotalSeconds - 10);
+
+        var second = await InterruptUploadAsync(node, "second");
+
+        node.Store.Leases.ShouldHaveSingleItem().ShouldBe(first.Hold.Lease);
+        second.Hold.ShouldBeSameAs(first.Hold);
+        await node.LoadAsync();
+        await node.WaitAsync(Uploads.Retention.TotalSeconds + 10);
+        node.Store.Leases.ShouldBeEmpty();
+    });
+
+    [Fact]
+    public Task Released_node_keeps_nothing_of_an_interrupted_upload() => PlacingNode.RunAsync(async node =>
+    {
+        await InterruptUploadAsync(node, "token");
+
+        (await node.Get<LoadKeeper>().ReleaseAllAsync()).ShouldBeNull();
+
+        node.Store.Leases.ShouldBeEmpty();
+    });
+
+    [Fact]
     public Task Copy_without_a_source_delays_no_other_and_a_new_list_ends_its_pause() => PlacingNode.RunAsync(async node =>
     {
         var lost = new ScriptedImage("lost", 1);
@@ -97,7 +123,7 @@ public sealed class LoadingTests
         {
             (await collector.CollectAsync(upload.Image, upload.Hold, CancellationToken.None)).Missing.ShouldBe([document]);
             using var content = new MemoryStream(s_image.Documents[document.Digest]);
-            await collector.StoreAsync(upload.Image, document, content, upload.Hold, CancellationToken.None);
+            await collector.StoreAsync(upload, document, offset: 0, content, CancellationToken.None);
         }
 
         (await collector.CollectAsync(upload.Image, upload.Hold, CancellationToken.None)).Missing
@@ -118,6 +144,21 @@ public sealed class LoadingTests
 
         node.StagingStates.ShouldBe([StagingState.Staging]);
     });
+
+    private static async Task<Upload> InterruptUploadAsync(PlacingNode node, string tokenDigest)
+    {
+        var entry = s_image.ToLoadEntry();
+        entry.Keep = false;
+        entry.Resolves = false;
+        entry.TokenDigest = tokenDigest;
+        await node.LoadAsync(entry);
+        var upload = node.Get<LoadKeeper>().FindUpload(tokenDigest)!;
+        await upload.Hold.AddAsync([s_image.Index], CancellationToken.None);
+        var isAborted = false;
+        await upload.TransferAsync(() => throw new IOException("the body ended", new EndOfStreamException()), () => isAborted = true);
+        isAborted.ShouldBeTrue();
+        return upload;
+    }
 
     private static async Task CopyAsync(PlacingNode node)
     {

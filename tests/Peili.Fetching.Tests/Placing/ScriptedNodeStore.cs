@@ -93,12 +93,16 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     public Task<long?> GetBlobSizeAsync(Digest blob, CancellationToken cancellationToken) =>
         Task.FromResult<long?>(_blobs.TryGetValue(blob, out var size) ? size : null);
 
-    public async Task WriteBlobAsync(Descriptor blob, Stream content, LeasedWrite owner, CancellationToken cancellationToken)
+    public async Task WriteBlobAsync(Descriptor blob, long offset, Stream rest, LeasedWrite owner, CancellationToken cancellationToken)
     {
         using var bytes = new MemoryStream();
-        await content.CopyToAsync(bytes, cancellationToken);
+        await rest.CopyToAsync(bytes, cancellationToken);
         Commit(blob, bytes.ToArray());
     }
+
+    /// <summary>A write is whole or absent here.</summary>
+    public Task<IReadOnlyDictionary<Digest, long>> ListPartialBlobsAsync(string lease, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyDictionary<Digest, long>>(new Dictionary<Digest, long>());
 
     public Task LinkAsync(Digest parent, IEnumerable<Digest> children, CancellationToken cancellationToken) =>
         Change(() => _links[parent] = [.. _links.GetValueOrDefault(parent) ?? [], .. children]);

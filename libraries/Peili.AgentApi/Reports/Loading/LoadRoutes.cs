@@ -11,4 +11,13 @@ internal static class LoadRoutes
 
     /// <summary>Followed by a digest. PUT, with the token, stores a blob of that list. GET returns a blob of a pinned image.</summary>
     public const string Blobs = "/loaded/blobs/";
+
+    /// <summary>
+    /// A query of <see cref="Missing"/>. The line of a blob that has partly arrived then ends with a space and the number of those bytes.
+    /// Agents of 0.4.0 ignore it.
+    /// </summary>
+    public const string WithOffsets = "offsets";
+
+    /// <summary>A query parameter of PUT, with such a number. The body is the rest of the blob.</summary>
+    public const string Offset = "offset";
 }
