@@ -18,6 +18,7 @@ internal sealed class PortForward : IAsyncDisposable
 
     private readonly Process _process;
     private readonly StringBuilder _errors = new();
+    private Task _draining = Task.CompletedTask;
 
     private PortForward(Process process)
     {
@@ -37,6 +38,9 @@ internal sealed class PortForward : IAsyncDisposable
 
     /// <summary>The port of this machine's loopback that leads to the pod's.</summary>
     public int LocalPort { get; private set; }
+
+    /// <summary>True if kubectl has ended. Another program may then have the port.</summary>
+    public bool HasEnded => _process.HasExited;
 
     /// <summary>What kubectl complained about so far; empty for nothing.</summary>
     public string Errors
@@ -61,6 +65,9 @@ internal sealed class PortForward : IAsyncDisposable
         try
         {
             forward.LocalPort = await forward.ReadPortAsync(pod, cancellationToken);
+
+            // kubectl prints a line for each connection, and would stop at a full pipe.
+            forward._draining = forward._process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
             return forward;
         }
         catch
@@ -74,6 +81,7 @@ internal sealed class PortForward : IAsyncDisposable
     {
         _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync(CancellationToken.None);
+        await _draining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _process.Dispose();
     }
 

@@ -5,7 +5,7 @@ namespace Peili.Kubectl.Archives;
 /// <summary>Finds the blobs of an archive by their digests.</summary>
 /// <param name="files">The archive.</param>
 /// <param name="folder">The folder with the layout: empty, or with a final slash.</param>
-internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
+internal sealed class ArchiveBlobs(IArchiveFiles files, string folder) : IBlobSource
 {
     /// <summary>Indexes can refer to each other so often that a small archive would never be read to its end.</summary>
     private const int MaxJsonTotal = 64 * 1024 * 1024;
@@ -13,6 +13,9 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
     private readonly Dictionary<Digest, string> _paths = [];
     private readonly Dictionary<Digest, byte[]> _generated = [];
     private long _jsonTotal;
+
+    /// <summary>True if the blobs lie beside the manifest, as skopeo writes a directory.</summary>
+    public bool IsFlat { get; set; }
 
     /// <summary>Adds a blob that is not at its place in an OCI layout.</summary>
     public void Add(Descriptor blob, string path) => _paths[blob.Digest] = path;
@@ -53,9 +56,17 @@ internal sealed class ArchiveBlobs(IArchiveFiles files, string folder)
         return ReadSmall(stream, ArchivePath.Printable(path));
     }
 
-    private Stream? TryOpen(Descriptor blob) => _generated.TryGetValue(blob.Digest, out var content)
-        ? new MemoryStream(content, writable: false)
-        : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.ToLayoutPath()));
+    public Stream? TryOpen(Descriptor blob)
+    {
+        if (_generated.TryGetValue(blob.Digest, out var content))
+        {
+            return new MemoryStream(content, writable: false);
+        }
+
+        return IsFlat
+            ? TryOpenFile(blob.Digest.Hex) ?? TryOpenFile($"{blob.Digest.Hex}.manifest.json")
+            : TryOpenFile(_paths.GetValueOrDefault(blob.Digest, blob.ToLayoutPath()));
+    }
 
     private byte[] ReadSmall(Stream stream, string name)
     {

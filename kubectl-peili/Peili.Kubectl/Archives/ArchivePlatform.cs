@@ -3,7 +3,14 @@ using Peili.Oci;
 
 namespace Peili.Kubectl.Archives;
 
-/// <summary>An image for one platform. The archive has all its blobs.</summary>
-/// <param name="Platform">As in its config.</param>
+/// <summary>An image for one platform. None of its blobs is missing.</summary>
+/// <param name="Platform">As in its index, or else in its config.</param>
 /// <param name="Content">Its blobs.</param>
-internal sealed record ArchivePlatform(Platform Platform, ImageContent Content);
+internal sealed record ArchivePlatform(Platform Platform, ImageContent Content)
+{
+    /// <summary>What its config states as the digests of the uncompressed layers, in their order.</summary>
+    public required IReadOnlyList<Digest> DiffIds { get; init; }
+
+    /// <summary>The platforms of the nodes on which containerd chooses this manifest.</summary>
+    public required IReadOnlyList<Platform> NodePlatforms { get; init; }
+}

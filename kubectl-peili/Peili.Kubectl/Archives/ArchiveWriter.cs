@@ -50,7 +50,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _dockerImages.Add((JsonNode)new JsonObject
         {
             ["Config"] = manifest.Config?.ToLayoutPath(),
-            ["RepoTags"] = new JsonArray(JsonValue.Create(name)),
+            ["RepoTags"] = name.Contains('@') ? [] : new JsonArray(JsonValue.Create(name)),
             ["Layers"] = new JsonArray([.. manifest.Layers.Select(layer => JsonValue.Create(layer.ToLayoutPath()))]),
         });
     }

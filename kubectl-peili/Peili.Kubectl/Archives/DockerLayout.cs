@@ -14,21 +14,16 @@ internal static class DockerLayout
 
     private const string LayerType = "application/vnd.oci.image.layer.v1.tar";
 
-    public static IEnumerable<ArchiveImage> Read(ArchiveBlobs blobs)
+    public static void Read(ArchiveBlobs blobs, ArchiveContents contents)
     {
         var layers = new Dictionary<string, Descriptor>(StringComparer.Ordinal);
         foreach (var entry in JsonElement.Parse(blobs.ReadFile(ManifestFile)).Items())
         {
-            var manifest = GenerateManifest(blobs, entry, layers);
-            var names = entry.Texts("RepoTags").Select(ImageReference.ParseOrNull);
-            if (new PlatformReader(blobs).Read(null, manifest) is not { } image)
+            var names = entry.Texts("RepoTags").Select(ImageReference.ParseOrNull).DefaultIfEmpty().ToList();
+            var subject = names[0]?.ToString() ?? ArchivePath.Printable(entry.Text("Config") ?? "an entry");
+            if (contents.TryRead(subject, () => new PlatformReader(blobs).Read(null, GenerateManifest(blobs, entry, layers))) is { } image)
             {
-                continue;
-            }
-
-            foreach (var name in names.DefaultIfEmpty())
-            {
-                yield return image with { Name = name };
+                contents.Images.AddRange(names.Select(name => image with { Name = name }));
             }
         }
     }

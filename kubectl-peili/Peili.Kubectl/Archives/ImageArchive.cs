@@ -22,21 +22,35 @@ internal sealed class ImageArchive : IDisposable
                 $"it has neither index.json nor manifest.json, so it is cut off or no image. {UseDockerSave}");
         _files = files;
         _blobs = new ArchiveBlobs(files, ArchivePath.FolderOf(index));
-        var images = Path.GetFileName(index) == OciLayout.IndexFile ? OciLayout.Read(_blobs).ToList() : [];
-        if (images.Count == 0 && files.Paths.Contains(ArchivePath.FolderOf(index) + DockerLayout.ManifestFile, StringComparer.Ordinal))
+        var hasDockerManifest = files.Paths.Contains(ArchivePath.FolderOf(index) + DockerLayout.ManifestFile, StringComparer.Ordinal);
+        var contents = new ArchiveContents();
+        if (Path.GetFileName(index) == OciLayout.IndexFile)
         {
-            images.AddRange(DockerLayout.Read(_blobs));
+            OciLayout.Read(_blobs, hasDockerManifest, contents);
         }
 
-        Images = [.. images.DistinctBy(image => (image.Name, image.Target.Digest))];
+        var isEmpty = contents.Images.Count == 0 && !contents.Omissions.Exists(omission => omission.IsFault);
+        if (isEmpty && hasDockerManifest && !SkopeoDirectory.TryRead(_blobs, contents))
+        {
+            DockerLayout.Read(_blobs, contents);
+        }
+
+        // Some tools give an image's name to its signatures too.
+        var names = contents.Images.Select(image => image.Name?.ToString()).ToHashSet(StringComparer.Ordinal);
+        Images = [.. contents.Images.DistinctBy(image => (image.Name, image.Target.Digest))];
+        Omissions = [.. contents.Omissions.Where(omission => omission.IsFault || !names.Contains(omission.Subject))];
         if (Images.Count == 0)
         {
-            throw new InvalidDataException($"it contains no container image. {UseDockerSave}");
+            var fault = Omissions.FirstOrDefault(omission => omission.IsFault);
+            throw new InvalidDataException(fault?.Reason ?? $"it contains no container image. {UseDockerSave}");
         }
     }
 
     /// <summary>One entry for each name, and for each image without a name. Never empty.</summary>
     public IReadOnlyList<ArchiveImage> Images { get; }
+
+    /// <summary>The other entries: artifacts, and broken images.</summary>
+    public IReadOnlyList<ArchiveOmission> Omissions { get; }
 
     /// <summary>Opens a directory or a tar archive: plain, gzip or zstd.</summary>
     /// <exception cref="InvalidDataException">It is no valid archive; the message names it and the fault.</exception>
@@ -80,6 +94,12 @@ internal sealed class ImageArchive : IDisposable
         var files = new TarFiles(file);
         try
         {
+            if (Spool.FindForeignCompressor(file) is { } program)
+            {
+                throw new InvalidDataException(
+                    $"it is compressed with {program}, and only gzip and zstd can be read. Run {program} -dc FILE | kubectl peili load -");
+            }
+
             files.ReadHeaders();
             return new ImageArchive(files);
         }

@@ -31,6 +31,27 @@ internal static class Spool
         };
     }
 
+    /// <summary>Returns the program that has compressed a seekable stream, if it is a common one that cannot be read here.</summary>
+    public static string? FindForeignCompressor(Stream stream)
+    {
+        Span<byte> magic = stackalloc byte[6];
+        stream.Position = 0;
+        var count = stream.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false);
+        stream.Position = 0;
+        return magic[..count] switch
+        {
+            [0xfd, 0x37, 0x7a, 0x58, 0x5a, 0x00] => "xz",
+            [0x42, 0x5a, 0x68, _, 0x31, 0x41] => "bzip2",
+            [0x04, 0x22, 0x4d, 0x18, ..] => "lz4",
+            _ => null,
+        };
+    }
+
+    /// <summary>Reads a seekable stream that is compressed with gzip or zstd, and leaves it open.</summary>
+    public static Stream OpenDecompressed(Stream compressed) => Detect(compressed) == Compression.Gzip
+        ? new GZipStream(compressed, CompressionMode.Decompress, leaveOpen: true)
+        : new DecompressionStream(compressed, leaveOpen: true);
+
     /// <summary>Copies a stream into a temporary file.</summary>
     public static Task<FileStream> CopyAsync(Stream source, CancellationToken cancellationToken) =>
         CopyAsync(source, long.MaxValue, cancellationToken);
@@ -39,9 +60,7 @@ internal static class Spool
     /// <exception cref="InvalidDataException">It is corrupt, or expands as only a decompression bomb does.</exception>
     public static async Task<FileStream> DecompressAsync(FileStream file, CancellationToken cancellationToken)
     {
-        await using Stream plain = Detect(file) == Compression.Gzip
-            ? new GZipStream(file, CompressionMode.Decompress, leaveOpen: true)
-            : new DecompressionStream(file);
+        await using var plain = OpenDecompressed(file);
         return await CopyAsync(plain, Math.Max(MinLimit, file.Length * MaxExpansion), cancellationToken);
     }
 
@@ -84,7 +103,7 @@ internal static class Spool
         }
     }
 
-    private static void Write(FileStream file, ReadOnlySpan<byte> block)
+    public static void Write(FileStream file, ReadOnlySpan<byte> block)
     {
         try
         {
@@ -93,13 +112,13 @@ internal static class Spool
         catch (IOException failure)
         {
             throw new IOException(
-                $"cannot buffer the archive in {Path.GetTempPath()}: {failure.Message}. Set TMPDIR to a directory with more space",
+                $"cannot buffer the image in {Path.GetTempPath()}: {failure.Message}. Set TMPDIR to a directory with more space",
                 failure);
         }
     }
 
     /// <summary>The file is unlinked at once, so even a killed process leaves nothing.</summary>
-    private static FileStream CreateFile()
+    public static FileStream CreateFile()
     {
         var path = Path.GetTempFileName();
         var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Peili.Crds;
+using Peili.Kubectl.Api;
 using Peili.Kubectl.Loading;
 using Peili.NodeAgent.Common;
 using Peili.Terminal;
@@ -9,16 +10,24 @@ namespace Peili.Kubectl.Commands;
 /// <summary><c>kubectl peili load</c>: stores images on the nodes, without a registry.</summary>
 internal static class LoadCommand
 {
-    private static readonly Argument<string> s_source = new("SOURCE")
+    private static readonly Argument<string[]> s_sources = new("SOURCE")
     {
-        Description = "Docker or OCI archive (plain, gzip or zstd), directory with an OCI layout, - for standard input, "
-            + "or the name of an image in the local Docker.",
+        Description = "Docker or OCI archive (plain, gzip or zstd), OCI layout, folder of those, - for standard input, "
+            + "or the name of an image in the local Docker or Podman.",
+        Arity = ArgumentArity.ZeroOrMore,
     };
 
     private static readonly Option<string?> s_as = new("--as")
     {
-        Description = "Name for the image. With a final slash, a prefix for the last part of each name in the archive.",
+        Description = "Name for the image. With a final slash, a prefix for the last part of each name in the archives, "
+            + $"or for pushed names without a host (default for those: {LoadedImageNames.DefaultDomain}/).",
         HelpName = "NAME",
+    };
+
+    private static readonly Option<bool> s_allowNames = new("--allow-names")
+    {
+        Description = "Add the narrowest prefixes that the names need to the RegistryMirrors, and print them. "
+            + "Whoever may load can then replace these images on every node.",
     };
 
     private static readonly Option<int?> s_copies = new("--copies")
@@ -36,69 +45,116 @@ internal static class LoadCommand
     {
         var command = new HelpfulCommand(
             "load",
-            "Store images on the nodes, so that every pod can run them without a registry. Sends only the layers that no node has, "
-            + "and waits for the copies. Exit status 1 if the cluster refuses an image; 3 if the archive or the upload fails.",
+            "Store images on the nodes, so that every pod can run them without a registry. Checks all names first, sends only the "
+            + "layers that no node has, and waits for the copies. "
+            + "Exit status 1 if an image is refused; 3 if an archive or an upload fails.",
             """
             kubectl peili load app.tar
-            kubectl peili load app:dev --as local.peili.invalid/app:dev  # from the local Docker
-            podman save app:dev | kubectl peili load - --as local.peili.invalid/
+            kubectl peili load *.tar.zst --allow-names  # a bundle, under its own names
+            kubectl peili load app:dev --as local.peili.invalid/app:dev  # from the local Docker or Podman
+            kubectl peili load --listen  # for docker push, crane and skopeo
             """)
         {
-            s_source, s_as, s_copies, s_timeout,
+            s_sources, s_as, s_allowNames, s_copies, s_timeout,
         };
+        foreach (var option in ListenMode.Options)
+        {
+            command.Add(option);
+        }
+
         command.SetAction(RunAsync);
         return command;
     }
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        var source = parsed.GetRequiredValue(s_source);
+        var sources = parsed.GetValue(s_sources) ?? [];
         var copies = parsed.GetValue(s_copies);
         if (copies is < 1 or > LoadedImageSpec.MaxCopies)
         {
             throw new UsageException($"--copies must be between 1 and {LoadedImageSpec.MaxCopies}, not {copies}");
         }
 
-        var timeout = parsed.GetValue(s_timeout) ?? s_defaultTimeout;
+        if (Array.Find(sources, source => source is ['-', _, ..] && !Path.Exists(source)) is { } unknown)
+        {
+            throw new UsageException($"unknown command or option {unknown}; see --help");
+        }
+
+        var listening = ListenMode.Parse(parsed, parsed.GetValue(s_as));
+        if ((listening is null) == (sources.Length == 0))
+        {
+            throw new UsageException("name either what to load, or --listen; see --help");
+        }
+
         using var installation = ClusterOptions.Connect(parsed);
-        using var progress = Progress.Start();
-        var mirrors = await installation.ReadMirrorsAsync(cancellationToken);
-
-        // An older installation is to fail before a large archive is read.
-        await LoadedImages.ListAsync(installation, cancellationToken);
-        progress.Say($"reading {(source == "-" ? "standard input" : source)}");
-        using var archive = await ImageSource.OpenAsync(source, cancellationToken);
-
         string[] space = ClusterOptions.NamespaceOf(parsed) is { } name ? ["--namespace", name] : [];
-        var selection = new ImageSelection(
-            CommandText(["kubectl", "peili", "load", source, .. installation.KubectlArguments, .. space]),
-            CommandText(["kubectl", .. installation.KubectlArguments]),
-            mirrors);
-        var uploader = new ImageUploader(installation, archive, progress);
-        var uploaded = new List<LoadedImage>();
-        foreach (var image in selection.Select(archive.Images, parsed.GetValue(s_as)))
+        var command = CommandText(["kubectl", "peili", "load", .. sources, .. installation.KubectlArguments, .. space]);
+        var options = new LoadOptions(listening is null ? command : null, CommandText(["kubectl", .. installation.KubectlArguments]))
         {
-            uploaded.Add(await uploader.UploadAsync(image, copies, cancellationToken));
+            NewName = parsed.GetValue(s_as),
+            Copies = copies,
+            Timeout = parsed.GetValue(s_timeout) ?? s_defaultTimeout,
+            AllowsNames = parsed.GetValue(s_allowNames),
+        };
+
+        // A cluster that can load nothing is to fail before a large archive is read.
+        var prefix = new LoadLimits(options, await installation.ReadMirrorsAsync(cancellationToken)).SuggestedPrefix;
+        await LoadedImages.ListAsync(installation, cancellationToken);
+        if (listening is not null)
+        {
+            await listening.RunAsync(installation, options, cancellationToken);
+            return ExitStatus.Success;
         }
 
-        foreach (var image in uploaded)
+        return await LoadAsync(installation, sources, options, prefix, cancellationToken);
+    }
+
+    private static async Task<int> LoadAsync(
+        Installation installation, string[] sources, LoadOptions options, string prefix, CancellationToken cancellationToken)
+    {
+        using var progress = Progress.Start();
+        var report = new LoadReport(progress.WriteLine);
+        try
         {
-            if (await NameAdmission.CheckAsync(installation, LoadedImageNames.Parse(image.Spec.Image), cancellationToken) is { } warning)
+            using var bundle = new ImageBundle(report, progress);
+            foreach (var source in sources)
             {
-                progress.WriteLine($"warning: {warning}");
+                await bundle.AddAsync(source, cancellationToken);
             }
 
-            progress.Say($"waiting for the copies of {image.Spec.Image}");
-            var status = (await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, timeout, cancellationToken)).Status!;
-            progress.WriteLine(
-                $"{image.Spec.Image}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
-            if (status.Find(LoadedImageStatus.Degraded) is { Status: "True" } degraded)
+            if (new ImageSelection(options, prefix, report).Select(bundle.Images) is [_, ..] images)
             {
-                progress.WriteLine($"warning: {degraded.Message}");
+                // Reading a large bundle takes minutes, in which the cluster may have changed.
+                var existing = await LoadedImages.ListAsync(installation, cancellationToken);
+                var limits = new LoadLimits(options, await installation.ReadMirrorsAsync(cancellationToken));
+                await limits.AdmitAsync(installation, images, existing, progress.WriteLine, cancellationToken);
+
+                await using var links = new AgentLinks(installation);
+                using var uploader = new ImageUploader(installation, links, options, progress.WriteLine);
+                using var upload = new BundleUpload(uploader, new LoadedBlobs(links, existing), report, progress);
+                await upload.RunAsync(images, cancellationToken);
+            }
+        }
+        finally
+        {
+            progress.Dispose();
+            foreach (var problem in report.Problems)
+            {
+                await Console.Error.WriteLineAsync($"kubectl peili: {problem}");
             }
         }
 
-        return ExitStatus.Success;
+        if (report.Summary is { } summary)
+        {
+            Console.WriteLine(summary);
+        }
+
+        if (report.HasFailure)
+        {
+            return ExitStatus.CouldNotTell;
+        }
+
+        return report.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
     }
 
     private static string CommandText(string[] words) => string.Join(' ', words.Select(word =>

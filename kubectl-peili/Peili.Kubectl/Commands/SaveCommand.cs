@@ -53,7 +53,8 @@ internal static class SaveCommand
 
         var path = parsed.GetRequiredValue(s_file);
         await using var archive = new ArchiveWriter(path);
-        var downloader = new ImageDownloader(installation, archive, progress);
+        await using var links = new AgentLinks(installation);
+        var downloader = new ImageDownloader(links, archive, progress);
         foreach (var image in images)
         {
             await downloader.DownloadAsync(image, cancellationToken);

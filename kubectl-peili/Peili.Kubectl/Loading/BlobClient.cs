@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using Peili.Kubectl.Agents;
@@ -27,7 +29,7 @@ internal sealed class BlobClient : IAsyncDisposable
     private readonly PortForward _forward;
     private readonly HttpClient _http;
 
-    private BlobClient(string node, PortForward forward, string? token)
+    private BlobClient(string node, PortForward forward)
     {
         _node = node;
         _forward = forward;
@@ -36,38 +38,61 @@ internal sealed class BlobClient : IAsyncDisposable
             BaseAddress = new UriBuilder(Uri.UriSchemeHttp, "127.0.0.1", forward.LocalPort).Uri,
             Timeout = Timeout.InfiniteTimeSpan,
         };
-        _http.DefaultRequestHeaders.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
     }
 
-    public static async Task<BlobClient> OpenAsync(
-        Installation installation, string node, string? token, CancellationToken cancellationToken)
+    public bool HasEnded => _forward.HasEnded;
+
+    public static async Task<BlobClient> OpenAsync(Installation installation, Agent agent, CancellationToken cancellationToken)
     {
-        var agents = await AgentDirectory.ReadAsync(installation, cancellationToken);
-        var agent = agents.FirstOrDefault(agent => agent.Node == node && agent.Pod.Metadata.DeletionTimestamp is null)
-            ?? throw new AgentException($"node {node} has no agent in namespace {installation.Namespace}");
-        return new BlobClient(node, await PortForward.OpenAsync(installation, agent.PodName, agent.Port, cancellationToken), token);
+        try
+        {
+            return new BlobClient(agent.Node, await PortForward.OpenAsync(installation, agent.PodName, agent.Port, cancellationToken));
+        }
+        catch (AgentException failure) when (failure.InnerException is not Win32Exception
+            && !failure.Message.Contains("forbidden", StringComparison.OrdinalIgnoreCase))
+        {
+            throw new AgentException(failure.Message, failure) { IsTransient = true };
+        }
     }
 
-    /// <summary>Lists the digests that no node has. If there are none, the image is pinned.</summary>
-    public async Task<string[]> ListMissingAsync(CancellationToken cancellationToken)
+    /// <summary>Lists the digests that no node has, with the bytes that have arrived. An empty list means a pinned image.</summary>
+    public async Task<IReadOnlyList<(string Digest, long Offset)>> ListMissingAsync(string token, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(s_collection);
-        using var request = new HttpRequestMessage(HttpMethod.Post, LoadRoutes.Missing);
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{LoadRoutes.Missing}?{LoadRoutes.WithOffsets}");
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         var text = "";
-        await CallAsync(request, async (body, token) => text = await ReadTextAsync(body, token), deadline, cancellationToken);
-        return text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        await CallAsync(request, async (body, either) => text = await ReadTextAsync(body, either), deadline, cancellationToken);
+        return [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(ParseMissing)];
     }
 
-    public async Task PutAsync(Descriptor blob, Stream content, Action<int> onSent, CancellationToken cancellationToken)
+    /// <summary>Sends a blob from the position of its stream on.</summary>
+    public async Task PutAsync(string token, Descriptor blob, Stream content, Action<int> onSent, CancellationToken cancellationToken)
     {
+        var query = content.Position == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"?{LoadRoutes.Offset}={content.Position}");
         using var deadline = new CancellationTokenSource(s_stall);
-        using var request = new HttpRequestMessage(HttpMethod.Put, LoadRoutes.Blobs + blob.Digest);
-        request.Content = new BlobContent(content, blob.Size, count =>
+        using var request = new HttpRequestMessage(HttpMethod.Put, LoadRoutes.Blobs + blob.Digest + query);
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        request.Content = new BlobContent(content, content.Position, blob.Size, count =>
         {
             deadline.CancelAfter(s_stall);
             onSent(count);
         });
         await CallAsync(request, ReadTextAsync, deadline, cancellationToken);
+    }
+
+    /// <summary>Reads a manifest, an index or a config of a loaded image.</summary>
+    public async Task<byte[]> ReadAsync(Descriptor blob, CancellationToken cancellationToken)
+    {
+        byte[] bytes = [];
+        await GetAsync(blob, ReadBodyAsync, cancellationToken);
+        return Digest.Compute(bytes) == blob.Digest ? bytes : throw new AgentException($"node {_node} has a corrupt copy of {blob.Digest}");
+
+        async Task ReadBodyAsync(HttpContent body, CancellationToken token)
+        {
+            await body.LoadIntoBufferAsync(Manifest.MaxLength, token);
+            bytes = await body.ReadAsByteArrayAsync(token);
+        }
     }
 
     public async Task GetAsync(Descriptor blob, Func<HttpContent, CancellationToken, Task> consume, CancellationToken cancellationToken)
@@ -82,6 +107,11 @@ internal sealed class BlobClient : IAsyncDisposable
         _http.Dispose();
         return _forward.DisposeAsync();
     }
+
+    private static (string Digest, long Offset) ParseMissing(string line) =>
+        line.Split(' ') is [var digest, var text] && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            ? (digest, offset)
+            : (line, 0);
 
     private static async Task<string> ReadTextAsync(HttpContent body, CancellationToken cancellationToken)
     {
@@ -101,7 +131,12 @@ internal sealed class BlobClient : IAsyncDisposable
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             if (response.StatusCode != HttpStatusCode.OK)
             {
-                throw new AgentException($"node {_node}: {(await ReadTextAsync(response.Content, either.Token)).Trim()}");
+                // An agent forbids an upload that the operator has withdrawn while the link was down.
+                throw new AgentException($"node {_node}: {(await ReadTextAsync(response.Content, either.Token)).Trim()}")
+                {
+                    StatusCode = response.StatusCode,
+                    IsTransient = response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.Forbidden,
+                };
             }
 
             await consume(response.Content, either.Token);
@@ -111,11 +146,11 @@ internal sealed class BlobClient : IAsyncDisposable
             // Ctrl-C ends kubectl too.
             cancellationToken.ThrowIfCancellationRequested();
             var reason = _forward.Errors is { Length: > 0 } errors ? errors : failure.Message;
-            throw new AgentException($"the connection to the agent of node {_node} broke: {reason}", failure);
+            throw new AgentException($"the connection to the agent of node {_node} broke: {reason}", failure) { IsTransient = true };
         }
         catch (OperationCanceledException failure) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new AgentException($"the transfer with the agent of node {_node} has stalled", failure);
+            throw new AgentException($"the transfer with the agent of node {_node} has stalled", failure) { IsTransient = true };
         }
     }
 }

@@ -2,8 +2,8 @@ using System.Net;
 
 namespace Peili.Kubectl.Loading;
 
-/// <summary>A request body that reports each block that it has sent.</summary>
-internal sealed class BlobContent(Stream content, long size, Action<int> onSent) : HttpContent
+/// <summary>A request body with a blob from an offset on. It reports each block that it has sent.</summary>
+internal sealed class BlobContent(Stream content, long offset, long size, Action<int> onSent) : HttpContent
 {
     private const int BlockSize = 256 * 1024;
 
@@ -12,8 +12,8 @@ internal sealed class BlobContent(Stream content, long size, Action<int> onSent)
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
-        content.Position = 0;
-        var block = new byte[BlockSize];
+        content.Position = offset;
+        var block = new byte[Math.Min(BlockSize, size - offset + 1)];
         while (await content.ReadAsync(block, cancellationToken) is > 0 and var count)
         {
             await stream.WriteAsync(block.AsMemory(0, count), cancellationToken);
@@ -23,7 +23,7 @@ internal sealed class BlobContent(Stream content, long size, Action<int> onSent)
 
     protected override bool TryComputeLength(out long length)
     {
-        length = size;
+        length = size - offset;
         return true;
     }
 }

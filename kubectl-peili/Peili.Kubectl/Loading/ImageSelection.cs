@@ -5,45 +5,45 @@ using Peili.Oci;
 
 namespace Peili.Kubectl.Loading;
 
-/// <summary>Chooses the names and platforms under which the images of an archive are loaded.</summary>
-/// <param name="command">The user's command without <c>--as</c>, for remedies.</param>
-/// <param name="kubectl">kubectl with the user's options for the cluster, for remedies.</param>
-/// <param name="mirrors">All RegistryMirrors.</param>
-internal sealed class ImageSelection(string command, string kubectl, IReadOnlyList<RegistryMirror> mirrors)
+/// <summary>Chooses the names and platforms under which the images of archives are loaded, and reports those that cannot be.</summary>
+/// <param name="options">The user's options.</param>
+/// <param name="prefix">An allowed prefix, for remedies.</param>
+/// <param name="report">Receives the images that are left out.</param>
+internal sealed class ImageSelection(LoadOptions options, string prefix, LoadReport report)
 {
-    private List<RegistryMirror> Mirroring => [.. mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)];
+    public const string ReservedReason = "the name is reserved for Peili's own images or the sandbox image (NameReserved)";
 
-    private List<string> Prefixes => [.. Mirroring.SelectMany(mirror => mirror.Spec.LoadedImages.Prefixes)];
+    /// <summary>crane writes this tag into a Docker archive for a name by digest.</summary>
+    private const string LostDigestTag = "i-was-a-digest";
 
-    private string SuggestedPrefix => Prefixes.FirstOrDefault(LoadedImageNames.DefaultDomain);
-
-    /// <summary>Returns images with valid and allowed names.</summary>
-    /// <param name="images">Those of the archive.</param>
-    /// <param name="newName">A name for the only image, or a prefix with a final slash for all of them; null to keep the names.</param>
-    /// <exception cref="LoadException">An image cannot be loaded as it is.</exception>
-    public IReadOnlyList<ArchiveImage> Select(IReadOnlyList<ArchiveImage> images, string? newName)
+    /// <summary>Returns one image for each valid name.</summary>
+    /// <exception cref="UsageException">One new name is given for several images.</exception>
+    public IReadOnlyList<ArchiveImage> Select(IReadOnlyList<ArchiveImage> images)
     {
-        if (Mirroring.Count == 0)
+        // An entry without a name often repeats a named image, or one of its platforms.
+        var named = images.Where(image => image.Name is not null).SelectMany(image => image.Blobs).Select(blob => blob.Digest).ToHashSet();
+        var wanted = images.Where(image => image.Name is not null || !named.Contains(image.Target.Digest)).ToList();
+        var isSingle = IsOneImage(wanted);
+        if (options.NewName is [.., not '/'] && !isSingle)
         {
-            throw new LoadException("no RegistryMirror has spec.mode Mirror, so no node can store an image");
+            throw new UsageException($"there are several images, so --as needs a prefix with a final slash, such as {prefix}/");
         }
 
-        var tagged = images.Where(image => image.Name is { Digest: null }).ToList();
-        var untagged = images.ExceptBy(tagged.Select(image => image.Target.Digest), image => image.Target.Digest);
-        List<ArchiveImage> all = [.. tagged, .. untagged.Select(image => image with { Name = null })];
-        var named = Rename(all, newName).DistinctBy(image => (image.Name, image.Target.Digest)).ToList();
-        if (named.GroupBy(image => image.Name).FirstOrDefault(same => same.Count() > 1) is { } ambiguous)
+        var renamed = wanted.Select(image => TryOrRefuse(() => image with { Name = ChooseName(image, isSingle) })).OfType<ArchiveImage>();
+        var selected = new List<ArchiveImage>();
+        foreach (var sameName in renamed.GroupBy(image => image.Name!))
         {
-            throw new LoadException($"several images would be named {ambiguous.Key}. Save and load them one by one");
+            if (LoadedImageNames.IsReserved(sameName.Key))
+            {
+                report.Skip(sameName.Key.ToString(), ReservedReason);
+            }
+            else if (TryOrRefuse(() => Combine([.. sameName])) is { } image)
+            {
+                selected.Add(image);
+            }
         }
 
-        if (named.Find(image => !LoadedImageNames.IsValid(image.Name!.ToString())) is { } invalid)
-        {
-            throw InvalidName(invalid.Name!.ToString());
-        }
-
-        CheckPrefixes(named);
-        return [.. named.Select(KeepNodePlatforms)];
+        return selected;
     }
 
     /// <summary>Describes an image for its LoadedImage.</summary>
@@ -55,8 +55,27 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         Size = image.Blobs.Sum(blob => blob.Size),
         Manifests = [.. image.Platforms.SelectMany(platform => platform.Content.Indexes.Append(platform.Content.Manifest))
             .Select(manifest => manifest.Digest).Except([image.Target.Digest]).Select(digest => digest.ToString())],
-        Platforms = [.. image.Platforms.Select(PlatformOf).Distinct(StringComparer.Ordinal)],
+        Platforms = [.. image.NodePlatforms.Distinct().Select(platform => platform.ToString())],
+        Blobs = LoadedContent.ListBlobs(image.Blobs),
     };
+
+    /// <summary>Leaves out the platforms that no node would choose, which would only fill the budget.</summary>
+    /// <exception cref="LoadException">None is left.</exception>
+    public static ArchiveImage KeepNodePlatforms(ArchiveImage image)
+    {
+        if (!image.NodePlatforms.Any())
+        {
+            var platforms = ArchivePath.Printable(string.Join(", ", image.Platforms.Select(platform => platform.Platform)));
+            throw new LoadException(
+                $"no node can run {image.Name}: it is built for {platforms}, and Peili's nodes are linux/amd64 or linux/arm64");
+        }
+
+        return image with { Platforms = [.. image.Platforms.Where(platform => platform.NodePlatforms.Count > 0)] };
+    }
+
+    /// <summary>Returns the last part of a name, with its tag or else its digest.</summary>
+    public static string ShortNameOf(ImageReference name) =>
+        name.Tag is null ? $"{name.BaseName}@{name.Digest}" : $"{name.BaseName}:{name.Tag}";
 
     private static string MediaTypeOf(ArchiveImage image) => image.Target.MediaType switch
     {
@@ -65,73 +84,76 @@ internal sealed class ImageSelection(string command, string kubectl, IReadOnlyLi
         var stated => stated,
     };
 
-    /// <summary>Leaves out the variant, which a Node does not report.</summary>
-    private static string PlatformOf(ArchivePlatform image) => ArchivePath.Printable($"{image.Platform.Os}/{image.Platform.Architecture}");
+    /// <summary>Returns true for one image under any names, and for the platforms of one name.</summary>
+    private static bool IsOneImage(List<ArchiveImage> images) => images.DistinctBy(image => image.Target.Digest).Count() <= 1
+        || (images.DistinctBy(image => image.Name).Count() == 1 && MergedImage.CanMerge(images));
 
-    /// <summary>Agents run only on these platforms, so the others would only fill the budget.</summary>
-    private static ArchiveImage KeepNodePlatforms(ArchiveImage image)
+    /// <summary>Makes one image of all that have the same name.</summary>
+    private static ArchiveImage Combine(List<ArchiveImage> images)
     {
-        var kept =
-            image with { Platforms = [.. image.Platforms.Where(platform => PlatformOf(platform) is "linux/amd64" or "linux/arm64")] };
-        return kept.Platforms.Count > 0 ? kept : throw new LoadException(
-            $"no node can run {image.Name}: it is built for {string.Join(", ", image.Platforms.Select(PlatformOf))}, "
-            + "and Peili's nodes are linux/amd64 or linux/arm64");
+        var runnable = images.Where(image => image.NodePlatforms.Any()).DefaultIfEmpty(images[0]).Select(KeepNodePlatforms);
+
+        // Bundles overlap, and may have one image in different formats or with different platforms. Its config identifies it.
+        var distinct = new List<ArchiveImage>();
+        foreach (var image in runnable.OrderByDescending(image => image.Platforms.Count))
+        {
+            var known = distinct.SelectMany(ConfigsOf);
+            if (ConfigsOf(image).Except(known).Any())
+            {
+                distinct.Add(image);
+            }
+        }
+
+        if (!MergedImage.CanMerge(distinct))
+        {
+            throw new LoadException($"several images would be named {images[0].Name}. Save and load them one by one");
+        }
+
+        return distinct.Count == 1 ? distinct[0] : MergedImage.Merge(distinct);
+
+        static IEnumerable<Digest> ConfigsOf(ArchiveImage image) => image.Platforms.Select(platform => platform.Content.Config.Digest);
     }
 
-    private static string ShortNameOf(ImageReference name) => $"{name.BaseName}:{name.Tag}";
-
-    private ImageReference ParseName(string text) => ImageReference.ParseOrNull(text) ?? throw InvalidName(text);
-
-    private LoadException InvalidName(string name) =>
-        new($"{name} is not a valid name with a tag. Use --as {SuggestedPrefix}/NAME:TAG, in lower case");
-
-    private IEnumerable<ArchiveImage> Rename(List<ArchiveImage> images, string? newName)
+    private ArchiveImage? TryOrRefuse(Func<ArchiveImage> step)
     {
-        var isSingle = images.DistinctBy(image => image.Target.Digest).Count() == 1;
-        if (newName is not null && !newName.EndsWith('/'))
+        try
         {
-            return isSingle
-                ? [images[0] with { Name = ParseName(newName) }]
-                : throw new UsageException(
-                    $"the archive has several images, so --as needs a prefix with a final slash, such as {SuggestedPrefix}/");
+            return step();
         }
-
-        if (images.Exists(image => image.Name is null))
+        catch (LoadException refusal)
         {
-            throw new LoadException(isSingle
-                ? $"the image has no name. Give it one:\n  {command} --as {SuggestedPrefix}/app:latest"
-                : "the archive has several images, and not all have a name. Save them by name, or load them one by one with --as");
+            report.Refuse(refusal.Message);
+            return null;
         }
-
-        return newName is null
-            ? images
-            : images.Select(image => image with { Name = ParseName(newName + ShortNameOf(image.Name!)) });
     }
 
-    private void CheckPrefixes(List<ArchiveImage> images)
+    private ImageReference ChooseName(ArchiveImage image, bool isSingle)
     {
-        var refused = images.Select(image => image.Name!).Where(name => !LoadedImageNames.IsAllowed(Prefixes, name.ToString())).ToList();
-        if (refused.Count == 0)
+        var text = options.NewName;
+        if (text is null or [.., '/'])
         {
-            return;
+            var own = image.Name ?? throw new LoadException(isSingle
+                ? $"the image has no name. Give it one:\n  {options.Command} --as {prefix}/app:latest"
+                : $"the image {image.Target.Digest} has no name. Save it by its tag, or load it alone with --as. "
+                    + "crane pull --format oci --annotate-ref keeps a name by digest");
+            text = text is null ? own.ToString() : text + ShortNameOf(own);
         }
 
-        var message = $"no RegistryMirror allows loading {string.Join(", ", refused)}.";
-        if (Prefixes.Count > 0)
+        if (ImageReference.ParseOrNull(text) is not { } name || !LoadedImageNames.IsValid(name.ToString()))
         {
-            var newName = $"{SuggestedPrefix}/{(images.Count == 1 ? ShortNameOf(refused[0]) : "")}";
-            message += $"\nLoad it under another name, and use that name in your pods:\n  {command} --as {newName}";
+            throw new LoadException($"{text} is not a valid name with a tag or digest. Use --as {prefix}/NAME:TAG, in lower case");
         }
 
-        message += "\nTo keep the name, allow it. Whoever may load can then replace this image on every node:";
-        var repositories = refused.ConvertAll(name => name.QualifiedRepository);
-        foreach (var mirror in Mirroring)
+        if (name.Tag == LostDigestTag && options.NewName is null)
         {
-            var prefixes = mirror.Spec.LoadedImages.Prefixes.Union(repositories, StringComparer.Ordinal);
-            var patch = "{\"spec\":{\"loadedImages\":{\"prefixes\":[\"" + string.Join("\",\"", prefixes) + "\"]}}}";
-            message += $"\n  {kubectl} patch registrymirror {mirror.Key.Name} --type=merge -p '{patch}'";
+            throw new LoadException($"{name} has lost its digest in this archive. Save it with crane pull --format oci --annotate-ref");
         }
 
-        throw new LoadException(message);
+        if (name.Digest is { } digest && digest != image.Target.Digest)
+        {
+            throw new LoadException($"{name} has the digest {image.Target.Digest} in this archive. Save it unchanged, with its index");
+        }
+
+        return name;
     }
 }

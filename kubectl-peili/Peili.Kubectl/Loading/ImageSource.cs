@@ -5,10 +5,11 @@ using Peili.NodeAgent.Common;
 
 namespace Peili.Kubectl.Loading;
 
-/// <summary>Opens what the user names: standard input, a path, or else an image of the local Docker.</summary>
+/// <summary>Opens what the user names: standard input, a path, or else an image of the local Docker or Podman.</summary>
 internal static class ImageSource
 {
-    private static readonly string[] s_archiveEndings = [".tar", ".gz", ".tgz", ".zst", ".zstd"];
+    private static readonly string[] s_compressedEndings = [".gz", ".zst", ".zstd"];
+    private static readonly string[] s_engines = ["docker", "podman"];
 
     public static async Task<ImageArchive> OpenAsync(string source, CancellationToken cancellationToken)
     {
@@ -25,52 +26,69 @@ internal static class ImageSource
             return await ImageArchive.OpenAsync(source, cancellationToken);
         }
 
-        return source is [] or ['.' or '/' or '-', ..] || s_archiveEndings.Any(ending => source.EndsWith(ending, StringComparison.Ordinal))
+        var isPath = source is [] or ['.' or '/' or '-', ..] || SourceFolder.HasArchiveEnding(source)
+            || s_compressedEndings.Any(ending => source.EndsWith(ending, StringComparison.Ordinal));
+        return isPath
             ? throw new FileNotFoundException($"there is no file {source}")
-            : await SaveFromDockerAsync(source, cancellationToken);
+            : await SaveAsync(source, s_engines, cancellationToken);
     }
 
-    private static async Task<ImageArchive> SaveFromDockerAsync(string image, CancellationToken cancellationToken)
+    /// <summary>Takes the image from the first of these programs that has it.</summary>
+    public static async Task<ImageArchive> SaveAsync(string image, IEnumerable<string> engines, CancellationToken cancellationToken)
     {
         // Without a tag, docker save writes all tags of the repository. An ID has none.
         var isComplete = Path.GetFileName(image).AsSpan().ContainsAny(':', '@')
             || (image.Length >= 12 && image.All(char.IsAsciiHexDigitLower));
-        using var docker = Start(image, isComplete ? image : $"{image}:latest");
-        var errors = docker.StandardError.ReadToEndAsync(cancellationToken);
-        try
+        var failures = new List<string>();
+        foreach (var engine in engines)
         {
-            return await ImageArchive.OpenAsync(docker.StandardOutput.BaseStream, $"the output of docker save {image}", cancellationToken);
-        }
-        catch (InvalidDataException unreadable)
-        {
-            await docker.WaitForExitAsync(cancellationToken);
-            if (docker.ExitCode == 0)
+            using var process = TryStart(engine, isComplete ? image : $"{image}:latest");
+            if (process is null)
             {
-                throw;
+                continue;
             }
 
-            throw new IOException($"there is no file {image}, and docker save failed: {(await errors).Trim()}", unreadable);
+            var errors = process.StandardError.ReadToEndAsync(cancellationToken);
+            try
+            {
+                var output = process.StandardOutput.BaseStream;
+                return await ImageArchive.OpenAsync(output, $"the output of {engine} save {image}", cancellationToken);
+            }
+            catch (InvalidDataException)
+            {
+                await process.WaitForExitAsync(cancellationToken);
+                if (process.ExitCode == 0)
+                {
+                    throw;
+                }
+
+                failures.Add($"{engine} save failed: {(await errors).Trim()}");
+            }
+            finally
+            {
+                process.Kill();
+            }
         }
-        finally
-        {
-            docker.Kill();
-        }
+
+        var reasons = failures.DefaultIfEmpty("no docker or podman on the PATH that could have such an image");
+        throw new IOException($"there is no file {image}, and {string.Join("; ", reasons)}");
     }
 
-    private static Process Start(string source, string image)
+    /// <summary>Returns null if there is no such program.</summary>
+    private static Process? TryStart(string engine, string image)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo("docker", ["save", image])
+            return Process.Start(new ProcessStartInfo(engine, ["save", image])
             {
                 UseShellExecute = false,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
-            })!;
+            });
         }
-        catch (Win32Exception failure)
+        catch (Win32Exception)
         {
-            throw new IOException($"there is no file {source}, and no docker on the PATH that could have such an image", failure);
+            return null;
         }
     }
 }

@@ -1,17 +1,23 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
 using Peili.Crds;
-using Peili.Kubectl.Agents;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Archives;
 using Peili.Kubernetes.Rest;
-using Peili.Oci;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Loading;
 
-/// <summary>Uploads images of an archive to the agents that the operator chooses.</summary>
-internal sealed class ImageUploader(Installation installation, ImageArchive archive, Progress progress)
+/// <summary>Uploads images, from archives or pushed, to the agents that the operator chooses. Thread-safe.</summary>
+internal sealed class ImageUploader(Installation installation, AgentLinks links, LoadOptions options, Action<string> writeLine)
+    : IDisposable
 {
-    private const int Mebibyte = 1024 * 1024;
+    /// <summary>A small image mostly waits for the operator, which plans all waiting uploads in one pass.</summary>
+    public const int MaxConcurrentUploads = 8;
+
+    /// <summary>After so many failures without progress, the node itself may be gone.</summary>
+    private const int FailuresPerNode = 4;
 
     /// <summary>Covers the failover of the operator.</summary>
     private static readonly TimeSpan s_operatorTimeout = TimeSpan.FromSeconds(45);
@@ -19,28 +25,48 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
     /// <summary>After Ctrl-C the process has five seconds.</summary>
     private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromSeconds(4);
 
+    private static readonly TimeSpan s_outageTimeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>A way to the agents that has never worked is more likely blocked than interrupted.</summary>
+    private static readonly TimeSpan s_firstContactTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly DiffIdCheck _diffIds = new();
+    private readonly ConcurrentDictionary<string, bool> _checkedRegistries = new(StringComparer.Ordinal);
+    private volatile bool _hasReachedAgent;
+    private bool _hasWarnedOfSingleNode;
+
     /// <summary>Returns when one node has pinned the image, and the name means it. After a failure the name is as it was.</summary>
-    public async Task<LoadedImage> UploadAsync(ArchiveImage image, int? copies, CancellationToken cancellationToken)
+    /// <param name="image">An image with a name that <see cref="LoadLimits"/> has admitted.</param>
+    /// <param name="loaded">What the cluster has.</param>
+    /// <param name="progress">Shows the steps of this image.</param>
+    /// <param name="cancellationToken">Withdraws the upload.</param>
+    public async Task<LoadedImage> UploadAsync(
+        ArchiveImage image, LoadedBlobs loaded, Progress progress, CancellationToken cancellationToken)
     {
         var content = ImageSelection.ContentOf(image);
-        var request = new UploadRequest(installation.Client, image.Name!.ToString(), content);
+        var retry = CreateRetry(image.Name!.ToString());
+        if (loaded.Find(image.Name) is { } known && IsCurrent(known, content))
+        {
+            var stamped = await retry.RunAsync(() => StampAsync(known, cancellationToken), cancellationToken);
+            if (stamped is not null && IsCurrent(stamped, content))
+            {
+                writeLine($"{image.Name}: sent 0 of {image.Layers.Count()} layers; it is already loaded");
+                return stamped;
+            }
+        }
+
+        var request = new UploadRequest(installation.Client, image.Name.ToString(), content);
         using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var heartbeat = Task.CompletedTask;
+        var heartbeat = request.KeepAliveAsync(running.Token);
+        var verification = _diffIds.VerifyAsync(image, loaded, running.Token);
+        var transfer = new BlobTransfer(image, verification, progress)
+        {
+            OnResponse = () => _hasReachedAgent = true,
+            OnProgress = retry.RecordProgress,
+        };
         try
         {
-            progress.Say($"requesting the upload of {image.Name}");
-            var begun = await request.BeginAsync(cancellationToken);
-            heartbeat = request.KeepAliveAsync(running.Token);
-            var accepted = await LoadedImages.WaitAsync(
-                installation, begun, LoadedImageStatus.Uploading, s_operatorTimeout, cancellationToken);
-            var node = accepted.Status!.UploadNode;
-            await using var agent = await BlobClient.OpenAsync(installation, node, request.Token, cancellationToken);
-            var sent = await SendMissingAsync(agent, image, cancellationToken);
-            var committed = await request.CommitAsync(copies, cancellationToken);
-            var layers = image.Platforms.SelectMany(platform => platform.Content.Layers).DistinctBy(layer => layer.Digest).ToList();
-            progress.WriteLine($"{image.Name}: sent {layers.Count(sent.Contains)} of {layers.Count} layers "
-                + $"({ByteCount.Format(sent.Sum(blob => blob.Size))} of {ByteCount.Format(content.Size)}) to {node}");
-            return committed;
+            return await retry.RunAsync(AttemptAsync, cancellationToken);
         }
         catch
         {
@@ -50,9 +76,64 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
         finally
         {
             await running.CancelAsync();
-            await heartbeat.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(heartbeat, verification).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<LoadedImage> AttemptAsync()
+        {
+            progress.Say($"requesting the upload of {image.Name}");
+            var wantsNewNode = retry.Failures > 0 && retry.Failures % FailuresPerNode == 0;
+            var begun = await request.BeginAsync(wantsNewNode, cancellationToken);
+            var accepted = await LoadedImages.WaitAsync(
+                installation, begun, LoadedImageStatus.Uploading, Stopwatch.GetTimestamp(), s_operatorTimeout, cancellationToken);
+            var node = accepted.Status!.UploadNode;
+            await links.UseAsync(node, agent => transfer.RunAsync(agent, request.Token, cancellationToken), cancellationToken);
+
+            progress.Say($"verifying the layers of {image.Name}");
+            await verification;
+            var committed = await request.CommitAsync(options.Copies, cancellationToken);
+            writeLine($"{image.Name}: sent {image.Layers.Count(transfer.Sent.Contains)} of {image.Layers.Count()} layers "
+                + $"({ByteCount.Format(transfer.SentBytes)} of {ByteCount.Format(content.Size)}) to {node}");
+            return committed;
         }
     }
+
+    /// <summary>Returns when the image has the copies that the nodes can keep, and prints what stands in the way of its pods.</summary>
+    /// <param name="image">What <see cref="UploadAsync"/> has returned.</param>
+    /// <param name="start">The timestamp from which the user's timeout counts.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task WaitForCopiesAsync(LoadedImage image, long start, CancellationToken cancellationToken)
+    {
+        // Policies treat the names of a registry alike.
+        var name = LoadedImageNames.Parse(image.Spec.Image);
+        if (_checkedRegistries.TryAdd(name.Registry, true)
+            && await NameAdmission.CheckAsync(installation, name, cancellationToken) is { } warning)
+        {
+            writeLine($"warning: {warning}");
+        }
+
+        var retry = CreateRetry(image.Spec.Image);
+        var status = (await retry.RunAsync(WaitAsync, cancellationToken)).Status!;
+        writeLine($"{name}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
+        if (status.Find(LoadedImageStatus.Degraded) is { Status: "True" } degraded && !IsRepetition(degraded.Reason))
+        {
+            writeLine($"warning: {degraded.Message}");
+        }
+
+        async Task<LoadedImage> WaitAsync()
+        {
+            // The wait has a deadline of its own, so a link that works again counts as progress.
+            if (retry.Failures > 0)
+            {
+                await installation.Client.GetAsync(CrdKinds.LoadedImage, image.Key, cancellationToken);
+                retry.RecordProgress();
+            }
+
+            return await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, start, options.Timeout, cancellationToken);
+        }
+    }
+
+    public void Dispose() => _diffIds.Dispose();
 
     private static async Task WithdrawAsync(UploadRequest request)
     {
@@ -68,41 +149,26 @@ internal sealed class ImageUploader(Installation installation, ImageArchive arch
         }
     }
 
-    /// <summary>Takes one round for each level: index, manifests, and then configs and layers.</summary>
-    private async Task<HashSet<Descriptor>> SendMissingAsync(BlobClient agent, ArchiveImage image, CancellationToken cancellationToken)
+    /// <summary>A single node is the same news for every image.</summary>
+    private bool IsRepetition(string? reason) => reason == "SingleNode" && Interlocked.Exchange(ref _hasWarnedOfSingleNode, true);
+
+    private LinkRetry CreateRetry(string name) => new(
+        () => _hasReachedAgent ? s_outageTimeout : s_firstContactTimeout,
+        reason => writeLine($"{name}: resuming after a failure: {reason}"),
+        TimeProvider.System);
+
+    /// <summary>Returns true if an upload would change nothing.</summary>
+    private bool IsCurrent(LoadedImage image, LoadedContent content) =>
+        image.Spec is { Upload: null, Content: { } current }
+        && current.Digest == content.Digest && current.Manifests.ToHashSet(StringComparer.Ordinal).SetEquals(content.Manifests)
+        && (options.Copies is null || options.Copies == image.Spec.Copies)
+        && LoadedImages.IsReady(image);
+
+    /// <summary>Records the time of this load for <c>unload</c>. Returns the object as it is now; null if it is gone.</summary>
+    private Task<LoadedImage?> StampAsync(LoadedImage image, CancellationToken cancellationToken)
     {
-        var blobs = image.Blobs.ToDictionary(blob => blob.Digest.ToString(), StringComparer.Ordinal);
-        var sent = new HashSet<Descriptor>();
-        while (true)
-        {
-            progress.Say($"finding the layers of {image.Name} that the nodes have");
-            var missing = new List<Descriptor>();
-            foreach (var digest in await agent.ListMissingAsync(cancellationToken))
-            {
-                missing.Add(blobs.TryGetValue(digest, out var blob) && sent.Add(blob)
-                    ? blob
-                    : throw new AgentException($"the agent asks for {digest}, which it has got already, or which the archive lacks"));
-            }
-
-            if (missing.Count == 0)
-            {
-                return sent;
-            }
-
-            progress.Say($"MiB of {image.Name}");
-            var total = (int)(missing.Sum(blob => blob.Size) / Mebibyte);
-            var done = 0L;
-            foreach (var blob in missing)
-            {
-                await using var content = archive.Open(blob);
-                await agent.PutAsync(blob, content, OnSent, cancellationToken);
-            }
-
-            void OnSent(int count)
-            {
-                done += count;
-                progress.Count(Math.Min((int)(done / Mebibyte), total), total);
-            }
-        }
+        var annotations = new JsonObject { [LoadedImage.LoadedAtAnnotation] = LoadedImage.FormatLoadedAt(DateTimeOffset.UtcNow) };
+        var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
+        return installation.Client.PatchAsync(CrdKinds.LoadedImage, image.Key, patch, cancellationToken);
     }
 }

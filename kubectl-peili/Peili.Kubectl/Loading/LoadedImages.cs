@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Peili.Crds;
 using Peili.Kubectl.Api;
+using Peili.Kubectl.Archives;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Oci;
@@ -10,7 +11,8 @@ namespace Peili.Kubectl.Loading;
 /// <summary>Reads the LoadedImages of a cluster.</summary>
 internal static class LoadedImages
 {
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan s_cacheLag = TimeSpan.FromSeconds(5);
 
     /// <summary>Lists them by the names of their images.</summary>
     /// <exception cref="IOException">The cluster does not know the kind.</exception>
@@ -33,12 +35,33 @@ internal static class LoadedImages
         images.FirstOrDefault(image => image.Spec.Image == ImageReference.Normalize(name))
         ?? throw new LoadException($"{ImageReference.Normalize(name)} is not loaded; kubectl peili images lists the names");
 
+    /// <exception cref="LoadException">The content has no valid digest.</exception>
+    public static Descriptor TargetOf(LoadedContent content) => new(content.MediaType, ParseDigest(content.Digest), content.TargetSize);
+
+    /// <summary>Walks to the manifests that are loaded. An index may list further ones.</summary>
+    public static Task<IReadOnlyList<ImageManifest>> FindManifestsAsync(
+        LoadedContent content, Func<Descriptor, Task<ManifestDocument>> read)
+    {
+        var loaded = content.Manifests.Append(content.Digest).Select(ParseDigest).ToHashSet();
+        return ImageWalk.FindManifestsAsync(TargetOf(content), null, async blob => loaded.Contains(blob.Digest) ? await read(blob) : null);
+    }
+
+    /// <summary>Returns true if the operator has confirmed the current content and its copies.</summary>
+    public static bool IsReady(LoadedImage image) =>
+        image.Status?.ObservedGeneration >= image.Metadata.Generation && image.Status.Find(LoadedImageStatus.Ready)?.Status == "True";
+
     /// <summary>Waits until the operator has decided a condition for this generation or a later one, and returns the object.</summary>
+    /// <param name="installation">The cluster.</param>
+    /// <param name="image">The object as it was written.</param>
+    /// <param name="type">The condition.</param>
+    /// <param name="start">The timestamp from which the timeout counts.</param>
+    /// <param name="timeout">The longest wait.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="LoadException">The condition is false, the object is gone, or the time is up.</exception>
     public static async Task<LoadedImage> WaitAsync(
-        Installation installation, LoadedImage image, string type, TimeSpan timeout, CancellationToken cancellationToken)
+        Installation installation, LoadedImage image, string type, long start, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var start = Stopwatch.GetTimestamp();
+        var firstPoll = Stopwatch.GetTimestamp();
         while (true)
         {
             var current = await installation.Client.GetAsync(CrdKinds.LoadedImage, image.Key, cancellationToken)
@@ -50,14 +73,23 @@ internal static class LoadedImages
                 return current;
             }
 
-            if (condition?.Status == "False" || elapsed > timeout)
+            // The plugin has seen the prefix, which the operator may see a moment later.
+            var mayLag = condition?.Reason == "NameNotAllowed" && elapsed < s_cacheLag;
+            if ((condition?.Status == "False" && !mayLag) || elapsed > timeout)
             {
-                throw new LoadException($"{image.Spec.Image}: {Explain(condition, timeout)}");
+                throw new LoadException($"{image.Spec.Image}: {Explain(condition, timeout)}")
+                {
+                    Reason = condition?.Reason,
+                    IsOperatorSilent = condition is null,
+                };
             }
 
-            await Task.Delay(s_poll + (elapsed / 100), cancellationToken);
+            await Task.Delay(s_poll + (Stopwatch.GetElapsedTime(firstPoll) / 50), cancellationToken);
         }
     }
+
+    private static Digest ParseDigest(string text) => Digest.ParseOrNull(text)
+        ?? throw new LoadException($"spec.content of the LoadedImage has \"{ArchivePath.Printable(text)}\", which is no SHA-256 digest");
 
     private static string Explain(Condition? condition, TimeSpan timeout) => condition switch
     {

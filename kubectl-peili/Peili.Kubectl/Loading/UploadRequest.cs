@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
@@ -15,21 +16,58 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
 {
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
 
+    /// <summary>The operator withdraws no upload so soon after a heartbeat.</summary>
+    private static readonly TimeSpan s_minLife = TimeSpan.FromSeconds(45);
+
     private readonly LoadedImage _blank = LoadedImage.Of(name);
+    private bool _hasBegun;
+    private long _confirmedAt;
 
     /// <summary>The secret that the agent wants with each request. Only its digest is in the cluster.</summary>
-    public string Token { get; } = RandomNumberGenerator.GetHexString(64);
+    public string Token { get; private set; } = RandomNumberGenerator.GetHexString(64);
 
     private string TokenDigest => Digest.Compute(Encoding.UTF8.GetBytes(Token)).ToString();
 
-    /// <summary>Asks the operator for the upload. It replaces another upload of the name.</summary>
-    public async Task<LoadedImage> BeginAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Asks the operator for the upload. The first call replaces another upload of the name. A later call continues this one, or asks
+    /// again if the operator has withdrawn it.
+    /// </summary>
+    /// <param name="wantsNewNode">Makes the operator choose the node again.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="LoadException">Somebody has unloaded the name, or replaced this upload.</exception>
+    public async Task<LoadedImage> BeginAsync(bool wantsNewNode, CancellationToken cancellationToken)
     {
+        var current = _hasBegun ? await client.GetAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken) : null;
+        if (_hasBegun && current is null && Stopwatch.GetElapsedTime(_confirmedAt) < s_minLife)
+        {
+            throw new LoadException($"{name} was unloaded meanwhile");
+        }
+
+        if (current is { Spec.Upload: { } running })
+        {
+            if (running.TokenDigest != TokenDigest)
+            {
+                throw new LoadException($"{name} was loaded by somebody else meanwhile");
+            }
+
+            if (!wantsNewNode)
+            {
+                return current;
+            }
+
+            Token = RandomNumberGenerator.GetHexString(64);
+            _hasBegun = false;
+        }
+
         var upload = new LoadedUpload { Content = content, TokenDigest = TokenDigest };
         var spec = new JsonObject { ["upload"] = JsonSerializer.SerializeToNode(upload, CrdJson.Default.LoadedUpload) };
-        return await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, Patch.Merge(new JsonObject { ["spec"] = spec }), cancellationToken)
+        var patch = Patch.Merge(new JsonObject { ["spec"] = spec });
+        var begun = await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, patch, cancellationToken)
             ?? await client.CreateAsync(
                 CrdKinds.LoadedImage, _blank with { Spec = _blank.Spec with { Upload = upload } }, cancellationToken);
+        _hasBegun = true;
+        _confirmedAt = Stopwatch.GetTimestamp();
+        return begun;
     }
 
     /// <summary>Tells the operator that this process lives, until the token fires.</summary>
@@ -42,11 +80,14 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
             var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
             try
             {
-                await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, patch, cancellationToken);
+                if (await client.PatchAsync(CrdKinds.LoadedImage, _blank.Key, patch, cancellationToken) is not null)
+                {
+                    _confirmedAt = Stopwatch.GetTimestamp();
+                }
             }
             catch (ApiException failure) when (failure.IsTransient || failure.StatusCode is null)
             {
-                // The operator waits for six heartbeats. After that the agent ends the upload with a message.
+                // The operator waits for six heartbeats. After that the upload has to begin again.
             }
         }
     }

@@ -152,6 +152,13 @@ public sealed class ImageArchiveTests
         }
     }
 
+    [Theory]
+    [InlineData("xz", "FD377A585A000004")]
+    [InlineData("bzip2", "425A683931415926")]
+    [InlineData("lz4", "04224D1864400000")]
+    public Task Names_a_compression_that_it_cannot_read(string program, string magic) =>
+        RefusesAsync(Convert.FromHexString(magic), $"Run {program} -dc FILE | kubectl peili load -");
+
     [Fact]
     public async Task Stops_a_decompression_bomb()
     {

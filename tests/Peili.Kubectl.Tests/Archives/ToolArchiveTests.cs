@@ -1,8 +1,10 @@
 using Peili.Kubectl.Archives;
+using Peili.Kubectl.Loading;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Tests.Support;
 using Peili.Oci;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Tests.Archives;
 
@@ -21,6 +23,7 @@ public sealed class ToolArchiveTests : IDisposable
     [InlineData("oci-archive", $":{Name}", Name)]
     [InlineData("oci-archive", "", null)]
     [InlineData("oci", ":latest", null)]
+    [InlineData("dir", "", null)]
     public async Task Reads_what_skopeo_writes(string transport, string reference, string? name)
     {
         await SkopeoAsync($"docker-archive:{TestArchive.Sample("crane")}", $"{transport}:{_directory.PathOf("out")}{reference}");
@@ -29,6 +32,39 @@ public sealed class ToolArchiveTests : IDisposable
 
         (archive.Images.ShouldHaveSingleItem().Name?.ToString()).ShouldBe(name);
         archive.Images[0].Platforms.ShouldHaveSingleItem().Content.Layers.Count.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Folder_gives_its_archives_and_layouts_and_goes_on_past_a_broken_one()
+    {
+        File.Copy(TestArchive.Sample("crane"), _directory.PathOf("a.tar"));
+        await File.WriteAllTextAsync(_directory.PathOf("broken.tar.zst"), "no archive", Token);
+        await File.WriteAllTextAsync(_directory.PathOf("manifest.json"), """{"files":["a.tar"]}""", Token);
+        await File.WriteAllTextAsync(_directory.PathOf("._a.tar"), "from macOS", Token);
+        Directory.CreateDirectory(_directory.PathOf("quay.io/team"));
+        await SkopeoAsync($"docker-archive:{TestArchive.Sample("crane")}", $"dir:{_directory.PathOf("quay.io/team/app:2")}");
+        var report = new LoadReport(_ => { });
+        using var bundle = new ImageBundle(report, Progress.None);
+
+        await bundle.AddAsync(_directory.Path, Token);
+
+        bundle.Images.Select(image => $"{image.Name}").ShouldBe(["reg.corp.test:5000/team/app:1", "quay.io/team/app:2"]);
+        report.Problems.ShouldHaveSingleItem().ShouldContain("broken.tar.zst: it is not a tar archive");
+    }
+
+    [Fact]
+    public async Task Name_is_taken_from_the_next_engine_if_the_first_lacks_it()
+    {
+        // Fakes: like docker save and podman save, they write an archive to standard output, or fail with a message.
+        var docker = await WriteScriptAsync("docker", "echo 'reference does not exist' >&2; exit 1");
+        var podman = await WriteScriptAsync("podman", $"[ \"$*\" = 'save app:latest' ] && cat '{TestArchive.Sample("crane")}'");
+
+        using var archive = await ImageSource.SaveAsync("app", [_directory.PathOf("absent"), docker, podman], Token);
+
+        archive.Images.ShouldHaveSingleItem();
+        var failure = await Should.ThrowAsync<IOException>(() => ImageSource.SaveAsync("other", [docker, podman], Token));
+        failure.Message.ShouldContain("docker save failed: reference does not exist");
+        failure.Message.ShouldContain("podman save failed");
     }
 
     [Fact]
@@ -80,6 +116,14 @@ public sealed class ToolArchiveTests : IDisposable
     }
 
     public void Dispose() => _directory.Dispose();
+
+    /// <summary>Another process writes it: a file that this one has open for writing cannot be run while any thread forks.</summary>
+    private async Task<string> WriteScriptAsync(string name, string body)
+    {
+        var path = _directory.PathOf(name);
+        (await Command.RunAsync("sh", ["-c", "cat >\"$0\"; chmod +x \"$0\"", path], $"#!/bin/sh\n{body}\n", Token)).OutputOrThrow("sh");
+        return path;
+    }
 
     private static async Task SkopeoAsync(string source, string destination)
     {

@@ -9,6 +9,8 @@ namespace Peili.LocalCluster.Images;
 /// <param name="Platforms">Its platforms, in the order of the recipe.</param>
 public sealed record BuiltImage(string Directory, BlobDescriptor Root, IReadOnlyList<BuiltPlatform> Platforms)
 {
+    private const string LayoutVersion = """{"imageLayoutVersion":"1.0.0"}""";
+
     /// <summary>The blobs a node of this platform fetches: the index if there is one, manifest, configuration, layers.</summary>
     public IReadOnlyList<BlobDescriptor> BlobsFor(string platform)
     {
@@ -33,18 +35,33 @@ public sealed record BuiltImage(string Directory, BlobDescriptor Root, IReadOnly
     /// <param name="path">The file to write.</param>
     /// <param name="reference">The name the image gets: host/repository:tag.</param>
     /// <param name="cancellationToken">Gives up; the file is then incomplete.</param>
-    public async Task WriteOciArchiveAsync(string path, string reference, CancellationToken cancellationToken)
+    public Task WriteOciArchiveAsync(string path, string reference, CancellationToken cancellationToken) =>
+        WriteBundleAsync(path, [(reference, this)], cancellationToken);
+
+    /// <summary>Writes several images with their names into one such archive.</summary>
+    public static async Task WriteBundleAsync(
+        string path, IReadOnlyList<(string Name, BuiltImage Image)> images, CancellationToken cancellationToken)
     {
         await using var file = File.Create(path);
         await using var archive = new TarWriter(file, TarEntryFormat.Ustar);
-        await WriteTextAsync(archive, "oci-layout", """{"imageLayoutVersion":"1.0.0"}""", cancellationToken);
-        var annotations = new JsonObject { ["io.containerd.image.name"] = reference };
-        var index = OciJson.Index([OciJson.Descriptor(Root, ("annotations", annotations))]);
-        await WriteTextAsync(archive, "index.json", index.ToJsonString(), cancellationToken);
-        foreach (var blob in AllBlobs())
+        await WriteTextAsync(archive, "oci-layout", LayoutVersion, cancellationToken);
+        var entries = images.Select(
+            named => OciJson.Descriptor(named.Image.Root, ("annotations", new JsonObject { ["io.containerd.image.name"] = named.Name })));
+        await WriteTextAsync(archive, "index.json", OciJson.Index(entries).ToJsonString(), cancellationToken);
+        var blobs = images.SelectMany(named => named.Image.AllBlobs().Select(blob => (blob.Hex, Path: named.Image.PathOf(blob))));
+        foreach (var blob in blobs.DistinctBy(blob => blob.Hex, StringComparer.Ordinal))
         {
-            await archive.WriteEntryAsync(PathOf(blob), $"blobs/sha256/{blob.Hex}", cancellationToken);
+            await archive.WriteEntryAsync(blob.Path, $"blobs/sha256/{blob.Hex}", cancellationToken);
         }
+    }
+
+    /// <summary>Makes <see cref="Directory"/> a whole OCI layout with this image, which crane and skopeo push. Returns it.</summary>
+    public async Task<string> CompleteLayoutAsync(CancellationToken cancellationToken)
+    {
+        var index = OciJson.Index([OciJson.Descriptor(Root)]);
+        await File.WriteAllTextAsync(Path.Combine(Directory, "oci-layout"), LayoutVersion, cancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(Directory, "index.json"), index.ToJsonString(), cancellationToken);
+        return Directory;
     }
 
     private static async Task WriteTextAsync(TarWriter archive, string name, string text, CancellationToken cancellationToken)

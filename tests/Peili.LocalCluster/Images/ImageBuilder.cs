@@ -54,6 +54,11 @@ public sealed class ImageBuilder
                 : AddAsync(layer.Gzip ? CompressionLevel.Fastest : null, TarEntryOf(layer, SeedOf(recipe.Seed, platform, layers.Count))));
         }
 
+        if (recipe.HasWrongDiffId)
+        {
+            uncompressedDigests[^1] = $"sha256:{new string('0', 64)}";
+        }
+
         var config = await WriteJsonAsync(OciJson.ConfigType, OciJson.Config(platform, recipe.Command, uncompressedDigests), cancellationToken);
         var manifest = await WriteJsonAsync(OciJson.ManifestType, OciJson.Manifest(config, layers), cancellationToken);
         return new BuiltPlatform(platform, manifest, config, layers);

@@ -20,6 +20,9 @@ public sealed record ImageRecipe
     /// <summary>The platforms, each with layers of its own; more than one make a multi-arch index.</summary>
     public IReadOnlyList<string> Platforms { get; init; } = [OwnPlatform];
 
+    /// <summary>True if the config is to state a wrong diff ID for the last layer, so that the image cannot be unpacked.</summary>
+    public bool HasWrongDiffId { get; init; }
+
     /// <summary>The platform of this machine, which containerd picks out of an index.</summary>
     public static string OwnPlatform { get; } = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? "linux/arm64" : "linux/amd64";
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Kubernetes;
@@ -7,14 +8,17 @@ public static class KubectlPlugin
 {
     /// <summary>Runs <c>kubectl peili</c> as the administrator. It finds the kubectl on PATH, or else that of the servers.</summary>
     public static Task<CommandResult> PluginAsync(
-        this KubernetesCluster cluster, IEnumerable<string> arguments, CancellationToken cancellationToken)
+        this KubernetesCluster cluster, IEnumerable<string> arguments, CancellationToken cancellationToken) =>
+        Command.RunAsync("env", CommandOf(cluster, arguments), "", cancellationToken);
+
+    /// <summary>Starts the same. The caller reads its output, and ends it.</summary>
+    public static Process StartPlugin(this KubernetesCluster cluster, IEnumerable<string> arguments) =>
+        Command.Start("env", CommandOf(cluster, arguments));
+
+    private static string[] CommandOf(KubernetesCluster cluster, IEnumerable<string> arguments)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         var path = $"{Environment.GetEnvironmentVariable("PATH")}:{Path.GetDirectoryName(ClusterPrograms.Find("kubectl"))}";
-        return Command.RunAsync(
-            "env",
-            [$"KUBECONFIG={cluster.KubeConfig}", $"PATH={path}", Path.Combine(Checkout.Programs, "kubectl-peili"), .. arguments],
-            "",
-            cancellationToken);
+        return [$"KUBECONFIG={cluster.KubeConfig}", $"PATH={path}", Path.Combine(Checkout.Programs, "kubectl-peili"), .. arguments];
     }
 }

@@ -1,0 +1,42 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Peili.Crds;
+using Peili.Oci;
+
+namespace Peili.Kubectl.Push;
+
+/// <summary>The path of a request to the push API.</summary>
+/// <param name="Repository">As the client has written it.</param>
+/// <param name="Kind">manifests, blobs or blobs/uploads.</param>
+/// <param name="Reference">A tag, a digest or the name of an upload; empty if an upload is to begin.</param>
+internal sealed partial record PushPath(string Repository, string Kind, string Reference)
+{
+    public const string Manifests = "manifests";
+    public const string Blobs = "blobs";
+    public const string Uploads = "blobs/uploads";
+
+    /// <summary>Returns null for any other path.</summary>
+    public static PushPath? Parse(string path) => Syntax().Match(path) is { Success: true, Groups: var groups }
+        ? new PushPath(groups["repository"].Value, groups["kind"].Value, groups["reference"].Value)
+        : null;
+
+    /// <summary>Returns the name that pods use. A repository that begins with a host keeps it, and any other gets the prefix.</summary>
+    /// <param name="prefix">With a final slash.</param>
+    /// <exception cref="PushException">The name is not valid.</exception>
+    public ImageReference ToName(string prefix)
+    {
+        var hasHost = Repository.Split('/') is [var first, _, ..] && RegistryName.IsRecognized(first);
+        var repository = hasHost ? Repository : prefix + Repository;
+        var reference = Kind == Manifests ? Reference : "latest";
+        var name = ImageReference.ParseOrNull(repository + (reference.Contains(':') ? '@' : ':') + reference);
+        return name is not null && LoadedImageNames.IsValid(name.ToString())
+            ? name
+            : throw new PushException(HttpStatusCode.BadRequest, "NAME_INVALID", $"{repository} with {reference} is not a valid name");
+    }
+
+    [GeneratedRegex(
+        @"^/v2/(?<repository>[a-z0-9][a-z0-9._/-]*?)/(?<kind>manifests|blobs/uploads|blobs)(?:/(?<reference>[A-Za-z0-9_.:-]*))?\z",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 60_000)]
+    private static partial Regex Syntax();
+}
