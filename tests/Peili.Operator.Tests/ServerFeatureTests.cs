@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Peili.Containerd.Tests.Support;
 using Peili.LocalCluster;
 using Peili.Operator.Tests.Support;
 
@@ -15,15 +16,36 @@ public sealed class ServerFeatureTests(SharedControlPlane shared)
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         await SkipBeforeAsync(scene, 25, "knows no CEL rules in definitions");
+
+        // A changed definition takes effect at an unknown time, but a new one is established with its rules.
+        const string Group = "rules.peili.test";
+        var file = Checkout.PathOf("crds", "manifests", "peili.dev_registrymirrors.yaml");
+        var definition = (await File.ReadAllTextAsync(file, Cancellation))
+            .Replace("name: registrymirrors.peili.dev", $"name: registrymirrors.{Group}", StringComparison.Ordinal)
+            .Replace("group: peili.dev", $"group: {Group}", StringComparison.Ordinal);
+        await scene.FeedKubectlAsync(definition, "create", "-f", "-");
         try
         {
-            await scene.KubectlAsync("apply", "-k", Checkout.PathOf("crds", "manifests"));
-            var refusal = await RefusalAsync(scene, """{"apiVersion":"peili.dev/v1alpha1","kind":"RegistryMirror","metadata":{"name":"default"},"spec":{"upstreamFallback":false,"resolveTags":"Never"}}""");
-            refusal.ShouldContain("must");
+            await Eventually.IsTrueAsync(IsEstablishedAsync, "the definition is established");
+            const string Mirror = $$$"""
+                {"apiVersion": "{{{Group}}}/v1alpha1", "kind": "RegistryMirror", "metadata": {"name": "default"},
+                 "spec": {"upstreamFallback": false, "resolveTags": "Never"}}
+                """;
+
+            var refusal = await Should.ThrowAsync<InvalidOperationException>(
+                () => scene.FeedKubectlAsync(Mirror, "create", "--raw", $"/apis/{Group}/v1alpha1/registrymirrors?dryRun=All", "-f", "-"));
+
+            refusal.Message.ShouldContain("must");
         }
         finally
         {
-            await scene.KubectlAsync("apply", "-k", Checkout.PathOf("crds", "manifests", "legacy"));
+            await scene.KubectlAsync("delete", "crd", $"registrymirrors.{Group}");
+        }
+
+        async Task<bool> IsEstablishedAsync()
+        {
+            const string Established = "jsonpath={.status.conditions[?(@.type=='Established')].status}";
+            return (await scene.KubectlAsync("get", "crd", $"registrymirrors.{Group}", "-o", Established)).Trim() == "True";
         }
     }
 
