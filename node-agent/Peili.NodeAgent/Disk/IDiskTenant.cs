@@ -9,6 +9,9 @@ internal interface IDiskTenant
     /// <summary>False while it has nothing to release.</summary>
     bool UsesSpace { get; }
 
+    /// <summary>The bytes that it releases in any case before a loaded image reaches its limit.</summary>
+    long EvictableBytes => 0;
+
     /// <summary>Releases what exceeds its limits, and waits until the space is free. It logs its own failures.</summary>
     Task ReleaseExcessAsync(CancellationToken cancellationToken);
 }

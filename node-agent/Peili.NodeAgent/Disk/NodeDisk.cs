@@ -69,19 +69,20 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
 
     /// <summary>
     /// Checks that blobs of a loaded image fit. Unused images count as room: kubelet deletes them only above its threshold, so earlier
-    /// builds would otherwise block all loads.
+    /// builds would otherwise block all loads. So do staged images, which are evicted as the blobs arrive.
     /// </summary>
     /// <param name="bytes">The size of the blobs.</param>
     /// <param name="countCollectable">Returns the bytes that kubelet would free. It is called only if they are needed.</param>
     /// <exception cref="NoRoomException">They do not fit.</exception>
     public async Task RequireRoomForLoadingAsync(long bytes, Func<Task<long>> countCollectable)
     {
-        if (bytes == 0 || ReadRoom(DiskUse.LoadedImages) >= bytes)
+        var evictable = tenants().Sum(tenant => tenant.EvictableBytes);
+        if (bytes == 0 || ReadRoom(DiskUse.LoadedImages) + evictable >= bytes)
         {
             return;
         }
 
-        var room = Math.Max(ReadRoom(DiskUse.LoadedImages, await countCollectable()), 0);
+        var room = Math.Max(ReadRoom(DiskUse.LoadedImages, await countCollectable()) + evictable, 0);
         if (room < bytes)
         {
             throw new NoRoomException($"the disk is too full: {ByteCount.Format(bytes)} are needed, and {ByteCount.Format(room)} "

@@ -47,6 +47,8 @@ internal sealed partial class ImageStager(
 
     public bool UsesSpace => leases.HasInherited || _applied.Images.Any(image => image.Lease is not null);
 
+    public long EvictableBytes => _applied.Images.Sum(image => image.Bytes);
+
     public StagingStatus Report() => _list.Report(worker.Progress.Count);
 
     public long CountEnded(StagingOutcome outcome) => Interlocked.Read(ref _ended[(int)outcome]);
@@ -83,8 +85,7 @@ internal sealed partial class ImageStager(
     public override async Task UpdateHoldsAsync(CancellationToken cancellationToken)
     {
         await EndUnwantedAsync(_list);
-        var isListStaged = _applied != StagingList.Empty && !_applied.Images.Any(image => image.NeedsAttempt);
-        if (isListStaged || time.GetElapsedTime(_startedAt) >= s_inheritanceGrace || (leases.HasInherited && !disk.MayWrite))
+        if (!NeedsInherited() || (leases.HasInherited && !disk.MayWrite))
         {
             _isSweepDue |= leases.DropInherited();
         }
@@ -125,6 +126,17 @@ internal sealed partial class ImageStager(
         {
             await RecordFailureAsync(image, StagingResult.Of(failure));
         }
+    }
+
+    /// <summary>An image takes over its layers from an earlier process only in its attempt, which may have to wait long.</summary>
+    private bool NeedsInherited()
+    {
+        if (_applied == StagingList.Empty)
+        {
+            return time.GetElapsedTime(_startedAt) < s_inheritanceGrace;
+        }
+
+        return _applied.Images.Any(image => image.NeedsAttempt && !image.HasLackedRoom);
     }
 
     private async Task RecordFailureAsync(ListedImage image, StagingResult result)
@@ -189,6 +201,13 @@ internal sealed partial class ImageStager(
     /// <summary>Evicts less important images for one that needs their space. Returns false if they are too small.</summary>
     private async Task<bool> TryMakeRoomAsync(ListedImage image, long needed, CancellationToken cancellationToken)
     {
+        image.HasLackedRoom = true;
+        if (leases.HasInherited && _applied.Images.Any(other => other.AwaitsFirstAttempt))
+        {
+            // The space may be that of listed images. After their attempts it is known what an eviction would free.
+            return false;
+        }
+
         await DropInheritedUnlessRoomAsync(needed, cancellationToken);
         while (needed - disk.ReadRoom(Use) is > 0 and var missing)
         {

@@ -48,6 +48,12 @@ internal sealed class ListedImage : WantedImage
     /// <summary>True unless it is staged or its state is final.</summary>
     public bool NeedsAttempt => Result is { IsFinal: false, State: not StagingState.Staged };
 
+    /// <summary>True once an attempt has found that the layers which are not here yet do not fit.</summary>
+    public bool HasLackedRoom { get; set; }
+
+    /// <summary>True until an attempt has taken a lease, or has failed.</summary>
+    public bool AwaitsFirstAttempt => Result == StagingResult.Staging && Lease is null && !HasLackedRoom;
+
     /// <summary>Records that a blob or a snapshot was written.</summary>
     public void AddProgress(long bytes)
     {

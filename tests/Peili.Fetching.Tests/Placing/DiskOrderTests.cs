@@ -71,6 +71,21 @@ public sealed class DiskOrderTests
     });
 
     [Fact]
+    public Task Loaded_image_gets_the_space_of_a_staged_one() => PlacingNode.RunAsync(async node =>
+    {
+        var large = new ScriptedImage("large", 250);
+        node.Store.OtherBytes = 550 * Megabyte;
+        node.Sources.Offer(s_first, large);
+        node.Stage(s_first);
+        await node.WaitForStagingAsync(StagingState.Staged);
+
+        await node.LoadAsync(large.ToLoadEntry());
+
+        await node.WaitUntilAsync(() => node.CopyOf(large).State == CopyState.Held);
+        await node.WaitForStagingAsync(StagingState.DiskFull);
+    });
+
+    [Fact]
     public Task Loaded_image_is_refused_at_the_threshold_of_kubelet_unless_that_can_free_enough() => PlacingNode.RunAsync(async node =>
     {
         node.Store.OtherBytes = 760 * Megabyte;

@@ -148,6 +148,50 @@ public sealed class StagingTests
     });
 
     [Fact]
+    public Task Restarted_agent_keeps_a_staged_image_behind_one_that_takes_long() => PlacingNode.RunAsync(async node =>
+    {
+        var slow = new ScriptedImage("slow", 1);
+        node.Sources.Offer(slow);
+        await StageAndRestartAsync(node);
+
+        node.Store.IsPulling = true;
+        node.Stage(slow, s_image);
+        await node.WaitAsync(seconds: 600);
+        node.Store.IsPulling = false;
+
+        await node.WaitForStagingAsync(StagingState.Staged, StagingState.Staged);
+        node.Sources.PeerRequests.Count.ShouldBe(4);
+    });
+
+    [Fact]
+    public Task Restarted_agent_keeps_a_staged_image_behind_one_that_can_never_fit() => PlacingNode.RunAsync(async node =>
+    {
+        var huge = new ScriptedImage("huge", 400);
+        node.Sources.Offer(huge);
+        await StageAndRestartAsync(node);
+
+        node.Stage(huge, s_image);
+
+        await node.WaitForStagingAsync(StagingState.DiskFull, StagingState.Staged);
+        await node.WaitAsync(seconds: 10);
+        node.Sources.PeerRequests.Count.ShouldBe(3);
+        node.Store.Leases.ShouldHaveSingleItem();
+    });
+
+    [Fact]
+    public Task Restarted_agent_gives_the_space_of_an_unlisted_image_to_a_listed_one() => PlacingNode.RunAsync(async node =>
+    {
+        var large = new ScriptedImage("large", 300);
+        node.Sources.Offer(large);
+        await StageAndRestartAsync(node);
+
+        node.Stage(large);
+
+        await node.WaitForStagingAsync(StagingState.Staged);
+        s_image.Layers.ShouldAllBe(layer => !node.Store.Has(layer));
+    });
+
+    [Fact]
     public Task Restarted_agent_without_a_list_deletes_the_old_leases_after_five_minutes() => PlacingNode.RunAsync(async node =>
     {
         await StageAndRestartAsync(node);
