@@ -39,6 +39,7 @@ public sealed class AgentCallTests(SharedControlPlane shared)
             await ApplyAsync(scene, """ "copies": 2, "allowUnverified": true, "workloads": {"matchLabels": {"test": "calls"}} """);
             await StatusAsync(scene, status => status.Images is [{ Nodes: Nodes }]);
             await Eventually.IsTrueAsync(() => agents.TrueForAll(agent => agent.Watched.Images is [Listed]), "every agent has its list");
+            agents.ShouldAllBe(agent => agent.Watched.SelectsWorkloads);
             await WaitForReportsAsync(scene, agents);
 
             // No periodic query becomes due.

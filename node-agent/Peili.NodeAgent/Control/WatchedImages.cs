@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Filling;
+using Peili.NodeAgent.Layers;
 using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Control;
@@ -10,7 +11,7 @@ namespace Peili.NodeAgent.Control;
 /// Takes the images of ImageSets from the operator. For an operator that reads no inventory, it also reports which of them are here.
 /// </summary>
 internal sealed class WatchedImages(
-    ImageStoreWatcher watcher, KeptImages kept, LayerFiller filler, HeldImages images, NotFoundReports notFound)
+    ImageStoreWatcher watcher, KeptImages kept, LayerFiller filler, ImageSetLayers layers, HeldImages images, NotFoundReports notFound)
 {
     private const int DigestLength = 32;
 
@@ -22,6 +23,7 @@ internal sealed class WatchedImages(
         string[] names = [.. request.Images.Select(ImageReference.Normalize)];
         _watched = new Watched(request, names);
         kept.Set(request.Kept.Select(ImageReference.Normalize), names);
+        layers.SelectsWorkloads = request.SelectsWorkloads;
         filler.SetImages(names, request.Repositories);
         return new WatchReply();
     }

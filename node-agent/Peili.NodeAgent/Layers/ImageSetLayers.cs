@@ -15,9 +15,13 @@ internal sealed class ImageSetLayers(TimeProvider time)
     private readonly List<Presumption> _presumed = [];
     private volatile HashSet<string> _repositories = new(StringComparer.Ordinal);
     private volatile IReadOnlySet<Digest> _certain = new HashSet<Digest>();
+    private volatile bool _selectsWorkloads;
 
     /// <summary>The layers of the images that the operator has named and containerd has.</summary>
     public IReadOnlySet<Digest> Certain => _certain;
+
+    /// <summary>True while a set selects workloads, whose images this node learns only after their first pull.</summary>
+    public bool SelectsWorkloads { get => _selectsWorkloads; set => _selectsWorkloads = value; }
 
     public void SetRepositories(IEnumerable<string> repositories) =>
         _repositories = repositories.ToHashSet(StringComparer.OrdinalIgnoreCase);

@@ -44,6 +44,9 @@ internal sealed partial class LayerKeeper(
         /// <summary>The same, and presume that the layers belong to an ImageSet.</summary>
         KeepForImageSet,
 
+        /// <summary>As KeepForImageSet if the layers exceed the budget, and otherwise as Keep.</summary>
+        KeepForWorkload,
+
         /// <summary>The same as Keep, unless the labels are as recorded: layers that the budget has released stay released.</summary>
         Reconcile,
 
@@ -87,9 +90,9 @@ internal sealed partial class LayerKeeper(
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
         SyncAsync(manifest, Goal.Keep, cancellationToken);
 
-    /// <summary>The same for a manifest that containerd is pulling. It is presumed to belong to an ImageSet of its repository.</summary>
+    /// <summary>The same for a manifest that containerd is pulling. It may belong to an ImageSet.</summary>
     public Task<ManifestLabels?> KeepPulledAsync(ContentRequest manifest) =>
-        SyncAsync(manifest.Digest!.Value, imageSets.MayInclude(manifest) ? Goal.KeepForImageSet : Goal.Keep, CancellationToken.None);
+        SyncAsync(manifest.Digest!.Value, GoalOfPull(manifest), CancellationToken.None);
 
     public async Task<bool> TryReserveAsync(Digest manifest, IEnumerable<Descriptor> layers, CancellationToken cancellationToken)
     {
@@ -127,6 +130,16 @@ internal sealed partial class LayerKeeper(
         {
             gate.Release();
         }
+    }
+
+    private Goal GoalOfPull(ContentRequest manifest)
+    {
+        if (imageSets.MayInclude(manifest))
+        {
+            return Goal.KeepForImageSet;
+        }
+
+        return imageSets.SelectsWorkloads ? Goal.KeepForWorkload : Goal.Keep;
     }
 
     private async Task RemoveAllAsync()
@@ -212,14 +225,20 @@ internal sealed partial class LayerKeeper(
     {
         var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
-        if (goal == Goal.KeepForImageSet && discarded.Count > 0)
+        if (discarded.Count == 0)
+        {
+            return [];
+        }
+
+        var size = discarded.Sum(layer => layer.Size);
+        if (goal == Goal.KeepForImageSet || (goal == Goal.KeepForWorkload && size > disk.ReadLayerBudget()))
         {
             imageSets.Presume(
                 discarded.Select(layer => layer.Digest),
                 isPulling: () => kept.CountLabels(manifest) > 0 && watcher.Current?.ImagesOf(manifest).Count == 0);
         }
 
-        var fits = discarded.Count > 0 && discarded.Sum(layer => layer.Size) <= ReadAllowance(SumOfImageSets(discarded));
+        var fits = size <= ReadAllowance(SumOfImageSets(discarded));
         return [.. discarded.Where(layer => fits || labels.Ours.Contains(layer.Digest)).Select(layer => layer.Digest)];
     }
 

@@ -23,7 +23,7 @@ internal sealed class WatchList
     private readonly Lazy<Dictionary<string, string>> _references;
 
     /// <summary>Makes the list. Where the limits cut it, listed images go before those of workloads, and older sets before newer.</summary>
-    public WatchList(IEnumerable<ImageSet> sets)
+    public WatchList(IReadOnlyCollection<ImageSet> sets)
     {
         var (images, kept) = (new SortedSet<string>(StringComparer.Ordinal), new SortedSet<string>(StringComparer.Ordinal));
         var listed = new List<string>();
@@ -57,7 +57,8 @@ internal sealed class WatchList
             .ToDictionary(image => NameOf(image)!, StringComparer.Ordinal));
         var repositories = listed.Select(reference => ImageReference.ParseOrNull(reference)?.QualifiedRepository).OfType<string>();
         ListedRepositories = [.. repositories.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        CommonVersion = kept.Count + ListedRepositories.Count == 0 ? 0 : VersionOf(["", .. kept, "", .. ListedRepositories]);
+        SelectsWorkloads = sets.Any(set => set.Spec.Workloads is not null);
+        CommonVersion = ComputeCommonVersion();
         Version = images.Count == 0 ? 0 : VersionOf([.. images, "", .. kept]);
     }
 
@@ -75,6 +76,9 @@ internal sealed class WatchList
 
     /// <summary>The repositories of the images in <c>spec.images</c>. Every agent needs them, to keep the layers of a first pull.</summary>
     public IReadOnlyList<string> ListedRepositories { get; }
+
+    /// <summary>True if a set selects workloads. Every agent needs that, to keep the layers of a first pull.</summary>
+    public bool SelectsWorkloads { get; }
 
     /// <summary>The version of what every agent needs; 0 if that is nothing.</summary>
     public ulong CommonVersion { get; }
@@ -104,6 +108,16 @@ internal sealed class WatchList
 
     /// <summary>Serializes the <see cref="WatchRequest"/>.</summary>
     public byte[] ToRequest() => new WatchRequest { Version = Version, Images = { Images }, Kept = { Kept } }.ToByteArray();
+
+    private ulong ComputeCommonVersion()
+    {
+        if (Kept.Count == 0 && ListedRepositories.Count == 0 && !SelectsWorkloads)
+        {
+            return 0;
+        }
+
+        return VersionOf([SelectsWorkloads ? "workloads" : "", .. Kept, "", .. ListedRepositories]);
+    }
 
     /// <summary>The names under which pods ask for an image: as in the spec, as admitted, and by digest.</summary>
     private static string[] KeptNamesOf(ImageStatus image) => ImageReferences.HasDigest(image.Name)

@@ -31,7 +31,7 @@ internal sealed class WatchRequests(
     public IReadOnlyList<WatchList> Published => _published;
 
     /// <summary>True while a change of the list for all agents waits for the end of the pause.</summary>
-    public bool IsPaused => _current.Version != _published[^1].Version;
+    public bool IsPaused => _current.Version != _published[^1].Version || _current.CommonVersion != _published[^1].CommonVersion;
 
     /// <summary>The shortest time between two lists for all agents. Each can cost two calls a node: 50 s for 5,000 nodes.</summary>
     public static TimeSpan PauseFor(int nodes) => TimeSpan.FromSeconds(nodes / 100);
@@ -111,7 +111,7 @@ internal sealed class WatchRequests(
 
         byte[] Serialize()
         {
-            var request = new WatchRequest { Version = version, Partial = true };
+            var request = new WatchRequest { Version = version, Partial = true, SelectsWorkloads = published.SelectsWorkloads };
             request.Images.AddRange(names.Where(current.HasName).Select(current.ReferenceOf));
             request.Kept.AddRange(published.Kept);
             request.Repositories.AddRange(published.ListedRepositories);

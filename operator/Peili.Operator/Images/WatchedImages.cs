@@ -124,9 +124,9 @@ internal sealed class WatchedImages(
 
     private bool UpdateList(DateTimeOffset now)
     {
-        var list = new WatchList(cache.ImageSets.Items.Values);
+        var list = new WatchList([.. cache.ImageSets.Items.Values]);
         _leftOut = list.LeftOut;
-        if (list.Version == _list.Version)
+        if (list.Version == _list.Version && list.CommonVersion == _list.CommonVersion)
         {
             return false;
         }

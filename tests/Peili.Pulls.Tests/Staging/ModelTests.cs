@@ -19,13 +19,18 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         Assert.SkipWhen(Nodes.WhyNot is not null, Nodes.WhyNot ?? "");
         await MountDiskAsync(Nodes.First);
         await MountDiskAsync(Node);
+        var third = Nodes.Cluster.Nodes[2];
+        await MountDiskAsync(third);
         var recipe = new ImageRecipe { Seed = MirroredCluster.NextSeed(), Layers = [new(DiskSize / 6)] };
         var model = await Nodes.PublishAsync(recipe, Cancelled);
         var layer = model.Image.Layers[0];
-        await WatchAsync(Nodes.First, model.ByTag);
         await WatchAsync(Node, model.ByTag);
 
+        // A workload's first pod pulls the image before the operator can name it.
+        var beforePull = new WatchRequest { Version = ++_watchVersion, Partial = true, SelectsWorkloads = true };
+        await AsOperatorAsync((client, agent) => client.WatchAsync(agent, beforePull, Cancelled), Nodes.First);
         await PullAndAnnounceAsync(Nodes.First, model);
+        await WatchAsync(Nodes.First, model.ByTag);
         await StageAsync(model);
         await WaitForAsync(StagingState.Staged);
         var record = (await MirroredCluster.ReadStatusAsync(Node, Cancelled)).GetProperty("pulls")[0];
@@ -43,10 +48,12 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
         await Nodes.Cluster.WaitAnnouncedAsync(Node, model.Image, Cancelled);
         Nodes.Cluster.Upstream.Refuse(500, isRefusing: true);
-        await PullAsync(Nodes.Cluster.Nodes[2], model.ByTag);
+        await WatchAsync(third, model.ByTag);
+        await PullAsync(third, model.ByTag);
 
         await WaitForNoLeaseAsync();
         (await HasLayerAsync(Node, model)).ShouldBeTrue(Nodes.ReadAgentLogs());
+        (await HasLayerAsync(third, model)).ShouldBeTrue(Nodes.ReadAgentLogs());
         var requests = await Nodes.Cluster.Upstream.ReadRequestsAsync(Cancelled);
         requests.Where(request => request.Method == "GET").Sum(request => request.BodyBytes).ShouldBeLessThan(layer.Size * 11 / 10);
     }
