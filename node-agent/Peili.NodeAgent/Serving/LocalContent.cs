@@ -40,11 +40,11 @@ internal sealed partial class LocalContent(
     /// <remarks>containerd's labels of a blob do not count: they omit the registry's port.</remarks>
     public async Task<bool> HasNameAsync(ContentRequest request, Digest digest, CancellationToken cancellationToken)
     {
-        var repository = request.QualifiedRepository;
+        var image = request.Image;
         return watcher.Current?.ImagesOf(digest).Any(IsOfRepository) == true
-            || await watcher.HasImageAsync($"{repository}@{digest}", digest, cancellationToken);
+            || await watcher.HasImageAsync($"{request.QualifiedRepository}@{digest}", digest, cancellationToken);
 
-        bool IsOfRepository(string name) => request.Image is { } image && ImageReference.ParseStored(name)?.HasSameRepository(image) == true;
+        bool IsOfRepository(string name) => image is not null && ImageReference.ParseStored(name)?.HasSameRepository(image) == true;
     }
 
     /// <summary>A blob that has just come is in no list yet.</summary>
