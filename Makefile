@@ -151,7 +151,7 @@ bench-rollout: setup native ## Measure a DaemonSet's rollout of a large image: w
 bench-coverage: setup native ## Measure kubectl peili coverage for 2,000 images
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench coverage $(ARGS)
 
-bench-load: setup native ## Measure kubectl peili load of 500 MB against the bare upload through port-forward (ARGS="--megabytes 100")
+bench-load: setup native ## Measure kubectl peili load: 500 MB against the bare upload, a pushed rebuild, and 600 images (ARGS="--megabytes 100 --images 100")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench load $(ARGS)
 
 soak: setup native ## Pull for 20 minutes while agents, containerds, links and the registry fail (ARGS="--seed 2 --rtt 30 --loss 0.01")

@@ -15,7 +15,8 @@ internal static class BareUpload
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the seconds from the start of kubectl to the arrival of the last byte.</summary>
-    public static async Task<double> MeasureAsync(KubernetesCluster cluster, string path, CancellationToken cancellationToken)
+    public static async Task<double> MeasureAsync(
+        KubernetesCluster cluster, string kubeConfig, string path, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(s_timeout);
@@ -30,7 +31,7 @@ internal static class BareUpload
         var start = Stopwatch.GetTimestamp();
         using var kubectl = Command.Start(
             "kubectl",
-            [$"--kubeconfig={cluster.KubeConfig}", "-n", "peili-system", "port-forward", "--address=127.0.0.1", pod, $":{port}"]);
+            [$"--kubeconfig={kubeConfig}", "-n", "peili-system", "port-forward", "--address=127.0.0.1", pod, $":{port}"]);
         try
         {
             var announcement = await kubectl.StandardOutput.ReadLineAsync(deadline.Token)
