@@ -91,7 +91,7 @@ internal sealed class DrainController(
     private async Task ApplyRulesAsync(GuardChanges changes, CancellationToken cancellationToken)
     {
         var rules = changes.Keep.ConvertAll(guard => guard.Rule);
-        await budgets.RaiseAsync(rules, cancellationToken);
+        await budgets.RaiseAsync(changes.ListRulesDuringChange(), cancellationToken);
         var stricter = changes.Keep.FindAll(guard => guard.Rule > GuardPod.RuleOf(guard.Pod));
         if (stricter.Count > 0)
         {

@@ -38,6 +38,17 @@ internal sealed class GuardChanges
     /// <summary>The nodes that have a last copy, and whose drain has waited for the whole timeout.</summary>
     public List<DrainDecision> TimedOut { get; } = [];
 
+    /// <summary>
+    /// Returns the rules that the budgets must count until all changes are written. A guard whose rule changes counts for both, because a
+    /// budget that selects more pods than it counts allows an eviction.
+    /// </summary>
+    public List<DrainRule> ListRulesDuringChange()
+    {
+        var changing = Keep.Where(guard => GuardPod.RuleOf(guard.Pod) != guard.Rule).Select(guard => guard.Pod);
+        var ending = Delete.Where(pod => pod.IsReady && !HasEnded(pod));
+        return [.. Keep.Select(guard => guard.Rule), .. changing.Concat(ending).Select(GuardPod.RuleOf)];
+    }
+
     private static bool HasEnded(Pod pod) => pod.Status?.Phase is "Failed" or "Succeeded" || pod.Metadata.DeletionTimestamp is not null;
 
     private void Compare(DrainDecision decision, List<Pod> pods)

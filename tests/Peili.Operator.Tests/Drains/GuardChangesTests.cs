@@ -71,6 +71,18 @@ public sealed class GuardChangesTests
     public void Pending_pod_counts_for_no_budget() =>
         Compare(s_node, Guard(0, minutes: 0) with { Status = new PodStatus { Phase = "Pending" } }).Keep.ShouldBeEmpty();
 
+    [Fact]
+    public void Budgets_count_a_guard_until_it_has_lost_its_rule()
+    {
+        Compare(s_node, Guard(0, minutes: 0)).ListRulesDuringChange().ShouldBe([DrainRule.Blocked]);
+
+        var changing = Compare(s_node, Guard(0, minutes: 0, DrainRule.OneAtATime));
+        changing.ListRulesDuringChange().ShouldBe([DrainRule.Blocked, DrainRule.OneAtATime]);
+
+        var replaced = Compare(s_node, Guard(0, minutes: 11), Guard(1, minutes: 0));
+        replaced.ListRulesDuringChange().ShouldBe([DrainRule.Blocked, DrainRule.Blocked]);
+    }
+
     private static GuardChanges Compare(DrainNode node, params Pod[] pods) => new(
         new Dictionary<string, DrainDecision> { [node.Name] = new(node, DrainRule.Blocked, "app") }, pods, DrainNodes.Now);
 
