@@ -5,7 +5,7 @@ namespace Peili.NodeAgent.Resolving;
 
 /// <summary>
 /// Decides whether the registry or the nodes resolve an image's name, and thereby whether a pull may have the image. A pull begins with
-/// that request, and fetches everything else by digest. Does no I/O. docs/concepts.md has the same table.
+/// that request, and fetches everything else by digest. Does no I/O. docs/private-images.md has the same table.
 /// </summary>
 /// <param name="ResolveTags">The setting of that name.</param>
 /// <param name="PrivateImages">The setting of that name.</param>

@@ -36,7 +36,7 @@ internal static class EventReasons
     /// <remarks><c>kubectl describe nodemirrorstatus NODE</c> has the reason.</remarks>
     public const string WaitedLongEnough = nameof(WaitedLongEnough);
 
-    /// <summary>On a Node: the operator <see href="install.md#new-nodes">copied</see> Peili's images to it from another node.</summary>
+    /// <summary>On a Node: the operator <see href="install.md#image-delivery">copied</see> Peili's images to it.</summary>
     public const string ImagesDelivered = nameof(ImagesDelivered);
 
     /// <summary>On a Node: the operator cannot copy Peili's images to it, and retries.</summary>

@@ -92,7 +92,7 @@ internal static class MirrorReasons
     /// <summary>
     /// <c>Degraded</c> is true: new agents do not become ready, so the rollout has stopped. The other nodes keep their old agents.
     /// </summary>
-    /// <remarks>Repair the pod's error in the message, or <see href="operations.md#upgrade">roll back</see>.</remarks>
+    /// <remarks>Repair the pod's error in the message, or <see href="upgrade.md#commands">roll back</see>.</remarks>
     public const string RolloutStopped = nameof(RolloutStopped);
 
     /// <summary><c>Degraded</c> is true: agents do not become ready, although no rollout is running.</summary>

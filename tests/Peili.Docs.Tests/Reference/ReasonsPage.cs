@@ -21,7 +21,7 @@ internal static class ReasonsPage
             # Reasons
 
             The reasons that Peili reports, each with its meaning and remedy. To start from a symptom instead, see
-            [operations](operations.md#from-symptom-to-remedy).
+            [troubleshooting](troubleshooting.md).
 
             | reported by | section |
             |---|---|

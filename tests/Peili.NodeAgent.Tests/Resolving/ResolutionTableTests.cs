@@ -5,7 +5,7 @@ using Peili.NodeAgent.Resolving;
 
 namespace Peili.NodeAgent.Tests.Resolving;
 
-/// <summary>The table of docs/concepts.md is the one in the code, and the code keeps the promises above that table.</summary>
+/// <summary>The table of docs/private-images.md is the one in the code, and the code keeps the manual's promises.</summary>
 public sealed class ResolutionTableTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class ResolutionTableTests
     [InlineData("an outage:", nameof(RegistryVerdict.Outage), false)]
     public void Each_documented_row_is_what_the_agent_does(string start, string row, bool isKept)
     {
-        var cells = File.ReadLines(Checkout.PathOf("docs", "concepts.md"))
+        var cells = File.ReadLines(Checkout.PathOf("docs", "private-images.md"))
             .Single(line => line.StartsWith($"| {start}", StringComparison.Ordinal))
             .Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var evidence = new Evidence(Enum.Parse<RegistryVerdict>(row), IsTag: true, Access.Unknown) { IsKept = isKept };

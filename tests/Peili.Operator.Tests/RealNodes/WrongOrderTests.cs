@@ -1,6 +1,6 @@
 namespace Peili.Operator.Tests.RealNodes;
 
-/// <summary>The manifests deleted while a RegistryMirror is there: documented as wrong in config/README.md, and no dead end.</summary>
+/// <summary>The manifests deleted while a RegistryMirror is there: documented as wrong in docs/install.md, and no dead end.</summary>
 [Collection(typeof(InstallationCluster))]
 public sealed class WrongOrderTests(EmptyRealCluster shared)
 {

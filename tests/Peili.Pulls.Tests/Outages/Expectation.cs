@@ -24,7 +24,7 @@ public enum Outcome
     FailureOrHeldImage,
 }
 
-/// <summary>The table of docs/concepts.md, for a situation.</summary>
+/// <summary>The table of docs/private-images.md, for a situation.</summary>
 internal static class Expectation
 {
     /// <summary>Predicts the pull without an agent. Each comparison checks the prediction against the real control.</summary>
