@@ -87,8 +87,8 @@ public enum Finding
     ConfigurationNotVisible,
 
     /// <summary>
-    /// A drop-in has another configuration version than the main file. It overrides that file's settings, or prevents containerd 2.3 and
-    /// newer from starting.
+    /// A drop-in has another configuration version than the main file. It overrides that file's settings, or prevents containerd 2.3.0 to
+    /// 2.3.4 from starting.
     /// </summary>
     VersionMixing,
 
@@ -104,7 +104,7 @@ public enum Finding
     /// <summary>A registry's credentials seem to be the node's, so <c>privateImages: Verified</c> needs it listed.</summary>
     NodeCredentials,
 
-    /// <summary>containerd is older than 1.6.22 or 1.7.3, so kubelet may delete this node's copies of loaded images.</summary>
+    /// <summary>containerd is older than 1.6.25 or 1.7.10, so kubelet may delete this node's copies of loaded images.</summary>
     PinningUnsupported,
 
     /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>

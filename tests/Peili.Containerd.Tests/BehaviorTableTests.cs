@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Pinning;
 using Peili.LocalCluster;
 
 namespace Peili.Containerd.Tests;
@@ -16,6 +18,15 @@ public sealed partial class BehaviorTableTests
         rows.ShouldNotBeEmpty();
         rows.Select(row => row.Value).Where(row => !Link().IsMatch(row)).ShouldBeEmpty();
     }
+
+    [Theory]
+    [InlineData(1, 6, 24, false)]
+    [InlineData(1, 6, 25, true)]
+    [InlineData(1, 7, 9, false)]
+    [InlineData(1, 7, 10, true)]
+    [InlineData(2, 0, 0, true)]
+    public void Pins_need_a_release_that_reads_the_label_of_a_second_name(int major, int minor, int patch, bool isSupported) =>
+        ImagePins.IsSupported(new ReleaseNumber(major, minor, patch)).ShouldBe(isSupported);
 
     [Fact]
     public void Releases_are_compared_only_in_the_table()

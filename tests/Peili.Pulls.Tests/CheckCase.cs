@@ -1,4 +1,5 @@
 using System.Globalization;
+using Peili.Containerd.Configuration;
 using Peili.LocalCluster.Containerd;
 
 namespace Peili.Pulls.Tests;
@@ -48,7 +49,7 @@ public sealed record CheckCase(string Name, string Root, params string[] Finding
     /// <param name="version">What it calls itself: containerd 2 changed what it reads with 2.2 and 2.3.</param>
     public static IEnumerable<CheckCase> For(ContainerdRelease release, string version) => release switch
     {
-        ContainerdRelease.V2_1 when MinorOf(version) is var minor => [.. Version3(minor), .. Both(minor)],
+        ContainerdRelease.V2_1 when MinorOf(version) is var minor => [.. Version3(minor), HigherDropIn(minor, version), .. Both(minor)],
         _ => [.. Version2(ignoresHigherVersions: release == ContainerdRelease.V1_6), .. Both(minor: null)],
     };
 
@@ -100,6 +101,19 @@ public sealed record CheckCase(string Name, string Root, params string[] Finding
         new("drop-in with version 1's name", $"imports = [\"{{C}}/*.toml\"]\n[{Cri}.registry]\n{Set}", "VersionMixing") { DropIn = "[plugins.cri]\nmax_container_log_line_size = 4096\n", Refused = true },
     ];
 
+    /// <summary>Up to 2.2 the drop-in hides the root file's settings, up to 2.3.4 containerd refuses it, and later it works.</summary>
+    private static CheckCase HigherDropIn(int minor, string version)
+    {
+        ReleaseNumber.TryParse(version, out var release).ShouldBeTrue(version);
+        var works = release >= new ReleaseNumber(2, 3, 5);
+        var root = $"imports = [\"{{C}}/*.toml\"]\n[{Cri}.registry]\n{Set}";
+        return new("version 2, drop-in of version 3", root, works ? [] : ["VersionMixing"])
+        {
+            DropIn = $"version = 3\n[{Images}]\nmax_concurrent_downloads = 3\n",
+            Refused = minor >= 3 && !works,
+        };
+    }
+
     private static IEnumerable<CheckCase> Version3(int minor) =>
     [
         new("version 3, single", $"[{Images}.registry]\n{Set}") { Version = 3 },
@@ -110,7 +124,6 @@ public sealed record CheckCase(string Name, string Root, params string[] Finding
         new("version 3, list, more downloads", $"[{Images}]\nmax_concurrent_downloads = 5\n[{Images}.registry]\n{List}") { Version = 3 },
         new("version 3, list, sync", $"[{Images}]\nimage_pull_with_sync_fs = true\n[{Images}.registry]\n{List}") { Version = 3 },
         new("version 3, version 2's name", $"[{Cri}.registry]\n{Set}", minor >= 3 ? [] : ["VersionMixing"]) { Version = 3 },
-        new("version 2, drop-in of version 3", $"imports = [\"{{C}}/*.toml\"]\n[{Cri}.registry]\n{Set}", "VersionMixing") { DropIn = $"version = 3\n[{Images}]\nmax_concurrent_downloads = 3\n", Refused = minor >= 3 },
         new("version 3, drop-in of version 2 without runtimes", $"imports = [\"{{C}}/*.toml\"]\n[{Images}]\ndiscard_unpacked_layers = true\n[{Images}.registry]\n{Set}", "LayersDiscarded")
         {
             Version = 3, Discards = true, ReachesStill = true, DropIn = $"version = 2\n[{Cri}.containerd]\ndiscard_unpacked_layers = false\n",

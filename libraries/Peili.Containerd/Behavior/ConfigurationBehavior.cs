@@ -51,8 +51,9 @@ public static class ConfigurationBehavior
         public bool RejectsUnknownConfigVersion => release >= new ReleaseNumber(1, 7, 17) || release is (1, 6, >= 32);
 
         /// <summary>The daemon does not start if an import's version exceeds the root file's.</summary>
+        /// <remarks>2.3.5 and 2.4.0 have reverted that check (containerd pull requests 13995 and 13939).</remarks>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/cmd/containerd/server/config/config.go#L479"/>
-        public bool RejectsImportOfHigherVersion => release >= new ReleaseNumber(2, 3, 0);
+        public bool RejectsImportOfHigherVersion => release is (2, 3, <= 4);
 
         /// <summary>From configuration version 2 on, plugin names need four parts, in tables as well as lists.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.0/services/server/config/config.go#L118"/>

@@ -28,10 +28,11 @@ public static class ImageBehavior
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.1/plugins/snapshots/overlay/plugin/plugin.go#L98"/>
         public bool ParallelUnpackFailsInUserNamespace => release is (2, 2, 3) or (2, 3, 0);
 
-        /// <summary>The CRI reports pinned images to kubelet, which then does not delete them.</summary>
-        /// <seealso href="https://github.com/containerd/containerd/blob/v1.6.22/pkg/cri/server/image_status.go#L68"/>
-        /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.3/pkg/cri/server/image_status.go#L72"/>
-        public bool ReportsPinnedImages => release >= new ReleaseNumber(1, 7, 3) || release is (1, 6, >= 22);
+        /// <summary>The CRI reports an image to kubelet as pinned if any of its names has the label.</summary>
+        /// <remarks>From 1.6.22 and 1.7.3 on, only the name that the CRI saw first counts.</remarks>
+        /// <seealso href="https://github.com/containerd/containerd/blob/v1.6.25/pkg/cri/store/image/image.go#L238"/>
+        /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.10/pkg/cri/store/image/image.go#L233"/>
+        public bool PinsByAnyName => release >= new ReleaseNumber(1, 7, 10) || release is (1, 6, >= 25);
 
         /// <summary>The default image of sandbox containers.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.5.14/pkg/cri/config/config_unix.go#L95"/>

@@ -34,10 +34,12 @@ public static class PullBehavior
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/registry.go#L267"/>
     public static TimeSpan HeaderTimeout { get; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The default of <c>image_pull_progress_timeout</c>: it cancels a pull that gets no byte for this long.</summary>
-    /// <remarks>1.7.0 to 1.7.9 default to one minute.</remarks>
+    /// <summary>Returns the default of <c>image_pull_progress_timeout</c>: it cancels a pull that gets no byte for this long.</summary>
+    /// <remarks>1.6 has no such limit, and is treated as the newest.</remarks>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.9/pkg/cri/config/config_unix.go#L112"/>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.10/pkg/cri/config/config.go#L52"/>
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/internal/cri/config/config.go#L63"/>
-    public static TimeSpan ProgressTimeout { get; } = TimeSpan.FromMinutes(5);
+    public static TimeSpan ProgressTimeoutOf(ReleaseNumber? release) => TimeSpan.FromMinutes(release is (1, 7, <= 9) ? 1 : 5);
 
     /// <summary>Returns true if it holds a download slot for each request. Before 2.1 it holds one for each blob.</summary>
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/fetcher.go#L461"/>

@@ -16,8 +16,8 @@ public sealed class ImagePins(ContainerdClient client)
 
     private readonly ImageRecords _records = new(client);
 
-    /// <summary>Returns true if a release reports the label to kubelet.</summary>
-    public static bool IsSupported(ReleaseNumber release) => release.ReportsPinnedImages;
+    /// <summary>Returns true if a release reports the label of a second name to kubelet.</summary>
+    public static bool IsSupported(ReleaseNumber release) => release.PinsByAnyName;
 
     /// <summary>Returns the name of the pin of a manifest or index.</summary>
     public static string NameOf(Digest target) => Prefix + target.Hex;

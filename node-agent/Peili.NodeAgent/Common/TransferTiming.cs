@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.Containerd.Configuration;
 
 namespace Peili.NodeAgent.Common;
 
@@ -56,12 +57,19 @@ internal static class TransferTiming
     /// <summary>Lifetime of what is kept for kubelet's next two retries: a peer's slowness, and the good parts of a refused blob.</summary>
     public static readonly TimeSpan Retries = TimeSpan.FromMinutes(1);
 
-    /// <summary>Timeout of a transfer that is alive and moves no byte: two minutes, so that upstream can still be tried.</summary>
-    public static readonly TimeSpan MaxSilence = PullBehavior.ProgressTimeout * 2 / 5;
+    /// <summary>Timeout of a transfer that is alive and moves no byte. containerd may wait less; see <see cref="MaxSilenceFor"/>.</summary>
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(2);
 
     /// <summary>Twice kubelet's longest backoff: the lifetime of what is known about corrupt blobs and failed downloads.</summary>
     public static readonly TimeSpan Backoff = TimeSpan.FromMinutes(10);
 
     /// <summary>The longest that a download is followed. Few images take longer.</summary>
     public static readonly TimeSpan MaxDownload = TimeSpan.FromHours(1);
+
+    /// <summary>Returns how long a pull may wait without a byte, so that its containerd can still try upstream.</summary>
+    public static TimeSpan MaxSilenceFor(ReleaseNumber? release)
+    {
+        var limit = PullBehavior.ProgressTimeoutOf(release) * 2 / 3;
+        return limit < MaxSilence ? limit : MaxSilence;
+    }
 }

@@ -96,7 +96,7 @@ internal sealed class BlobFetch : IDisposable
         {
             var start = _context.Now;
             _isAvailable = _parent?.Has(Offset) != false;
-            var read = await body.ReadAsync(buffer, _watch, _isAvailable ? _silenceTimeout : TransferTiming.MaxSilence, _keepWaiting);
+            var read = await body.ReadAsync(buffer, _watch, _isAvailable ? _silenceTimeout : _context.MaxSilence, _keepWaiting);
             Account(body, read, start);
             if (read == 0)
             {

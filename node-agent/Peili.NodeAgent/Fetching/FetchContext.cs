@@ -1,3 +1,4 @@
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Peers;
 using Peili.NodeAgent.Protocol;
 using Peili.NodeAgent.Pulls;
@@ -40,6 +41,9 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
 
     /// <summary>The reason why no node continues, once the fetch has given up.</summary>
     public UpstreamReason Reason { get; set; }
+
+    /// <summary>The longest wait for another node's download without a byte. No containerd waits for a background fetch.</summary>
+    public TimeSpan MaxSilence { get; } = pull.IsBackground ? TransferTiming.MaxSilence : services.Sessions.MaxSilence;
 
     public PullState State => services.Pulls.StateOf(pull);
 

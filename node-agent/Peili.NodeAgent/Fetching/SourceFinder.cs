@@ -158,7 +158,8 @@ internal sealed class SourceFinder(FetchContext context)
         return default;
     }
 
-    private TimeSpan NextWait(bool isNeeded) => isNeeded ? _services.Policy.NextWait(context.State) : TransferTiming.Heartbeat;
+    private TimeSpan NextWait(bool isNeeded) =>
+        isNeeded ? _services.Policy.NextWait(context.State, context.MaxSilence) : TransferTiming.Heartbeat;
 
     /// <summary>Asks the holders. The result is final unless one failed that has to be asked again.</summary>
     private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)

@@ -37,7 +37,7 @@ internal sealed class LoadingReport(
                 Reason = nameof(Finding.PinningUnsupported),
                 Severity = nameof(FindingSeverity.Warning),
                 Message = $"containerd {release} cannot pin images, so kubelet may delete this node's copies of loaded images",
-                Remedy = "Upgrade containerd to 1.6.22, 1.7.3 or newer",
+                Remedy = "Upgrade containerd to 1.6.25, 1.7.10 or newer",
             });
         }
     }

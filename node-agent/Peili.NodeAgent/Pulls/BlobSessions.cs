@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Pulls;
 
@@ -41,6 +42,9 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
     /// queues for a slot again, behind the requests that wait for other nodes.
     /// </summary>
     public bool RequeuesDownloads => containerd.Release is { } release && PullBehavior.HasSlotPerRequest(release);
+
+    /// <summary>The longest that this node's containerd may be kept waiting without a byte.</summary>
+    public TimeSpan MaxSilence => TransferTiming.MaxSilenceFor(containerd.Release);
 
     /// <summary>True if a download from upstream may be waiting for a slot.</summary>
     public bool HasQueuedDownload =>

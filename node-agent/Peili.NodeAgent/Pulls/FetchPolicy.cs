@@ -114,9 +114,9 @@ internal sealed class FetchPolicy(RelayOptions options)
     }
 
     /// <summary>Returns how long to wait next for another node's download; zero if the pull may not wait any more.</summary>
-    public TimeSpan NextWait(in PullState pull)
+    public TimeSpan NextWait(in PullState pull, TimeSpan maxSilence)
     {
-        if (pull.SinceProgress > TransferTiming.MaxSilence)
+        if (pull.SinceProgress > maxSilence)
         {
             return TimeSpan.Zero;
         }

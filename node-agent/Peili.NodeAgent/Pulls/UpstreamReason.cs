@@ -24,8 +24,8 @@ internal enum UpstreamReason
     OriginTooSlow,
 
     /// <summary>
-    /// The pull had waited for another node's download as long as it may: two minutes without a byte, or a <c>spec.relay.wait</c> below
-    /// <c>2s</c>.
+    /// The pull had waited for another node's download as long as it may: two minutes without a byte (40 s on containerd 1.7.0 to
+    /// 1.7.9), or a <c>spec.relay.wait</c> below <c>2s</c>.
     /// </summary>
     /// <remarks>Check the registry's speed, or return <c>spec.relay.wait</c> to its default.</remarks>
     WaitLimit,

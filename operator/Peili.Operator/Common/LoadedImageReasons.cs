@@ -23,7 +23,7 @@ internal static class LoadedImageReasons
     public const string NameExcluded = nameof(NameExcluded);
 
     /// <summary><c>Degraded</c> is true: containerd on a node with a copy cannot pin it.</summary>
-    /// <remarks>Upgrade containerd to 1.6.22, 1.7.3 or newer.</remarks>
+    /// <remarks>Upgrade containerd to 1.6.25, 1.7.10 or newer.</remarks>
     public const string NotPinned = nameof(NotPinned);
 
     /// <summary><c>Degraded</c> is true: a node has the image, but another one cannot fetch its copy.</summary>

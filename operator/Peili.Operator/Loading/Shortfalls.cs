@@ -37,7 +37,7 @@ internal static class Shortfalls
             yield return new Shortfall(
                 LoadedImageReasons.NotPinned,
                 $"containerd on {old.Name} is too old to pin the copy, so kubelet may delete it",
-                "Upgrade containerd to 1.6.22, 1.7.3 or newer");
+                "Upgrade containerd to 1.6.25, 1.7.10 or newer");
         }
 
         if (ready.Reason == LoadedImageReasons.Copying

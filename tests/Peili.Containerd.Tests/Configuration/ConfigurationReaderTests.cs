@@ -78,13 +78,16 @@ public sealed class ConfigurationReaderTests : IDisposable
     }
 
     [Fact]
-    public void From_2_3_on_no_import_may_be_of_a_higher_version()
+    public void Only_2_3_0_to_2_3_4_refuse_an_import_of_a_higher_version()
     {
         Write(Root, "version = 2\nimports = ['/etc/containerd/conf.d/a.toml']\n");
         Write("/etc/containerd/conf.d/a.toml", "# drop-in\nversion = 3\n");
 
         Read("2.3.0").Refusal.ShouldNotBeNull().Source.ShouldBe(new SettingSource("/etc/containerd/conf.d/a.toml", 2));
+        Read("2.3.4").Refusal.ShouldNotBeNull();
         Read("2.2.0").Refusal.ShouldBeNull();
+        Read("2.3.5").Refusal.ShouldBeNull();
+        Read("2.4.0").Refusal.ShouldBeNull();
     }
 
     [Fact]

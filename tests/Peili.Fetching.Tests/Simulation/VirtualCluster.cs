@@ -48,11 +48,11 @@ internal sealed class VirtualCluster
 
     public IReadOnlyList<VirtualNode> Nodes => _nodes;
 
-    /// <summary>Selects a release of containerd by its first two numbers.</summary>
+    /// <summary>Selects the newest patch of a containerd release by its first two numbers.</summary>
     public static ReleaseNumber ParseRelease(string release)
     {
         var version = Version.Parse(release);
-        return new ReleaseNumber(version.Major, version.Minor, 0);
+        return new ReleaseNumber(version.Major, version.Minor, int.MaxValue);
     }
 
     /// <summary>Starts the nodes, lets the agents meet, and runs a script. If it fails, the test's output has the last log lines.</summary>

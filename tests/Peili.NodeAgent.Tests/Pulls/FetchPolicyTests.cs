@@ -104,7 +104,8 @@ public sealed class FetchPolicyTests
     {
         var policy = new FetchPolicy(new RelayOptions { Wait = TimeSpan.FromSeconds(option) });
 
-        while (policy.EndSearch(Up, isRelay: true, TimeSpan.Zero) is null && policy.NextWait(Up) is { Ticks: > 0 } wait)
+        while (policy.EndSearch(Up, isRelay: true, TimeSpan.Zero) is null
+            && policy.NextWait(Up, TransferTiming.MaxSilence) is { Ticks: > 0 } wait)
         {
             Pass(wait, _pull.AddWait);
         }

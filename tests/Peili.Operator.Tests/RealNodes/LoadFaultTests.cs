@@ -59,7 +59,7 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
             await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(578, 1000), Name));
             var version = Version.Parse(
                 Regex.Match(node.Containerd.Version, @"[0-9]+\.[0-9]+\.[0-9]+", RegexOptions.NonBacktracking).Value);
-            var isTooOld = version < new Version(1, 6, 22);
+            var isTooOld = version < new Version(1, 6, 25);
 
             (await scene.RunPodAsync(node, "Always", Name)).ShouldBe("1 layers");
             await RealCluster.IsTrueAsync(
