@@ -31,4 +31,10 @@ public sealed record ApiClientOptions
 
     /// <summary>The clock of the bounds.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>
+    /// If true, a 403 counts as a refusal only if the server is ready, and otherwise as 503. A server that starts forbids everything until
+    /// it has loaded the roles. Each 403 then costs one more request.
+    /// </summary>
+    public bool ConfirmsRefusals { get; init; }
 }

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Autorest;
 using k8s.Exceptions;
+using k8s.Models;
 using Peili.Containerd.Daemon;
 using Peili.Kubernetes.Configuration;
 
@@ -29,6 +30,40 @@ internal sealed class ApiConnection : IDisposable
     /// <exception cref="ApiException">The server rejected it or did not respond.</exception>
     public async Task<HttpResponseMessage> SendAsync(ApiRequest request, CallDeadline deadline)
     {
+        try
+        {
+            return await SendAuthenticatedAsync(request, deadline);
+        }
+        catch (ApiException exception) when (exception.StatusCode == HttpStatusCode.Forbidden && _options.ConfirmsRefusals)
+        {
+            if (await IsReadyAsync(deadline))
+            {
+                throw;
+            }
+
+            var status = new V1Status { Message = $"the API server is not ready, and does not accept {request.Method} {request.Path} yet" };
+            throw new ApiException(status, HttpStatusCode.ServiceUnavailable, innerException: exception);
+        }
+    }
+
+    public void Dispose() => _current.Client.Dispose();
+
+    /// <summary>The default roles let every user read /readyz. So a server that forbids it has not loaded its roles yet.</summary>
+    private async Task<bool> IsReadyAsync(CallDeadline deadline)
+    {
+        try
+        {
+            using var response = await SendAuthenticatedAsync(new ApiRequest(HttpMethod.Get, "readyz"), deadline);
+            return true;
+        }
+        catch (ApiException exception)
+        {
+            return !exception.IsTransient && exception.StatusCode != HttpStatusCode.Forbidden;
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendAuthenticatedAsync(ApiRequest request, CallDeadline deadline)
+    {
         var credential = await AuthenticateAsync(null, deadline);
         try
         {
@@ -45,8 +80,6 @@ internal sealed class ApiConnection : IDisposable
             return await SendAsync(request, renewed, deadline.Token);
         }
     }
-
-    public void Dispose() => _current.Client.Dispose();
 
     /// <summary>Refreshes the token provider outside the deadline. The package then gets the cached credential.</summary>
     private async ValueTask<Credential?> AuthenticateAsync(Credential? rejected, CallDeadline deadline)

@@ -9,9 +9,10 @@ internal sealed partial class FailureLog(ReconcileFailures failures, ILogger<Fai
     public void Followed(Exception exception, TimeSpan delay)
     {
         LogFollowed(exception.Message, delay.TotalSeconds);
-        if (exception is ApiException { IsRefused: true })
+        if (exception is ApiException { IsRefused: true } refusal)
         {
-            failures.Record("objects that its role may not watch", null, exception);
+            // Each kind counts by itself. Otherwise one refusal of every watch would pass for a lasting failure.
+            failures.Record($"{refusal.Status?.Details?.Kind ?? "objects"} that its role may not watch", null, exception);
         }
     }
 

@@ -31,8 +31,9 @@ internal sealed class ReconcileFailures(TimeProvider time)
             return;
         }
 
-        var count = (_failures.GetValueOrDefault(subject)?.Count ?? 0) + 1;
-        _failures[subject] = new Failure(mirror, exception.Message, count, time.GetUtcNow());
+        var now = time.GetUtcNow();
+        var count = _failures.TryGetValue(subject, out var last) && now - last.At <= s_expiry ? last.Count + 1 : 1;
+        _failures[subject] = new Failure(mirror, exception.Message, count, now);
         if (count == Threshold)
         {
             Changed();

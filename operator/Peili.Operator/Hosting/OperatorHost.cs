@@ -111,7 +111,13 @@ internal static class OperatorHost
         services.AddSingleton<OperatorMeter>();
         services.AddSingleton(provider => new ApiClient(
             configuration,
-            new ApiClientOptions { UserAgent = ClusterWriter.FieldManager, PageSize = ListedAtOnce, Answered = provider.GetRequiredService<OperatorMeter>().CountRequest }));
+            new ApiClientOptions
+            {
+                UserAgent = ClusterWriter.FieldManager,
+                PageSize = ListedAtOnce,
+                ConfirmsRefusals = true,
+                Answered = provider.GetRequiredService<OperatorMeter>().CountRequest,
+            }));
         services.AddSingleton(_ => FlavorCatalog.Load());
         services.AddSingleton<FailureLog>();
         services.AddSingleton(provider => new ClusterCache(provider.GetRequiredService<ApiClient>(), options, provider.GetRequiredService<FailureLog>()));

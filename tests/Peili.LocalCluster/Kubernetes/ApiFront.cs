@@ -21,6 +21,7 @@ public sealed class ApiFront : IAsyncDisposable
     private AdmissionWebhook? _webhook;
     private int? _retryAfter;
     private int _requests;
+    private volatile bool _isStarting;
 
     private ApiFront(ControlPlane server)
     {
@@ -89,6 +90,13 @@ public sealed class ApiFront : IAsyncDisposable
         return new End(() => _retryAfter = null);
     }
 
+    /// <summary>Responds to every request with 403, like a server that has not loaded its roles, until the result is disposed.</summary>
+    public IDisposable ForbidAsWhileStarting()
+    {
+        _isStarting = true;
+        return new End(() => _isStarting = false);
+    }
+
     /// <summary>Holds back what the server tells those who watch a kind, until the result is disposed.</summary>
     /// <param name="plural">The kind, as in <c>daemonsets</c>.</param>
     public IDisposable HoldWatches(string plural)
@@ -121,6 +129,12 @@ public sealed class ApiFront : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext http)
     {
+        if (_isStarting)
+        {
+            http.Response.StatusCode = StatusCodes.Status403Forbidden;
+            return;
+        }
+
         var userAgent = http.Request.Headers.UserAgent.ToString();
         if (_retryAfter is { } seconds && userAgent.Split(' ', '/')[0] is "peili-operator" or "kubectl-peili"
             && Interlocked.Increment(ref _requests) % 3 == 0)
