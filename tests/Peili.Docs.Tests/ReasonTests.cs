@@ -26,7 +26,7 @@ public sealed partial class ReasonTests
         // States and reasons of pods
         "Pending", "Succeeded", "Failed", "PodScheduled", "Unschedulable", "FailedCreate", "ContainerCreating", "PodInitializing",
         "ContainerStatusUnknown", "DeadlineExceeded", "CreateContainerConfigError", "CreateContainerError", "RunContainerError",
-        "CrashLoopBackOff", "ErrImageNeverPull", "StartError", "ContainerCannotRun",
+        "CrashLoopBackOff", "ErrImageNeverPull", "StartError", "ContainerCannotRun", "Terminated", "NodeShutdown",
 
         // Words of agents, messages and headers
         "Alive", "Mirrored", "Timeout", "Authorization", "By",

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Tests.Support;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Cluster;
 using Peili.Operator.Resources;
 using Peili.Operator.Tests.Support;
 
@@ -125,11 +127,38 @@ public sealed class RefusalTests(SharedControlPlane shared)
         {
             await scene.ApplyAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
             await IsToldAsync(scene, "Pod peili-system/peili-remediate-a");
-            await scene.ConditionAsync("Ready", "True");
+            await scene.ConditionAsync("Ready", "False", reason: "NeedsConfiguration");
         }
 
         await LookAgainAsync(scene);
         await scene.PodIsAsync("peili-remediate-a", exists: true);
+    }
+
+    [Fact]
+    public async Task A_server_that_starts_is_unavailable_and_a_missing_right_is_a_refusal()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var client = scene.Services.GetRequiredService<ApiClient>();
+        using (scene.Api.ForbidAsWhileStarting())
+        {
+            var starting = await Should.ThrowAsync<ApiException>(() => client.ListAsync(Kinds.Node, new ListOptions(), Cancellation));
+            (starting.IsRefused, starting.IsTransient).ShouldBe((false, true));
+        }
+
+        var foreign = new ListOptions { Namespace = "kube-system" };
+        var refusal = await Should.ThrowAsync<ApiException>(() => client.ListAsync(Kinds.Secret, foreign, Cancellation));
+        refusal.IsRefused.ShouldBeTrue();
+
+        // A watch that is refused again and again is reported.
+        var log = scene.Services.GetRequiredService<FailureLog>();
+        await scene.ApplyAsync("default");
+        for (var attempt = 0; attempt < 8; attempt++)
+        {
+            log.Followed(refusal, TimeSpan.Zero);
+        }
+
+        (await scene.ConditionAsync("Degraded", "True", reason: "ReconcileFailed")).Message
+            .ShouldContain("secrets that its role may not watch");
     }
 
     [Fact]

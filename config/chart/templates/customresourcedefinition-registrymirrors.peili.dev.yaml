@@ -35,7 +35,7 @@ spec:
     additionalPrinterColumns:
     - name: Ready
       type: string
-      description: "Whether the spec is accepted and the agents are rolled out."
+      description: "Whether the agents are rolled out and the nodes mirror."
       jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
     - name: Nodes
       type: integer
@@ -1494,7 +1494,7 @@ spec:
     additionalPrinterColumns:
     - name: Ready
       type: string
-      description: "Whether the spec is accepted and the agents are rolled out."
+      description: "Whether the agents are rolled out and the nodes mirror."
       jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
     - name: Nodes
       type: integer

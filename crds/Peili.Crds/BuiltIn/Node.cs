@@ -17,6 +17,9 @@ internal sealed record Node : ApiObject
     /// <summary>The same under the prefix by which Cluster Autoscaler knows taints that will go.</summary>
     public const string AutoscalerStartupTaint = "startup-taint.cluster-autoscaler.kubernetes.io/peili-agent-not-ready";
 
+    /// <summary>The time in which a node that joins or restarts gets a working agent. Until then it is not reported as a problem.</summary>
+    public static readonly TimeSpan StartupGrace = TimeSpan.FromMinutes(5);
+
     public NodeSpec? Spec { get; init; }
 
     public NodeStatus? Status { get; init; }
@@ -58,6 +61,9 @@ internal sealed record Node : ApiObject
     public bool IsLeaving =>
         Spec?.Unschedulable == true || Metadata.DeletionTimestamp is not null
         || Taints.Any(taint => taint.Key is "karpenter.sh/disrupted" or "karpenter.sh/disruption" or "ToBeDeletedByClusterAutoscaler");
+
+    /// <summary>Returns true during the <see cref="StartupGrace"/> after its registration.</summary>
+    public bool IsJoining(DateTimeOffset now) => now - Metadata.CreationTimestamp < StartupGrace;
 
     public bool HasStartupTaint(string? further = null) => Taints.Any(taint => IsStartupTaint(taint, further));
 

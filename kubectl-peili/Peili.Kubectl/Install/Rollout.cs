@@ -51,7 +51,8 @@ internal sealed record Rollout(
     /// <summary>Nodes get their status one by one, so their list alone may be incomplete.</summary>
     private static bool HasReachedNodes(RegistryMirror mirror) =>
         mirror.Status!.Conditions.Any(
-            one => one is { Type: "Ready", Status: "True" } or { Type: "Ready", Reason: nameof(Verdict.Unsupported) });
+            one => one is { Type: "Ready", Status: "True" }
+                or { Type: "Ready", Reason: nameof(Verdict.Unsupported) or nameof(Verdict.NeedsConfiguration) });
 
     private bool IsSettled(NodeMirrorStatus node, RegistryMirror mirror, IEnumerable<Pod> pods, string version)
     {

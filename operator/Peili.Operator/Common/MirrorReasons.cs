@@ -25,7 +25,7 @@ internal static class MirrorReasons
     /// </summary>
     public const string RollingOut = nameof(RollingOut);
 
-    /// <summary><c>Ready</c> is false: after a change of the spec, too many nodes have no verdict or do not mirror yet.</summary>
+    /// <summary><c>Ready</c> is false: more than one node in ten has no verdict, or does not mirror.</summary>
     /// <remarks>If it lasts, run <c>kubectl describe nodemirrorstatus</c>.</remarks>
     public const string NodesNotReady = nameof(NodesNotReady);
 
@@ -99,7 +99,10 @@ internal static class MirrorReasons
     /// <remarks>Repair the pod's error in the message.</remarks>
     public const string AgentsFailing = nameof(AgentsFailing);
 
-    /// <summary><c>Degraded</c> is true: containerd's configuration prevents mirroring on some nodes.</summary>
+    /// <summary>
+    /// containerd's configuration prevents mirroring on some nodes. <c>Degraded</c> is true, except during a remediation. <c>Ready</c> is
+    /// false if more than one node in ten does not mirror.
+    /// </summary>
     /// <remarks>
     /// Apply the remedy of each node's <see href="#findings">finding</see>, or set <c>spec.containerd.remediation: Restart</c>.
     /// </remarks>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Peili.Crds;
 using Peili.Delivery;
 using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Events;
@@ -21,6 +22,9 @@ internal sealed class DeliveryController(
     OperatorOptions options,
     TimeProvider time) : IEntityController<Node>
 {
+    /// <summary>If a pod still lacks its image after more copies than these, copying does not help.</summary>
+    private const int MaxExpectedCopies = 2;
+
     /// <summary>After a copy, the cache and kubelet need a moment to show its effect.</summary>
     private static readonly TimeSpan s_settleTime = TimeSpan.FromSeconds(30);
 
@@ -30,6 +34,18 @@ internal sealed class DeliveryController(
     private readonly ConcurrentDictionary<string, Attempt> _attempts = new(StringComparer.Ordinal);
 
     private NamespacedName ImagesKey => new(options.Namespace, OwnImages.ConfigMap);
+
+    /// <summary>Returns true if an agent's pod lacks an image that will be copied to its node, and no attempt has failed.</summary>
+    public bool IsPending(Pod pod)
+    {
+        if (!pod.LacksImage || cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, pod.Spec?.NodeName ?? "")) is not { } node)
+        {
+            return false;
+        }
+
+        var isStuck = _attempts.GetValueOrDefault(node.Name) is { Failures: > 0 } or { Copies: > MaxExpectedCopies };
+        return !isStuck && FindMirror(node) is { } mirror && DeliveryPlan.Supplies(pod, mirror.Spec.Agent, ReadOwnImages());
+    }
 
     public async Task<ReconciliationResult<Node>> ReconcileAsync(Node node, CancellationToken cancellationToken)
     {
@@ -56,7 +72,8 @@ internal sealed class DeliveryController(
             return ReconciliationResult<Node>.Failure(node, error);
         }
 
-        _attempts[node.Name] = new Attempt(subject, Failures: 0, time.GetUtcNow() + s_settleTime);
+        var copies = last?.Subject == subject ? last.Copies + 1 : 1;
+        _attempts[node.Name] = new Attempt(subject, Failures: 0, time.GetUtcNow() + s_settleTime, copies);
         return ReconciliationResult<Node>.Success(node, s_settleTime);
     }
 
@@ -71,7 +88,14 @@ internal sealed class DeliveryController(
     private static TimeSpan BackoffAfter(int failures) =>
         TimeSpan.FromSeconds(Math.Min(s_firstBackoff.TotalSeconds * Math.Pow(2, failures - 1), s_maxBackoff.TotalSeconds));
 
-    private DeliveryPlan? PlanFor(Node node)
+    private DeliveryPlan? PlanFor(Node node) => FindMirror(node) is { } mirror
+        ? DeliveryPlan.For(node, mirror.Spec.Agent, ReadOwnImages(), cache.Nodes.Items.Select(entry => entry.Value), cache.AgentPodOn)
+        : null;
+
+    private OwnImages? ReadOwnImages() => OwnImages.Read(cache.ConfigMaps.Items.GetValueOrDefault(ImagesKey));
+
+    /// <summary>Returns the node's RegistryMirror; null if the node is to get no images now.</summary>
+    private RegistryMirror? FindMirror(Node node)
     {
         var mirror = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror ?? ""));
         if (mirror is not { Metadata.DeletionTimestamp: null } || !MirrorState.MayChange(mirror) || !agents.HasAgent(node)
@@ -80,8 +104,7 @@ internal sealed class DeliveryController(
             return null;
         }
 
-        var own = OwnImages.Read(cache.ConfigMaps.Items.GetValueOrDefault(ImagesKey));
-        return DeliveryPlan.For(node, mirror.Spec.Agent, own, cache.Nodes.Items.Select(entry => entry.Value), cache.AgentPodOn);
+        return mirror;
     }
 
     /// <summary>Returns the cause of a failure; null if the node has the images now.</summary>
@@ -115,5 +138,5 @@ internal sealed class DeliveryController(
     }
 
     /// <summary>The last attempt for a node. The subject changes with the image, and when the first source appears.</summary>
-    private sealed record Attempt(string Subject, int Failures, DateTimeOffset NotBefore);
+    private sealed record Attempt(string Subject, int Failures, DateTimeOffset NotBefore, int Copies = 0);
 }

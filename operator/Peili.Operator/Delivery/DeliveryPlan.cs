@@ -30,7 +30,7 @@ internal sealed record DeliveryPlan(IReadOnlyList<WantedImage> Images, IReadOnly
             return new DeliveryPlan([.. images], [.. peers.Where(other => OwnImages.TagOn(other) == own.Tag)], own);
         }
 
-        if (missing is null || OwnImages.IsOwn(missing) || agent.ImageDelivery != ImageDeliveryMode.OnPullFailure)
+        if (missing is null || !IsCopiedOnPullFailure(missing, agent))
         {
             return null;
         }
@@ -46,6 +46,13 @@ internal sealed record DeliveryPlan(IReadOnlyList<WantedImage> Images, IReadOnly
         var digest = ImageReference.ParseOrNull(missing)?.Digest?.ToString() ?? holders?.Key ?? "";
         return new DeliveryPlan([new WantedImage(ImageReference.Normalize(missing), digest)], holders?.ToArray() ?? [], Own: null);
     }
+
+    /// <summary>Returns true if a plan would bring the image of an agent's pod that lacks it.</summary>
+    public static bool Supplies(Pod pod, AgentSpec agent, OwnImages? own) =>
+        ImageOf(pod) is { } image && (image == own?.NameOf(OwnImages.Agent) || IsCopiedOnPullFailure(image, agent));
+
+    private static bool IsCopiedOnPullFailure(string image, AgentSpec agent) =>
+        !OwnImages.IsOwn(image) && agent.ImageDelivery == ImageDeliveryMode.OnPullFailure;
 
     private static string? ImageOf(Pod pod) => pod.Spec?.Containers is [var agent, ..] ? agent.Image : null;
 }

@@ -1,7 +1,6 @@
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Common;
-using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
@@ -21,7 +20,8 @@ internal static class MirrorConditions
     public static IReadOnlyList<Condition> Of(MirrorObservation seen, DateTimeOffset now)
     {
         IReadOnlyList<Condition> conditions = seen.Mirror.Status?.Conditions ?? [];
-        var (degraded, progressing, conflicted, security) = (DegradedOf(seen), ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
+        var degraded = DegradedOf(seen, now);
+        var (progressing, conflicted, security) = (ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
         var upstream = RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
         foreach (var condition in new[] { ready, StalledOf(seen), progressing, degraded, conflicted, security, upstream })
@@ -33,8 +33,8 @@ internal static class MirrorConditions
     }
 
     /// <summary>
-    /// Accepted, and rolled out: what Helm, Flux and Argo CD wait for. In a large cluster some node always comes or goes, so from then on how each stands is in the counts, in the
-    /// message and in its NodeMirrorStatus, and changes nothing here.
+    /// True if the spec is accepted, the agents are rolled out, and nine in ten nodes mirror. Helm, Flux and Argo CD wait for it. In a
+    /// large cluster some node always comes or goes, so once it is true, nodes that start do not count.
     /// </summary>
     private static Condition ReadyOf(MirrorObservation seen, Condition degraded, DateTimeOffset now)
     {
@@ -68,14 +68,24 @@ internal static class MirrorConditions
                 : Make(Ready, "True", "Inspecting", "Nothing is mirrored. See kubectl get nodemirrorstatus, then set spec.mode to Mirror.");
         }
 
-        // Whoever waits for it the first time wants nodes that mirror, as far as they can without being configured.
-        var unsettled = able.Where(node => !IsReady(node.Status) && node.Status?.Verdict != Verdict.NeedsConfiguration).Select(node => node.Node.Name).ToArray();
-        if (!wasRolledOut && unsettled.Length > Rollout.Tolerated(able.Length, able.Count(node => node.Node.IsUnreachable)))
+        var reachable = able.Where(node => !node.Node.IsUnreachable).ToArray();
+        var lacking = reachable.Where(node => !MirroringNodes.Mirrors(node.Status))
+            .Where(node => !wasRolledOut || !MirroringNodes.IsStarting(node.Node, node.Status, seen.Mirror.Spec, now)).ToArray();
+        var tolerated = Rollout.Tolerated(reachable.Length, unreachable: 0);
+        var names = Names.Of([.. lacking.Select(node => node.Node.Name)]);
+        var summary = $"{lacking.Length} of {able.Length} nodes do not mirror yet: {names}.";
+        if (lacking.Count(node => node.Status?.Verdict != Verdict.NeedsConfiguration) > tolerated)
         {
-            return NotYet("NodesNotReady", $"{unsettled.Length} of {able.Length} nodes do not mirror yet: {Names.Of(unsettled)}. Run kubectl describe nodemirrorstatus for the reasons.");
+            return NotYet("NodesNotReady", $"{summary} Run kubectl describe nodemirrorstatus for the reasons.");
         }
 
-        var notReady = able.Where(node => !IsReady(node.Status)).Select(node => node.Node.Name).ToArray();
+        // This reason is final: waiting does not help. So kubectl peili install stops at it.
+        if (lacking.Length > tolerated)
+        {
+            return Make(Ready, "False", MirrorReasons.NeedsConfiguration, $"{summary} kubectl peili status has the remedy.");
+        }
+
+        var notReady = able.Where(node => !MirroringNodes.Mirrors(node.Status)).Select(node => node.Node.Name).ToArray();
         return notReady.Length > 0
             ? Make(Ready, "True", "RolledOut", $"{able.Length - notReady.Length} of {able.Length} nodes mirror. Not ready: {Names.Of(notReady)}. Run kubectl describe nodemirrorstatus for the reasons.")
             : Make(Ready, "True", "Mirroring", $"All {able.Length} nodes mirror.");
@@ -112,7 +122,7 @@ internal static class MirrorConditions
             : Make(Progressing, "False", "RolledOut", "All agents run the latest revision.");
     }
 
-    private static Condition DegradedOf(MirrorObservation seen)
+    private static Condition DegradedOf(MirrorObservation seen, DateTimeOffset now)
     {
         if (seen.Errors.Count > 0)
         {
@@ -159,7 +169,7 @@ internal static class MirrorConditions
                 $"Remediation of node {Names.Of(all)} failed{(remediation.IsStopped ? ", so no other node is remediated" : "")}: {remediation.Why} Fix the problem, then delete the pod {seen.Namespace}/{Remediation.PodNameOf(failed)}.");
         }
 
-        var broken = seen.Pods.Where(pod => !pod.IsReady && pod.Trouble is not null).ToArray();
+        var broken = FailingAgents.Find(seen, now);
         if (broken.Length > 0)
         {
             return Make(
@@ -169,11 +179,18 @@ internal static class MirrorConditions
                 $"Agents do not become ready on {Names.Of([.. broken.Select(pod => pod.Spec?.NodeName ?? $"pod {pod.Metadata.Name}")])}: {broken[0].Trouble}.");
         }
 
+        // Progressing reports a remediation that is running.
         var needing = seen.Nodes.Where(node => node.Status?.Verdict == Verdict.NeedsConfiguration).Select(node => node.Node.Name).ToArray();
-        return needing.Length > 0
-            ? Make(Degraded, "True", nameof(Verdict.NeedsConfiguration), $"containerd needs configuration on {Names.Of(needing)}. See status.flavors for the remedy.")
-            : BootstrapImages.FindProblem(seen.Mirror.Spec, seen.AgentImage, seen.Bootstrap) is { } obstacle
-                ? Make(Degraded, "True", "BootstrapUnavailable", $"New nodes cannot start from their peers. {obstacle}")
+        if (needing.Length > 0 && seen.Remediation?.Running is null)
+        {
+            var message = $"containerd needs configuration on {Names.Of(needing)}. See status.flavors for the remedy.";
+            return Make(Degraded, "True", nameof(Verdict.NeedsConfiguration), message);
+        }
+
+        // The digest of the agents' image is known only after a node has pulled it.
+        var awaitsDigest = seen.Bootstrap is { AgentImage: "" } && !Rollout.HasReachedNodes(seen, wasRolledOut: false, now);
+        return !awaitsDigest && BootstrapImages.FindProblem(seen.Mirror.Spec, seen.AgentImage, seen.Bootstrap) is { } obstacle
+            ? Make(Degraded, "True", "BootstrapUnavailable", $"New nodes cannot start from their peers. {obstacle}")
             : Make(Degraded, "False", "AsExpected", "No problems.");
     }
 
@@ -196,8 +213,6 @@ internal static class MirrorConditions
                 "False",
                 seen.Enforce.Length == 0 ? "NoLabel" : "TooStrict",
                 $"Agents use the host's network and paths. Run: kubectl label namespace {seen.Namespace} {PodSecurity.Enforce}={PodSecurity.Privileged} --overwrite");
-
-    private static bool IsReady(NodeMirrorStatusStatus? status) => status?.Conditions.Any(condition => condition is { Type: NodeConditions.Ready, Status: "True" }) == true;
 
     private static Condition Make(string type, string status, string reason, string message) => new() { Type = type, Status = status, Reason = reason, Message = Cut(message) };
 

@@ -20,7 +20,7 @@ internal sealed partial class MirrorController(
     /// <summary>Only events explain a missing pod, and the operator does not watch events.</summary>
     private static readonly TimeSpan s_eventPollInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Refusals and failures expire, and a remediation times out.</summary>
+    /// <summary>Refusals and failures expire, and remediations, copies of images and starts of nodes time out.</summary>
     private static readonly TimeSpan s_timeoutCheckInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>The name of a RegistryMirror in <see cref="ReconcileFailures"/>.</summary>
@@ -75,7 +75,9 @@ internal sealed partial class MirrorController(
         }
 
         var hasTimeout = seen.Refused.Count > 0 || seen.Failures.Count > 0 || seen.Remediation?.Running is not null;
-        return hasTimeout ? s_timeoutCheckInterval : null;
+        var mayBeStarting = seen.Pods.Any(FailingAgents.HasTrouble) || (seen.Mirror.Spec.Mode == MirrorMode.Mirror
+            && seen.Nodes.Any(node => node.Status is { Verdict: not Verdict.Unsupported } && !MirroringNodes.Mirrors(node.Status)));
+        return hasTimeout || mayBeStarting ? s_timeoutCheckInterval : null;
     }
 
     private async Task AddFinalizerAsync(MirrorPass pass, CancellationToken cancellationToken)

@@ -37,6 +37,9 @@ internal sealed record MirrorObservation(
     /// <summary>The images for new nodes; null if it serves none.</summary>
     public BootstrapStatus? Bootstrap { get; init; }
 
+    /// <summary>The names of the agents' pods whose image the operator is about to copy to their nodes.</summary>
+    public HashSet<string> AwaitingImage { get; init; } = [];
+
     /// <summary>Writes and pods that the API server refuses; what concerns all nodes comes first.</summary>
     public IReadOnlyList<Refusal> Refused { get; init; } = [];
 

@@ -4,6 +4,7 @@ using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
+using Peili.Operator.Delivery;
 using Peili.Operator.Nodes;
 using Peili.Operator.Resources;
 
@@ -16,6 +17,7 @@ internal sealed class MirrorObserver(
     AgentReports reports,
     MirrorAgents agents,
     MissingPods missingPods,
+    DeliveryController delivery,
     StartupTaint taint,
     Refusals refusals,
     ReconcileFailures failures,
@@ -75,6 +77,7 @@ internal sealed class MirrorObserver(
         {
             AgentImage = pass.AgentImage,
             Bootstrap = pass.Bootstrap,
+            AwaitingImage = [.. pass.AgentPods.Where(delivery.IsPending).Select(pod => pod.Key.Name)],
             Refused = [.. refusals.Of(pass.Name), .. refusedPods],
             Failures = failures.Of(pass.Name),
             IsStuck = pass.Error is not (null or ApiException { IsRefused: true }),

@@ -8,9 +8,6 @@ namespace Peili.Operator.Mirrors;
 /// </summary>
 internal static class Rollout
 {
-    /// <summary>Time in which a node that has joined gets its agent.</summary>
-    private static readonly TimeSpan s_youth = TimeSpan.FromMinutes(5);
-
     /// <summary>How many of some nodes may be without what the others have: those whose kubelet is away, and one of ten of the others.</summary>
     public static int Tolerated(int nodes, int unreachable) => unreachable + (Math.Max(0, nodes - unreachable) / 10);
 
@@ -29,7 +26,7 @@ internal static class Rollout
             return seen.DaemonSets.Count >= seen.Wanted && seen.DaemonSets.All(set => set.IsObserved) && Math.Min(updated, available) >= desired - tolerated;
         }
 
-        var excused = seen.Nodes.Count(node => node.Node.IsUnreachable || now - node.Node.Metadata.CreationTimestamp < s_youth);
+        var excused = seen.Nodes.Count(node => node.Node.IsUnreachable || node.Node.IsJoining(now));
         return status.Sum(set => set.CurrentNumberScheduled) - updated <= tolerated && available * 2 >= desired - excused;
     }
 }

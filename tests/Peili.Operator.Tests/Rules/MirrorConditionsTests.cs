@@ -53,9 +53,101 @@ public sealed class MirrorConditionsTests
         var seen = Seen() with { Nodes = [.. Enumerable.Range(1, 9).Select(number => NodeOf($"n{number}", isReady: false))] };
         MessageOf(seen, "Ready").ShouldBe("9 of 9 nodes do not mirror yet: n1, n2, n3, n4, n5 and 4 more. Run kubectl describe nodemirrorstatus for the reasons.");
         Of(seen).ShouldStartWith("Ready=False/NodesNotReady");
+    }
 
-        // What only a person can change keeps nobody waiting.
-        Of(Seen() with { Nodes = [NodeOf("a", isReady: true), NodeOf("b", isReady: false, Verdict.NeedsConfiguration)] }).ShouldStartWith("Ready=True/RolledOut");
+    [Theory]
+    [InlineData(0, 3, false, "Ready=False/NeedsConfiguration")]
+    [InlineData(0, 3, true, "Ready=False/NeedsConfiguration")]
+    [InlineData(8, 2, true, "Ready=False/NeedsConfiguration")]
+    [InlineData(9, 1, false, "Ready=True/RolledOut")]
+    public void Nodes_that_need_configuration_count_against_Ready(int mirroring, int needing, bool wasReady, string expected)
+    {
+        var seen = (wasReady ? SeenReady() : Seen()) with
+        {
+            Nodes =
+            [
+                .. Enumerable.Range(0, mirroring).Select(number => NodeOf($"a{number}", isReady: true)),
+                .. Enumerable.Range(0, needing).Select(number => NodeOf($"b{number}", isReady: false, Verdict.NeedsConfiguration)),
+            ],
+        };
+
+        Of(seen).ShouldStartWith(expected);
+        Of(seen with { Mirror = seen.Mirror with { Spec = new() { Mode = MirrorMode.Inspect } } }).ShouldStartWith("Ready=True/Inspecting");
+    }
+
+    [Fact]
+    public void NeedsConfiguration_is_the_reason_only_when_the_other_nodes_have_settled() =>
+        Of(Seen() with { Nodes = [NodeOf("a", isReady: false), NodeOf("b", isReady: false, Verdict.NeedsConfiguration)] })
+            .ShouldStartWith("Ready=False/NodesNotReady");
+
+    [Theory]
+    [InlineData(4, "Ready=True/RolledOut")]
+    [InlineData(5, "Ready=False/NodesNotReady")]
+    public void A_node_that_stops_mirroring_has_five_minutes(int minutesAgo, string expected)
+    {
+        var node = NodeOf("b", isReady: false);
+        var stopped = node.Status!.Conditions[0] with { LastTransitionTime = s_now.AddMinutes(-minutesAgo) };
+        node.Status = node.Status with { Conditions = [stopped] };
+
+        Of(SeenReady() with { Nodes = [NodeOf("a", isReady: true), node] }).ShouldStartWith(expected);
+    }
+
+    [Fact]
+    public void A_node_that_joins_and_is_remediated_is_no_problem()
+    {
+        var node = NodeOf("b", isReady: false, Verdict.NeedsConfiguration);
+        node.Node = new Node { Metadata = new ObjectMeta { Name = "b", CreationTimestamp = s_now.AddMinutes(-1) } };
+        var seen = SeenReady() with
+        {
+            Mirror = SeenReady().Mirror with { Spec = new() { Containerd = new() { Remediation = RemediationMode.Restart } } },
+            Nodes = [NodeOf("a", isReady: true), node],
+            Remediation = new RemediationState("b", [], "", 0, IsStopped: false),
+        };
+
+        Of(seen).ShouldStartWith("Ready=True/RolledOut Stalled=False/Accepted Progressing=True/Remediating Degraded=False");
+    }
+
+    [Theory]
+    [InlineData("Unknown", 255, null, 1, false)]
+    [InlineData("Unknown", 255, "CreateContainerConfigError", 1, false)]
+    [InlineData("Completed", 0, null, 1, false)]
+    [InlineData("Unknown", 255, null, 5, true)]
+    [InlineData("Unknown", 255, "CrashLoopBackOff", 1, true)]
+    [InlineData("Unknown", 255, "ErrImageNeverPull", 1, true)]
+    [InlineData("Error", 1, null, 1, true)]
+    public void An_agent_that_its_node_has_stopped_has_five_minutes(string end, int exitCode, string? waiting, int minutesAgo, bool fails)
+    {
+        var container = new ContainerStatus
+        {
+            State = new ContainerState { Waiting = waiting is null ? null : new ContainerWaiting { Reason = waiting } },
+            LastState = new ContainerState { Terminated = new ContainerTerminated { Reason = end, ExitCode = exitCode } },
+        };
+        var notReady = new PodCondition { Type = "Ready", Status = "False", LastTransitionTime = s_now.AddMinutes(-minutesAgo) };
+        var pod = new Pod { Status = new PodStatus { Conditions = [notReady], ContainerStatuses = [container] } };
+
+        Of(Seen() with { Pods = [pod] }).ShouldContain($"Degraded={fails}");
+    }
+
+    [Fact]
+    public void A_rollout_has_not_stopped_while_a_node_gets_its_image_or_an_old_pod_ends()
+    {
+        var lacking = new ContainerStatus { State = new() { Waiting = new ContainerWaiting { Reason = "ErrImageNeverPull" } } };
+        var pod = new Pod { Metadata = new ObjectMeta { Name = "agent-b" }, Status = new PodStatus { ContainerStatuses = [lacking] } };
+        var seen = Seen() with { DaemonSets = [SetOf("kubeadm", 2, 1)], Pods = [pod] };
+
+        Of(seen).ShouldContain("Degraded=True/RolloutStopped");
+        Of(seen with { AwaitingImage = ["agent-b"] }).ShouldContain("Degraded=False");
+        Of(seen with { Pods = [pod with { Metadata = new ObjectMeta { DeletionTimestamp = s_now } }] }).ShouldContain("Degraded=False");
+    }
+
+    [Fact]
+    public void The_digest_for_new_nodes_is_missed_only_after_the_rollout()
+    {
+        var mirror = Seen().Mirror with { Spec = new() { Bootstrap = new() { Address = "10.0.0.1" } } };
+        var seen = Seen() with { Mirror = mirror, AgentImage = "registry.test/peili-agent:1", Bootstrap = new BootstrapStatus() };
+
+        Of(seen with { DaemonSets = [SetOf("kubeadm", 2, 0)] }).ShouldContain("Degraded=False");
+        Of(seen).ShouldContain("Degraded=True/BootstrapUnavailable");
     }
 
     [Fact]
@@ -168,6 +260,12 @@ public sealed class MirrorConditionsTests
         Metadata = new ObjectMeta { Name = $"peili-default-{flavor}", Generation = 2 },
         Status = new DaemonSetStatus { ObservedGeneration = 2, DesiredNumberScheduled = nodes, CurrentNumberScheduled = nodes, UpdatedNumberScheduled = nodes, NumberAvailable = available },
     };
+
+    private static MirrorObservation SeenReady()
+    {
+        var ready = new Condition { Type = "Ready", Status = "True", Reason = "Mirroring", ObservedGeneration = 7 };
+        return Seen() with { Mirror = Seen().Mirror with { Status = new RegistryMirrorStatus { Conditions = [ready] } } };
+    }
 
     private static MirrorObservation Seen() => new(
         new RegistryMirror { Metadata = new ObjectMeta { Name = "default", Generation = 7 } },

@@ -1,0 +1,32 @@
+using Peili.Crds;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Nodes;
+using Peili.Operator.Resources;
+
+namespace Peili.Operator.Mirrors;
+
+/// <summary>Decides which nodes count against the condition Ready of their RegistryMirror.</summary>
+internal static class MirroringNodes
+{
+    public static bool Mirrors(NodeMirrorStatusStatus? status) => ReadyOf(status)?.Status == "True";
+
+    /// <summary>Returns true if a node that does not mirror has just joined or restarted, and is expected to mirror by itself.</summary>
+    public static bool IsStarting(Node node, NodeMirrorStatusStatus? status, RegistryMirrorSpec spec, DateTimeOffset now)
+    {
+        if (status is null)
+        {
+            return true;
+        }
+
+        return status.Verdict == Verdict.NeedsConfiguration
+            ? AwaitsRemediation(node, spec, now)
+            : now - ReadyOf(status)?.LastTransitionTime < Node.StartupGrace;
+    }
+
+    /// <summary>Returns true if a node that needs configuration has just joined, and the operator is to configure it.</summary>
+    public static bool AwaitsRemediation(Node node, RegistryMirrorSpec spec, DateTimeOffset now) =>
+        spec.Containerd.Remediation == RemediationMode.Restart && node.IsJoining(now);
+
+    private static Condition? ReadyOf(NodeMirrorStatusStatus? status) =>
+        status?.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.Ready);
+}
