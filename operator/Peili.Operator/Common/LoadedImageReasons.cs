@@ -14,7 +14,10 @@ internal static class LoadedImageReasons
     /// <remarks>Keep the archive. The next node that joins gets a copy.</remarks>
     public const string SingleNode = nameof(SingleNode);
 
-    /// <summary><c>Degraded</c> is true: a node's agent is too old, does not respond, or does not mirror.</summary>
+    /// <summary>
+    /// <c>Degraded</c> is true: a node's agent is too old, does not respond, or does not mirror. A node that joins or restarts after the
+    /// image was loaded has five minutes.
+    /// </summary>
     /// <remarks>Upgrade or repair that agent. Until then its pods get no image, or an earlier one.</remarks>
     public const string NameUnconfirmed = nameof(NameUnconfirmed);
 

@@ -44,7 +44,8 @@ internal sealed class LoadPlanner(
         _plan = plan;
         _mirrors = mirrors;
         _copying = ListCopying(plan).DistinctBy(copy => copy.Node.Name).ToLookup(copy => copy.Image, copy => copy.Node);
-        return Deadlines.Earliest(plan.Involved.Select(node => node.RemainingGrace).Append(requests.RepeatAfter));
+        var starts = mirrors.Values.Select(mirror => mirror.RemainingGrace);
+        return Deadlines.Earliest(plan.Involved.Select(node => node.RemainingGrace).Concat(starts).Append(requests.RepeatAfter));
     }
 
     /// <summary>Returns the decisions about an image; null if its spec has changed since the last plan.</summary>
@@ -80,7 +81,7 @@ internal sealed class LoadPlanner(
             }
 
             var report = reports.Of(node.Name);
-            mirror.Add(node, report);
+            mirror.Add(node, report, now);
             if (report?.Reply is { Loading: { } status, Released: false } reply)
             {
                 var silence = now - report.UnreachableSince;

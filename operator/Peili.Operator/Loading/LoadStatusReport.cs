@@ -24,7 +24,9 @@ internal static class LoadStatusReport
         List<Condition> conditions = [ready];
         if (image.Spec.Content is not null)
         {
-            conditions.Add(Degraded(ready, [.. Shortfalls.Of(planned, ready, mirrors)]));
+            var wasConfirmed = before?.ObservedGeneration == image.Metadata.Generation
+                && before?.Find(LoadedImageStatus.Degraded) is { Reason: not LoadedImageReasons.NameUnconfirmed };
+            conditions.Add(Degraded(ready, [.. Shortfalls.Of(planned, ready, mirrors, wasConfirmed)]));
         }
 
         if (image.Spec.Upload is not null)

@@ -9,7 +9,8 @@ namespace Peili.Operator.Loading;
 internal static class Shortfalls
 {
     /// <summary>Lists the differences for an image with content, the most urgent first.</summary>
-    public static IEnumerable<Shortfall> Of(PlannedImage planned, Condition ready, IReadOnlyCollection<MirrorNodes> mirrors)
+    public static IEnumerable<Shortfall> Of(
+        PlannedImage planned, Condition ready, IReadOnlyCollection<MirrorNodes> mirrors, bool wasConfirmed)
     {
         var spec = planned.Image.Spec;
         if (ready.Status == "False")
@@ -19,7 +20,7 @@ internal static class Shortfalls
         }
 
         var content = planned.Parsed!.Content!;
-        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned.Parsed, content)).OfType<Shortfall>())
+        foreach (var shortfall in mirrors.Select(mirror => mirror.FindShortfall(planned.Parsed, content, wasConfirmed)).OfType<Shortfall>())
         {
             yield return shortfall;
         }

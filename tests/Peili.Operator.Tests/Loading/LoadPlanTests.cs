@@ -245,6 +245,37 @@ public sealed class LoadPlanTests
             DegradedWithThirdNode(new RegistryMirrorSpec { LoadedImages = limits }, report).Message;
     }
 
+    [Theory]
+    [InlineData("joining", 4, false)]
+    [InlineData("joining", 5, true)]
+    [InlineData("silent", 4, false)]
+    [InlineData("silent", 5, true)]
+    [InlineData("Pending", 4, false)]
+    [InlineData("Pending", 5, true)]
+    [InlineData("Failed", 0, true)]
+    public void Node_that_starts_degrades_no_stored_image_for_five_minutes(string state, int minutes, bool isDegraded)
+    {
+        var start = DateTimeOffset.UnixEpoch;
+        var report = state switch
+        {
+            "joining" => new AgentReport { UnreachableSince = start },
+            "silent" => ReportOf(NodeOf("c")) with { UnreachableSince = start },
+            _ => ReportOf(NodeOf("c"), state),
+        };
+        var pool = new MirrorNodes(new RegistryMirror());
+        pool.Add(NodeOf("c").Node, report, start.AddMinutes(minutes));
+        var planned = Plan([Image(App, 1)], [NodeOf("a", CopyState.Held), NodeOf("b", CopyState.Held)]).Images[0];
+        var stored = LoadStatusReport.Of(planned, null, [], null, start);
+
+        var later = LoadStatusReport.Of(planned, null, [pool], stored, start).Find(LoadedImageStatus.Degraded)!;
+        var ofNewLoad = LoadStatusReport.Of(planned, null, [pool], null, start);
+
+        later.Status.ShouldBe($"{isDegraded}");
+        pool.RemainingGrace.ShouldBe(isDegraded ? null : TimeSpan.FromMinutes(1));
+        LoadStatusReport.Of(planned, null, [pool], ofNewLoad, start).Find(LoadedImageStatus.Degraded)!.Message
+            .ShouldContain(isDegraded ? "Repair the node" : "Wait for its agent");
+    }
+
     [Fact]
     public void Name_that_a_RegistryMirror_does_not_mirror_is_degraded()
     {
@@ -259,7 +290,7 @@ public sealed class LoadPlanTests
     private static Condition DegradedWithThirdNode(RegistryMirrorSpec spec, AgentReport? report)
     {
         var pool = new MirrorNodes(new RegistryMirror { Metadata = new ObjectMeta { Name = "pool" }, Spec = spec });
-        pool.Add(NodeOf("c").Node, report);
+        pool.Add(NodeOf("c").Node, report, DateTimeOffset.UnixEpoch);
         return Degraded([NodeOf("a", CopyState.Held), NodeOf("b", CopyState.Held)], pool);
     }
 
@@ -268,7 +299,7 @@ public sealed class LoadPlanTests
         var mirror = new MirrorNodes(new RegistryMirror());
         foreach (var node in nodes)
         {
-            mirror.Add(node.Node, ReportOf(node));
+            mirror.Add(node.Node, ReportOf(node), DateTimeOffset.UnixEpoch);
         }
 
         var planned = Plan([Image(App, 1)], nodes).Images[0];
