@@ -346,7 +346,8 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   withoutGrant:
-                    description: "Names of repositories without any grant. At most 10."
+                    description: >-
+                      Names of repositories without any grant, except that of the sandbox image. At most 10.
                     type: array
                     maxItems: 10
                     x-kubernetes-list-type: atomic
@@ -815,7 +816,8 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   withoutGrant:
-                    description: "Names of repositories without any grant. At most 10."
+                    description: >-
+                      Names of repositories without any grant, except that of the sandbox image. At most 10.
                     type: array
                     maxItems: 10
                     x-kubernetes-list-type: atomic

@@ -17,7 +17,7 @@ public sealed record GrantsStatus
     [Range(0, int.MaxValue)]
     public int None { get; init; }
 
-    /// <summary>Names of repositories without any grant. At most 10.</summary>
+    /// <summary>Names of repositories without any grant, except that of the sandbox image. At most 10.</summary>
     [Items(10)]
     [Length(512)]
     public IReadOnlyList<string> WithoutGrant

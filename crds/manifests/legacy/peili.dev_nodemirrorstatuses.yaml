@@ -335,7 +335,8 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   withoutGrant:
-                    description: "Names of repositories without any grant. At most 10."
+                    description: >-
+                      Names of repositories without any grant, except that of the sandbox image. At most 10.
                     type: array
                     maxItems: 10
                     x-kubernetes-list-type: atomic

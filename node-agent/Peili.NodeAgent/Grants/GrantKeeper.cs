@@ -78,6 +78,8 @@ internal sealed partial class GrantKeeper(
                     ? new Due(time.GetUtcNow() + s_syncInterval, s_firstRetry)
                     : new Due(time.GetUtcNow() + retry, 2 * retry < s_maxRetry ? 2 * retry : s_maxRetry);
             }
+
+            statistics.MarkAllChecked();
         }
     }
 

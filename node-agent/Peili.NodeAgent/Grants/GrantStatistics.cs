@@ -18,6 +18,10 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
     private readonly ConcurrentDictionary<string, bool> _nodeCredentials = new(StringComparer.OrdinalIgnoreCase);
     private long _unverifiedPulls;
     private long _oldAgentRefusals;
+    private volatile bool _hasCheckedAll;
+
+    /// <summary>Records that every repository was checked once. Until then public ones lack their grants too, so none is named.</summary>
+    public void MarkAllChecked() => _hasCheckedAll = true;
 
     /// <summary>Counts a pull that the nodes resolved without a grant.</summary>
     public void CountUnverifiedPull() => Interlocked.Increment(ref _unverifiedPulls);
@@ -55,7 +59,7 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
             Everybody = (uint)(held.Count - closed.Count),
             Credentials = (uint)(closed.Count - ungranted.Count),
             None = (uint)ungranted.Count,
-            WithoutGrant = { ungranted.Take(MaxNames) },
+            WithoutGrant = { ungranted.Take(_hasCheckedAll ? MaxNames : 0) },
             UnverifiedPulls = (ulong)Interlocked.Read(ref _unverifiedPulls),
             OldAgentRefusals = (ulong)Interlocked.Read(ref _oldAgentRefusals),
             NodeCredentials = { suggested.Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal).Take(MaxNames) },

@@ -1,6 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Oci;
 using Peili.Operator.Resources;
 using FindingSeverity = Peili.Crds.FindingSeverity;
 
@@ -34,7 +35,7 @@ internal static class NodeStatusReport
             PodSecurity = new NodePodSecurityStatus { Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
             Agent = reply is null ? before?.Agent is { } known ? known with { Ready = false } : null : AgentOf(reply, seen.Report!.IsReachable),
             Overlay = reply?.Overlay is { } overlay ? OverlayOf(overlay) : before?.Overlay,
-            Grants = reply is null ? before?.Grants : GrantsOf(reply.Grants),
+            Grants = reply is null ? before?.Grants : GrantsOf(reply.Grants, reply.SandboxImage),
             Bytes = reply?.Bytes is { } bytes
                 ? new ByteCounters
                 {
@@ -122,12 +123,13 @@ internal static class NodeStatusReport
         Images = overlay.Images,
     };
 
-    private static GrantsStatus? GrantsOf(GrantCounts? counts) => counts is null ? null : new()
+    /// <summary>The sandbox image is not named: it is no pod's image, and each node keeps its own.</summary>
+    private static GrantsStatus? GrantsOf(GrantCounts? counts, string sandboxImage) => counts is null ? null : new()
     {
         Everybody = (int)counts.Everybody,
         Credentials = (int)counts.Credentials,
         None = (int)counts.None,
-        WithoutGrant = [.. counts.WithoutGrant],
+        WithoutGrant = [.. counts.WithoutGrant.Where(name => name != ImageReference.ParseOrNull(sandboxImage)?.QualifiedRepository)],
         UnverifiedPulls = (long)counts.UnverifiedPulls,
     };
 

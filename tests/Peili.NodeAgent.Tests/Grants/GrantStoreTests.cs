@@ -99,6 +99,18 @@ public sealed class GrantStoreTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Repository_without_a_grant_is_named_only_after_the_first_checks()
+    {
+        using var store = Open(App);
+        var statistics = new GrantStatistics(TestOptions.Default, store);
+
+        statistics.Read()!.WithoutGrant.ShouldBeEmpty();
+        statistics.MarkAllChecked();
+
+        statistics.Read()!.WithoutGrant.ShouldBe([App]);
+    }
+
     private GrantStore Open(params string[] held)
     {
         var files = new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance);

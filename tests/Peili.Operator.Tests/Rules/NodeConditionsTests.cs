@@ -23,6 +23,18 @@ public sealed class NodeConditionsTests
     public void All_is_well() => Reasons(Seen(Report(_ => { }))).ShouldBe("Ready=True/Mirroring AgentReachable=True/Answers PeersReachable=True/Connected ContainerdCompatible=True/Compatible");
 
     [Fact]
+    public void The_sandbox_image_needs_no_grant()
+    {
+        var report = Report(reply =>
+        {
+            reply.SandboxImage = $"registry.k8s.io/pause@sha256:{new string('a', 64)}";
+            reply.Grants = new GrantCounts { None = 2, WithoutGrant = { "reg.test/app", "registry.k8s.io/pause" } };
+        });
+
+        NodeStatusReport.Of(Seen(report), null, s_now).Grants!.WithoutGrant.ShouldBe(["reg.test/app"]);
+    }
+
+    [Fact]
     public void A_node_alone_is_ready() => Reasons(Seen(Report(reply => reply.Overlay.Alive = 1)) with { Nodes = 1 }).ShouldContain("Ready=True/Mirroring");
 
     [Fact]
