@@ -41,12 +41,13 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {pool.Mirror} answered", "See the errors below.");
 
     /// <summary>For an agent's result.</summary>
-    public static CoverageFinding Of(ImageCopies copies, string mirror, string platform)
+    public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)
     {
-        var finding = OfObstacle(copies, mirror, platform);
+        var finding = OfObstacle(copies, mirror, nodes.Platform);
         if (!ImageReference.TryParse(copies.Image, out var name) || !LoadedImageNames.NeedsLoading(name))
         {
-            return finding;
+            var isDiscarded = copies.Obstacle == PullObstacle.MissingBlobs && nodes.FullDisks.Count > 0;
+            return isDiscarded ? WithFullDisks(finding, nodes.FullDisks, mirror) : finding;
         }
 
         // No registry has this name, so neither an ImageSet nor another policy would help.
@@ -57,6 +58,16 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             PullObstacle.NoHolder or PullObstacle.TagNotResolved or PullObstacle.NotPublic or PullObstacle.RegistryNotProbed =>
                 new(CoverageVerdict.Incomplete, "no node has it as a loaded image", LoadIt),
             _ => finding,
+        };
+    }
+
+    private static CoverageFinding WithFullDisks(CoverageFinding finding, IReadOnlyList<string> nodes, string mirror)
+    {
+        var others = nodes.Count > 1 ? $" and {nodes.Count - 1} more" : "";
+        return finding with
+        {
+            Reason = $"{finding.Reason}, and the disk is too full to keep layers on {nodes[0]}{others}",
+            Remedy = $"Free disk space, or raise spec.keepLayers.releasePercent of RegistryMirror {mirror}. {finding.Remedy}",
         };
     }
 

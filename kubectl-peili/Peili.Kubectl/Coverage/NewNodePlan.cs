@@ -146,7 +146,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             return CoverageFinding.OfSilentPool(Pool);
         }
 
-        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, Pool.Mirror, group.Platform);
+        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, Pool.Mirror, group);
         return finding.Verdict switch
         {
             CoverageVerdict.Safe => finding,

@@ -15,5 +15,8 @@ internal sealed record NodeGroup(string OperatingSystem, string Architecture, Ag
     /// <summary>True if their agents only inspect them, and would serve in the mode Mirror.</summary>
     public bool IsInspected { get; init; }
 
+    /// <summary>The nodes of this architecture, in any group, whose disks are too full to keep layers.</summary>
+    public IReadOnlyList<string> FullDisks { get; init; } = [];
+
     public string Platform => $"{OperatingSystem}/{Architecture}";
 }

@@ -12,11 +12,13 @@ internal sealed class NodeGroups
     private readonly Dictionary<string, IReadOnlyList<NodeGroup>> _fitting = new(StringComparer.Ordinal);
 
     public NodeGroups(
-        IEnumerable<Node> nodes, IEnumerable<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> statuses, IEnumerable<Pod> agents)
+        IReadOnlyList<Node> nodes, IEnumerable<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> statuses, IEnumerable<Pod> agents)
     {
         var pods = agents.ToLookup(pod => pod.Spec?.NodeName ?? "", StringComparer.Ordinal);
         var specs = mirrors.ToDictionary(mirror => mirror.Metadata.Name ?? "", mirror => mirror.Spec, StringComparer.Ordinal);
         var states = statuses.ToDictionary(status => status.Metadata.Name ?? "", status => status.Status, StringComparer.Ordinal);
+        var fullDisks = nodes.Where(node => HasFullDisk(states.GetValueOrDefault(node.Name)))
+            .ToLookup(node => node.Architecture, node => node.Name, StringComparer.Ordinal);
         All =
         [
             .. from node in nodes
@@ -32,6 +34,7 @@ internal sealed class NodeGroups
                {
                    Health = alike.Key.health,
                    IsInspected = alike.Key.isInspected,
+                   FullDisks = [.. fullDisks[alike.Key.Architecture].Order(StringComparer.Ordinal)],
                },
         ];
     }
@@ -90,6 +93,9 @@ internal sealed class NodeGroups
 
         return live.Count > 0 && reachable?.Reason == "Answers" ? AgentHealth.Serving : AgentHealth.Unconfirmed;
     }
+
+    private static bool HasFullDisk(NodeMirrorStatusStatus? status) =>
+        status?.Conditions.Any(condition => condition is { Type: "LayersKept", Status: "False" }) == true;
 
     /// <summary>An agent that only inspects is no obstacle: the verdicts then show what mirroring would give.</summary>
     private static string? FindObstacle(RegistryMirrorSpec? mirror, NodeMirrorStatusStatus? status, AgentHealth health)

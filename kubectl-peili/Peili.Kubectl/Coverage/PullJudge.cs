@@ -18,7 +18,7 @@ internal static class PullJudge
             return CoverageFinding.OfNodes(nodes);
         }
 
-        var ofImage = OfImage(workload, use, pool, nodes.Platform, copies);
+        var ofImage = OfImage(workload, use, pool, nodes, copies);
         if (workload.Evidence == PodEvidence.Template)
         {
             ofImage = new CoverageFinding(
@@ -32,7 +32,7 @@ internal static class PullJudge
             : ofImage;
     }
 
-    private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentPool pool, string platform, ImageCopies? copies)
+    private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentPool pool, NodeGroup nodes, ImageCopies? copies)
     {
         if (use.PullPolicy == "Never")
         {
@@ -47,10 +47,10 @@ internal static class PullJudge
 
         if (workload.Kind == CoveragePlan.SandboxKind && copies.Obstacle == PullObstacle.PlatformNotBuilt)
         {
-            return CoverageFinding.OfForeignSandbox(platform);
+            return CoverageFinding.OfForeignSandbox(nodes.Platform);
         }
 
-        var ofCopies = CoverageFinding.Of(copies, pool.Mirror, platform);
+        var ofCopies = CoverageFinding.Of(copies, pool.Mirror, nodes);
         return OfGrant(workload, copies.Grant, pool) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
     }
 

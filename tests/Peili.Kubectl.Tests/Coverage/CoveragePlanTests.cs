@@ -81,6 +81,27 @@ public sealed class CoveragePlanTests
         Evaluate(s_web, [s_nodes[0], node]).Workloads.ShouldHaveSingleItem().Verdict.ToString().ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("plain", "MissingBlobs", true)]
+    [InlineData("arm", "MissingBlobs", false)]
+    [InlineData("plain", "NoHolder", false)]
+    public void A_full_disk_is_named_if_layers_of_its_platform_are_missing(string fullNode, string obstacle, bool isNamed)
+    {
+        var full = new NodeMirrorStatus
+        {
+            Metadata = new ObjectMeta { Name = fullNode },
+            Status = new() { Conditions = [new Condition { Type = "LayersKept", Status = "False", Reason = "DiskFull" }] },
+        };
+        var mirror = new RegistryMirror { Metadata = new ObjectMeta { Name = "default" } };
+        var nodes = new NodeGroups(s_nodes[..2], [mirror], [full], s_nodes[..2].Select(AgentOf)).All[0];
+
+        var finding = PullJudge.Judge(s_web, s_web.Images[0], nodes, ImageCopies.Of("web:1", Enum.Parse<PullObstacle>(obstacle)));
+
+        finding.Verdict.ShouldBe(CoverageVerdict.Incomplete);
+        finding.Reason!.EndsWith("the disk is too full to keep layers on plain", StringComparison.Ordinal).ShouldBe(isNamed);
+        finding.Remedy!.StartsWith("Free disk space", StringComparison.Ordinal).ShouldBe(isNamed);
+    }
+
     [Fact]
     public void A_cordoned_node_without_a_working_agent_counts_for_a_DaemonSet()
     {

@@ -55,7 +55,8 @@ public sealed class ImageSupplyTests
     [InlineData("local.peili.invalid/app:1", "kubectl peili load")]
     [InlineData("docker.io/library/nginx:1", "ImageSet")]
     public void Coverage_recommends_load_only_for_a_name_without_a_registry(string image, string remedy) =>
-        CoverageFinding.Of(ImageCopies.Of(image, PullObstacle.NoHolder), "default", "linux/amd64").Remedy!.ShouldContain(remedy);
+        CoverageFinding.Of(ImageCopies.Of(image, PullObstacle.NoHolder), "default", new NodeGroup("linux", "amd64", null, null, []))
+            .Remedy!.ShouldContain(remedy);
 
     private static bool IsWrong(string host, ImageSupply supply)
     {
