@@ -29,7 +29,7 @@ internal static class GrantProblems
 
         // The remedy is a pull, and the default names of Peili's own images have no registry.
         var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
-            .Where(repository => !RepositoryPrefix.AnyMatches(["peili.dev", "install.peili.invalid"], repository)).ToList();
+            .Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, "install.peili.invalid"], repository)).ToList();
         if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
         {
             var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";

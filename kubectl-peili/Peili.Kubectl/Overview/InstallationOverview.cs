@@ -42,11 +42,12 @@ internal sealed record InstallationOverview(
             AgentPods: installation.ReadAgentPodsAsync(cancellationToken));
         await Task.WhenAll(reading.Mirrors, reading.ImageSets, reading.Nodes, reading.Deployment, reading.Lease, reading.OperatorPods, reading.AgentPods).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (mirrors, nodes) = (await reading.Mirrors, await reading.Nodes);
-        var @operator = new OperatorOverview(
-            await Allowed.OrNullAsync(reading.Deployment, "the operator's Deployment", unread),
-            await Allowed.OrNullAsync(reading.Lease, "the operator's Lease", unread),
-            await Allowed.OrNullAsync(reading.OperatorPods, "the operator's pods", unread));
-        var agents = await Allowed.OrNullAsync(reading.AgentPods, "the agents' pods", unread) is { } pods ? new AgentsOverview(pods.Count, pods.Count(pod => pod.IsReady)) : null;
+        var deployment = await Allowed.OrNullAsync(reading.Deployment, "the operator's Deployment", unread);
+        var lease = await Allowed.OrNullAsync(reading.Lease, "the operator's Lease", unread);
+        var operatorPods = await Allowed.OrNullAsync(reading.OperatorPods, "the operator's pods", unread);
+        var agentPods = await Allowed.OrNullAsync(reading.AgentPods, "the agents' pods", unread);
+        var @operator = new OperatorOverview(deployment, lease, operatorPods);
+        var agents = agentPods is null ? null : new AgentsOverview(agentPods.Count, agentPods.Count(pod => pod.IsReady));
         var sets = await Allowed.OrNullAsync(reading.ImageSets, "the ImageSets", unread) ?? [];
         var loaded = await Allowed.OrNullAsync(LoadedImageProblems.ReadAsync(installation, cancellationToken), "the LoadedImages", unread);
         var down = mirrors.SelectMany(mirror => mirror.Status?.Outages ?? []).Select(outage => outage.Host).ToList();
@@ -68,7 +69,8 @@ internal sealed record InstallationOverview(
                 .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, sets, nodes, now, supply),
                 .. LoadedImageProblems.Find(loaded ?? []),
                 .. supply?.FindMissing(sets, down) ?? [],
-                .. AgentPullPolicy.ProblemsOf(reading.AgentPods.IsCompletedSuccessfully ? await reading.AgentPods : []),
+                .. AgentPullPolicy.ProblemsOf(agentPods ?? []),
+                .. PlaceholderImages.Find(deployment, [.. operatorPods ?? [], .. agentPods ?? []], mirrors),
             ],
             unread);
     }

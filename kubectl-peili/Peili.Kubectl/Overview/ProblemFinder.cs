@@ -17,9 +17,11 @@ internal static class ProblemFinder
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors,
         IReadOnlyList<ImageSet> sets, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now, ImageSupply? supply = null)
     {
+        var isJoining = nodes.ToLookup(node => JoiningNodes.Contains(node, mirrors, now));
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, supply, now),
             .. OfImageSets(sets), .. sets.SelectMany(ImageSetGaps.Find),
-            .. OfNodes(nodes), .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
+            .. OfNodes([.. isJoining[false]]), .. JoiningNodes.Note(isJoining[true]),
+            .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 

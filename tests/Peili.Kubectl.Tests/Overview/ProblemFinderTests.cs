@@ -140,6 +140,23 @@ public sealed class ProblemFinderTests
         problem.IsWrong.ShouldBeFalse();
     }
 
+    [Theory]
+    [InlineData("True", "NotStarted", 4, false)]
+    [InlineData("True", "NotStarted", 5, true)]
+    [InlineData("True", "NoPeers", 1, true)]
+    [InlineData("False", "NotStarted", 1, true)]
+    public void Node_that_joins_a_ready_RegistryMirror_is_only_noted(string ready, string reason, int minutesAgo, bool isWrong)
+    {
+        var node = Node("a", Verdict.Unknown, "False", reason);
+        node = node with
+        {
+            Metadata = node.Metadata with { CreationTimestamp = s_now.AddMinutes(-minutesAgo) },
+            Status = node.Status! with { Mirror = "default" },
+        };
+
+        Find(s_operator, [Mirror(("Ready", ready, "Any"))], node).ShouldHaveSingleItem().IsWrong.ShouldBe(isWrong);
+    }
+
     [Fact]
     public void Outage_is_reported_with_its_nodes_age_and_cause()
     {
