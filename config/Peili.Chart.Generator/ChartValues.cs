@@ -8,6 +8,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
 {
     private const string OwnLabels = "^(app\\.kubernetes\\.io/(name|component|part-of)|grafana_dashboard)$";
     private const string Duration = "^([0-9]+(ms|s|m))*$";
+    private const string Registry = "^([a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*)?$";
     private const string HelmsAnnotations = "^(helm\\.sh|meta\\.helm\\.sh)/";
 
     /// <summary>All of them.</summary>
@@ -15,7 +16,11 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
     [
         Own("registryMirrors", "RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/api.md lists the fields.", Schemas.Mirrors, new JsonObject()),
         Of("replicas", "Number of replicas of the operator. One of them is the leader.", Schemas.Whole(0)),
-        Of("image.repository", "Image of the operator.", Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
+        Own("imageRegistry",
+            "Registry of the images peili-operator and peili-agent, such as `registry.example/team`. The project runs none at peili.dev.",
+            Schemas.Text(Registry), ""),
+        Of("image.repository", "Image of the operator. Another value than the default overrides imageRegistry.",
+            Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
         Own("image.tag", "Tag of the image. Defaults to the appVersion of the chart.", Schemas.Text(), ""),
         Own("image.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
         Own(
@@ -23,7 +28,9 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
             "Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev, which is not a registry.",
             Schemas.OneOf("", "Always", "IfNotPresent", "Never"),
             ""),
-        Of("agentImage.repository", "Default image of the agents, for RegistryMirrors without spec.agent.image.", Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
+        Of("agentImage.repository",
+            "Image of the agents, for RegistryMirrors without spec.agent.image. Another value than the default overrides imageRegistry.",
+            Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
         Own("agentImage.tag", "Tag of the image. Defaults to the appVersion of the chart.", Schemas.Text(), ""),
         Own("agentImage.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
         Own("imagePullSecrets", "Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.", Schemas.List, new JsonArray()),

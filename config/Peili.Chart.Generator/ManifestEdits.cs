@@ -49,7 +49,7 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         var container = pod["containers"]![0]!.AsObject();
         pod["imagePullSecrets"] = text.Block(".Values.imagePullSecrets");
         container["image"] = Image("image", (string)container["image"]!);
-        container["imagePullPolicy"] = text.Inline("include \"peili.pullPolicy\" .Values.image");
+        container["imagePullPolicy"] = text.Inline("include \"peili.pullPolicy\" .");
         Bind(container, "resources");
         found["tolerations"] = pod["tolerations"]!.DeepClone();
         pod["tolerations"] = text.Block("""(concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint "")))""");
@@ -155,6 +155,6 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
     private string Image(string name, string image)
     {
         found[$"{name}.repository"] = image[..image.LastIndexOf(':')];
-        return text.Inline($"include \"peili.image\" (list .Values.{name} .Chart)");
+        return text.Inline($"include \"peili.image\" (list .Values.{name} .)");
     }
 }

@@ -6,8 +6,11 @@ registryMirrors: {}
 # Number of replicas of the operator. One of them is the leader.
 replicas: 2
 
+# Registry of the images peili-operator and peili-agent, such as `registry.example/team`. The project runs none at peili.dev.
+imageRegistry: ""
+
 image:
-  # Image of the operator.
+  # Image of the operator. Another value than the default overrides imageRegistry.
   repository: peili.dev/peili-operator
   # Tag of the image. Defaults to the appVersion of the chart.
   tag: ""
@@ -17,7 +20,7 @@ image:
   pullPolicy: ""
 
 agentImage:
-  # Default image of the agents, for RegistryMirrors without spec.agent.image.
+  # Image of the agents, for RegistryMirrors without spec.agent.image. Another value than the default overrides imageRegistry.
   repository: peili.dev/peili-agent
   # Tag of the image. Defaults to the appVersion of the chart.
   tag: ""

@@ -38,6 +38,9 @@ public sealed class PackageTests : IDisposable
             text.ShouldContain("imagePullPolicy: IfNotPresent");
         }
 
+        var moved = await Helm.Three.RunAsync(["template", "peili", archive, "--set", "imageRegistry=other.example"], Cancellation);
+        moved.OutputOrThrow("helm template").ShouldNotContain("registry.example:5000/team/peili-");
+
         (await File.ReadAllTextAsync(Path.Combine(dist, "workloads.yaml"), Cancellation)).ShouldContain("kind: ClusterRoleBinding");
         var version = typeof(PackageTests).Assembly.GetName().Version!.ToString(3);
         chart.Output.ShouldContain($"runbook_url: \"https://git.example/team/peili/blob/v{version}/docs/operations.md#peiliagentdown\"");

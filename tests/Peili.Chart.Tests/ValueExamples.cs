@@ -18,6 +18,7 @@ internal static class ValueExamples
             "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
         ]),
         ("replicas", "3", [Operator]),
+        ("imageRegistry", "\"registry.example:5000/team\"", [Operator, Release]),
         ("image.repository", "\"registry.example:5000/team/operator\"", [Operator, Release]),
         ("image.tag", "\"9.9.9\"", [Operator, Release]),
         ("image.digest", $"\"sha256:{new string('a', 64)}\"", [Operator, Release]),

@@ -18,6 +18,8 @@ public sealed partial class ValueTests
         { "replicas", "-1", "replicas" },
         { "replicas", "\"two\"", "replicas" },
         { "image.repository", "\"registry.example/team/operator:1.0\"", "repository" },
+        { "imageRegistry", "\"https://registry.example\"", "imageRegistry" },
+        { "imageRegistry", "\"registry.example/team/\"", "imageRegistry" },
         { "image.digest", "\"sha256:abc\"", "digest" },
         { "image.pullPolicy", "\"Sometimes\"", "pullPolicy" },
         { "logLevel", "\"Loud\"", "logLevel" },
@@ -100,6 +102,23 @@ public sealed partial class ValueTests
         chart.Values.Where(entry => (string)entry["kind"]! is "Deployment" or "Job")
             .Select(entry => (string)entry["spec"]!["template"]!["spec"]!["containers"]![0]!["imagePullPolicy"]!)
             .Distinct().ShouldBe([policy]);
+    }
+
+    [Theory]
+    [InlineData("{}", "reg.test:5000/team/peili-operator", "reg.test:5000/team/peili-agent")]
+    [InlineData("""{"image": {"repository": "other.test/op"}}""", "other.test/op", "reg.test:5000/team/peili-agent")]
+    [InlineData("""{"agentImage": {"repository": "other.test/agent"}}""", "reg.test:5000/team/peili-operator", "other.test/agent")]
+    public async Task Registry_names_both_images_unless_a_repository_is_set(string others, string @operator, string agent)
+    {
+        foreach (var helm in new[] { Helm.Three, Helm.Four })
+        {
+            var chart = await Rendered.ChartAsync(helm, At("imageRegistry", "\"reg.test:5000/team\"", JsonNode.Parse(others)!.AsObject()));
+
+            var container = chart["Deployment peili-operator"]["spec"]!["template"]!["spec"]!["containers"]![0]!;
+            ((string)container["image"]!).ShouldStartWith($"{@operator}:");
+            ((string)container["imagePullPolicy"]!).ShouldBe("IfNotPresent");
+            container["env"]!.ToJsonString().ShouldContain($"\"{agent}:");
+        }
     }
 
     [Fact]

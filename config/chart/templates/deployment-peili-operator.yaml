@@ -49,8 +49,8 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        image: {{ include "peili.image" (list .Values.image .) }}
+        imagePullPolicy: {{ include "peili.pullPolicy" . }}
         terminationMessagePolicy: FallbackToLogsOnError
         args:
         - run
@@ -77,7 +77,7 @@ spec:
         {{- end }}
         env:
         - name: PEILI_AGENT_IMAGE
-          value: {{ include "peili.image" (list .Values.agentImage .Chart) }}
+          value: {{ include "peili.image" (list .Values.agentImage .) }}
         - name: POD_NAME
           valueFrom:
             fieldRef:

@@ -128,8 +128,8 @@ spec:
           type: RuntimeDefault
       containers:
       - name: sync
-        image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        image: {{ include "peili.image" (list .Values.image .) }}
+        imagePullPolicy: {{ include "peili.pullPolicy" . }}
         terminationMessagePolicy: FallbackToLogsOnError
         args:
         - sync

@@ -49,8 +49,8 @@ spec:
           type: RuntimeDefault
       containers:
       - name: wait
-        image: {{ include "peili.image" (list .Values.image .Chart) }}
-        imagePullPolicy: {{ include "peili.pullPolicy" .Values.image }}
+        image: {{ include "peili.image" (list .Values.image .) }}
+        imagePullPolicy: {{ include "peili.pullPolicy" . }}
         terminationMessagePolicy: FallbackToLogsOnError
         args:
         - wait
