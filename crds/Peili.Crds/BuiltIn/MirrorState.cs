@@ -20,4 +20,8 @@ internal static class MirrorState
 
     /// <summary>Whether it takes and leaves nodes: one that is paused or wrong keeps those that it has.</summary>
     public static bool MayChange(RegistryMirror mirror) => !IsPaused(mirror) && Errors(mirror).Count == 0;
+
+    /// <summary>Returns true if a node that needs configuration has just joined, and the operator is to configure it.</summary>
+    public static bool AwaitsRemediation(Node node, RegistryMirrorSpec spec, DateTimeOffset now) =>
+        spec.Containerd.Remediation == RemediationMode.Restart && node.IsJoining(now);
 }

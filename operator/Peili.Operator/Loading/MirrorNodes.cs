@@ -3,7 +3,6 @@ using Peili.Crds;
 using Peili.Oci;
 using Peili.Operator.Agents;
 using Peili.Operator.Common;
-using Peili.Operator.Mirrors;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Loading;
@@ -105,7 +104,7 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
 
         if (reply.Check?.Verdict == nameof(Verdict.NeedsConfiguration))
         {
-            return MirroringNodes.AwaitsRemediation(node, Spec, now) ? node.Metadata.CreationTimestamp : null;
+            return MirrorState.AwaitsRemediation(node, Spec, now) ? node.Metadata.CreationTimestamp : null;
         }
 
         if (!report.IsReachable)

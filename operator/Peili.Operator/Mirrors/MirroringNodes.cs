@@ -19,13 +19,9 @@ internal static class MirroringNodes
         }
 
         return status.Verdict == Verdict.NeedsConfiguration
-            ? AwaitsRemediation(node, spec, now)
+            ? MirrorState.AwaitsRemediation(node, spec, now)
             : now - ReadyOf(status)?.LastTransitionTime < Node.StartupGrace;
     }
-
-    /// <summary>Returns true if a node that needs configuration has just joined, and the operator is to configure it.</summary>
-    public static bool AwaitsRemediation(Node node, RegistryMirrorSpec spec, DateTimeOffset now) =>
-        spec.Containerd.Remediation == RemediationMode.Restart && node.IsJoining(now);
 
     private static Condition? ReadyOf(NodeMirrorStatusStatus? status) =>
         status?.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.Ready);
