@@ -44,6 +44,8 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         var images = (await late.Containerd.RunCtrAsync(["images", "list"], Cancellation)).OutputOrThrow("ctr");
         images.ShouldMatch(@"install\.peili\.invalid/peili-operator:\S+ .*io.cri-containerd.pinned=pinned");
         (await late.Containerd.RunCtrAsync(["leases", "list"], Cancellation)).OutputOrThrow("ctr").ShouldNotContain("peili-delivery");
+        (await cluster.KubectlAsync("get", "events", "-A", "--field-selector=type=Warning,involvedObject.kind=RegistryMirror"))
+            .ShouldBeEmpty();
 
         if (TestScope.IsAll)
         {
