@@ -103,7 +103,8 @@ public sealed class GrantStoreTests : IDisposable
     public void Repository_without_a_grant_is_named_only_after_the_first_checks()
     {
         using var store = Open(App);
-        var statistics = new GrantStatistics(TestOptions.Default, store);
+        var options = TestOptions.Default with { Upstream = new(), ResolveTags = TagResolution.WhenUpstreamDown };
+        var statistics = new GrantStatistics(options, store);
 
         statistics.Read()!.WithoutGrant.ShouldBeEmpty();
         statistics.MarkAllChecked();
