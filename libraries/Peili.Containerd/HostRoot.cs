@@ -10,17 +10,34 @@ public class HostRoot
 {
     private const int MaxLinks = 40;
 
+    /// <summary>An agent's pod has the node's <c>/etc</c> below this folder.</summary>
+    private const string NodeRoot = "/host";
+
     private readonly string _folder;
+    private readonly HostRoot? _node;
+    private readonly string[] _nodeFolders = [];
 
     /// <summary>Makes one.</summary>
     /// <param name="folder">Where the host's <c>/</c> is, such as <c>/</c> or <c>/host</c>.</param>
     /// <exception cref="DirectoryNotFoundException">There is no such folder.</exception>
     public HostRoot(string folder)
+        : this(folder, folder == "/" ? NodeRoot : null)
+    {
+    }
+
+    internal HostRoot(string folder, string? nodeRoot)
     {
         _folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
         if (!Directory.Exists(folder))
         {
             throw new DirectoryNotFoundException($"{folder} is no folder");
+        }
+
+        if (nodeRoot is not null && Directory.Exists($"{nodeRoot}/etc"))
+        {
+            // Nodes may lack these folders, and containerd would create them for a mount. /etc/docker is mounted if hosts files go there.
+            _node = new HostRoot(nodeRoot, null);
+            _nodeFolders = Directory.Exists(Path.Join(_folder, "/etc/docker")) ? ["/etc/systemd"] : ["/etc/systemd", "/etc/docker"];
         }
     }
 
@@ -33,8 +50,15 @@ public class HostRoot
     /// <summary>Where this process finds a path of the host. Nothing has to be there.</summary>
     /// <param name="path">An absolute path of the host.</param>
     /// <exception cref="IOException">Symbolic links go round in circles.</exception>
-    public virtual string At(string path) =>
-        !IsMounted ? Path.GetFullPath(path) : Resolve(path) ?? throw new IOException($"{path}: too many symbolic links");
+    public virtual string At(string path)
+    {
+        if (NodeOf(path) is { } node)
+        {
+            return node.At(path);
+        }
+
+        return !IsMounted ? Path.GetFullPath(path) : Resolve(path) ?? throw new IOException($"{path}: too many symbolic links");
+    }
 
     /// <summary>Whether two paths of the host lead to the same place, however they are spelled. Nothing has to be there.</summary>
     public bool IsSame(string one, string other) =>
@@ -43,11 +67,25 @@ public class HostRoot
     /// <summary>The names of the folders in a folder of the host, links to folders among them; none if it does not exist.</summary>
     public IReadOnlyList<string> FoldersIn(string path) => At(path) is var folder && !Directory.Exists(folder) ? []
         : [.. new DirectoryInfo(folder).EnumerateFileSystemInfos()
-            .Where(entry => IsMounted && entry.LinkTarget is not null ? IsFolder($"{path}/{entry.Name}") : entry is DirectoryInfo)
+            .Where(entry => (NodeOf(path) ?? this) is { IsMounted: true } root && entry.LinkTarget is not null
+                ? root.IsFolder($"{path}/{entry.Name}")
+                : entry is DirectoryInfo)
             .Select(entry => entry.Name).Where(name => !Hosts.ProbeFolder.IsProbe(name))];
 
     /// <summary>The host's name of a file that <see cref="At"/> or a listing of what it found gave.</summary>
-    public string HostPath(string path) => IsMounted && path.StartsWith($"{_folder}/", StringComparison.Ordinal) ? path[_folder.Length..] : path;
+    public string HostPath(string path)
+    {
+        if (IsMounted && path.StartsWith($"{_folder}/", StringComparison.Ordinal))
+        {
+            return path[_folder.Length..];
+        }
+
+        return _node?.HostPath(path) is { } named && NodeOf(named) is not null ? named : path;
+    }
+
+    /// <summary>The node's root if the path is read there; otherwise null.</summary>
+    private HostRoot? NodeOf(string path) =>
+        _nodeFolders.Any(folder => $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal)) ? _node : null;
 
     private bool IsFolder(string path)
     {
@@ -69,6 +107,17 @@ public class HostRoot
     /// <summary>Where a path leads; null if its links go round in circles.</summary>
     private string? Resolve(string path)
     {
+        if (NodeOf(path) is { } node)
+        {
+            // The node's links may lead to a folder that this process has too.
+            if (node.Resolve(path) is not { } onNode)
+            {
+                return null;
+            }
+
+            path = node.HostPath(onNode);
+        }
+
         var links = 0;
         var resolved = new List<string>();
         var left = new Stack<string>(Steps(path));

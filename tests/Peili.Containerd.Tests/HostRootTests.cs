@@ -15,6 +15,29 @@ public sealed class HostRootTests : IDisposable
         root.IsMounted.ShouldBeTrue();
     }
 
+    [Fact]
+    public void A_pod_reads_optional_folders_in_the_mount_of_the_nodes_etc()
+    {
+        var node = _folder.FullName + "/host";
+        Directory.CreateDirectory($"{node}/etc/docker/certs.d/a.test");
+        Directory.CreateSymbolicLink($"{node}/etc/docker/certs.d/b.test", "/etc/docker/certs.d/a.test");
+        Directory.CreateSymbolicLink($"{node}/etc/docker/same.d", "/etc/containerd/certs.d");
+        var pod = _folder.CreateSubdirectory("pod").FullName;
+
+        var root = new HostRoot(pod, node);
+
+        root.FoldersIn("/etc/docker/certs.d").ShouldBe(["a.test", "b.test"], ignoreOrder: true);
+        root.At("/etc/docker/certs.d/b.test").ShouldBe($"{node}/etc/docker/certs.d/a.test");
+        root.At("/etc/systemd/system").ShouldBe($"{node}/etc/systemd/system");
+        root.HostPath($"{node}/etc/systemd/system/a.conf").ShouldBe("/etc/systemd/system/a.conf");
+        root.IsSame("/etc/docker/same.d", "/etc/containerd/certs.d").ShouldBeTrue();
+        root.At("/etc/docker-other").ShouldBe($"{pod}/etc/docker-other");
+
+        // Hosts files may be written there, which takes a mount of its own.
+        Directory.CreateDirectory($"{pod}/etc/docker");
+        new HostRoot(pod, node).At("/etc/docker/certs.d").ShouldBe($"{pod}/etc/docker/certs.d");
+    }
+
     [Theory]
     [InlineData("/var/lib/real", "/var/lib/real/file")]
     [InlineData("real", "/etc/real/file")]

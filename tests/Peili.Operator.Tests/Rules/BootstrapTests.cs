@@ -131,10 +131,11 @@ public sealed class BootstrapTests
     }
 
     [Fact]
-    public void An_agent_that_inspects_mounts_no_folder_that_most_nodes_lack()
+    public void An_older_agent_that_inspects_mounts_no_folder_that_most_nodes_lack()
     {
-        Container(new RegistryMirrorSpec(), s_agent).ToJsonString().ShouldContain("/etc/docker");
-        Container(new RegistryMirrorSpec { Mode = MirrorMode.Inspect }, s_agent).ToJsonString().ShouldNotContain("/etc/docker");
+        const string older = "registry.test/peili-agent:0.4.0";
+        Container(new RegistryMirrorSpec(), older).ToJsonString().ShouldContain("/etc/docker");
+        Container(new RegistryMirrorSpec { Mode = MirrorMode.Inspect }, older).ToJsonString().ShouldNotContain("/etc/docker");
     }
 
     private static RegistryMirror MirrorOf(RegistryMirrorSpec spec) =>
