@@ -22,15 +22,20 @@ why: 'The agent keeps the layers that containerd would discard. Node images with
 registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
-- findings: [LayersDiscarded, ConfigPathList, ConfigPathUnset]
-  text: 'Add both settings to the configuration of a new cluster, with the plugin names of version 2. On an existing node, edit {config} and restart containerd.{remediate}'
+- findings: [ConfigPathUnset, ConfigPathList]
+  text: 'Add config_path to the configuration of a new cluster, with the plugin names of version 2. On an existing node, edit {config} and restart containerd.{remediate}'
+  snippet: |
+    containerdConfigPatches:
+    - |-
+      [plugins."io.containerd.grpc.v1.cri".registry]
+        config_path = "/etc/containerd/certs.d"
+- finding: LayersDiscarded
+  text: 'Add discard_unpacked_layers to the configuration of a new cluster, with the plugin names of version 2. On an existing node, edit {config} and restart containerd.{remediate}'
   snippet: |
     containerdConfigPatches:
     - |-
       [plugins."io.containerd.grpc.v1.cri".containerd]
         discard_unpacked_layers = false
-      [plugins."io.containerd.grpc.v1.cri".registry]
-        config_path = "/etc/containerd/certs.d"
 confidence: SourceRead
 sources:
 - https://github.com/kubernetes-sigs/kind

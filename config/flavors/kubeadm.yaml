@@ -3,6 +3,9 @@ title: 'kubeadm and other plain containerd'
 priority: 10
 node:
 - 'annotation:kubeadm.alpha.kubernetes.io/cri-socket': 'containerd'
+# From 1.34 on, kubeadm sets no annotation, and writes nothing to the Node of a worker. It still labels the control planes.
+cluster:
+- 'fieldManager': '^kubeadm$'
 host:
 - 'file:/var/lib/kubelet/kubeadm-flags.env': ''
 paths:

@@ -18,27 +18,36 @@ registryAuth: header
 podSecurity: 'The namespace needs the level privileged.'
 # These steps apply to every flavor that has no step of its own for the finding. Names in braces are replaced by the values of the flavor; {source} is where a setting lasts.
 steps:
-- findings: [ConfigPathUnset, ConfigPathList, LayersDiscarded]
-  text: 'Change both settings in the existing tables of {config}. Then, one node at a time: {restart}.{remediate}'
+- findings: [ConfigPathUnset, ConfigPathList]
+  text: 'Set config_path to "{hosts}" in {config}. Add its table if the file has none. Then, one node at a time: {restart}.{remediate}'
+  snippets:
+  - config: 1
+    text: |
+      [plugins.cri.registry]
+        config_path = "{hosts}"
+  - config: 2
+    text: |
+      [plugins."io.containerd.grpc.v1.cri".registry]
+        config_path = "{hosts}"
+  - config: 3
+    text: |
+      [plugins."io.containerd.cri.v1.images".registry]
+        config_path = "{hosts}"
+- finding: LayersDiscarded
+  text: 'Set discard_unpacked_layers to false in {config}, or in the drop-in that sets it. Then, one node at a time: {restart}.{remediate}'
   snippets:
   - config: 1
     text: |
       [plugins.cri.containerd]
         discard_unpacked_layers = false
-      [plugins.cri.registry]
-        config_path = "{hosts}"
   - config: 2
     text: |
       [plugins."io.containerd.grpc.v1.cri".containerd]
         discard_unpacked_layers = false
-      [plugins."io.containerd.grpc.v1.cri".registry]
-        config_path = "{hosts}"
   - config: 3
     text: |
       [plugins."io.containerd.cri.v1.images"]
         discard_unpacked_layers = false
-      [plugins."io.containerd.cri.v1.images".registry]
-        config_path = "{hosts}"
 - finding: LegacyMirrors
   text: 'Delete the registry.mirrors tables when you set config_path, because containerd does not load the CRI plugin with both. Add these mirrors to spec.additionalMirrors of the RegistryMirror, or to --mirror of the agent.'
 - finding: LegacyTls

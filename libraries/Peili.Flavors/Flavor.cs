@@ -53,6 +53,9 @@ public sealed record Flavor
 
     internal IReadOnlyList<FlavorRule> NodeRules { get; init; } = [];
 
+    /// <summary>If any node matches one of these, the cluster's nodes that match no flavor have this one.</summary>
+    internal IReadOnlyList<FlavorRule> ClusterRules { get; init; } = [];
+
     internal IReadOnlyList<FlavorRule> HostRules { get; init; } = [];
 
     /// <summary>The steps, with placeholders for what this flavor has.</summary>

@@ -54,6 +54,10 @@ public sealed class FlavorCatalog
     /// <summary>The flavor of a node by its Node object.</summary>
     public Flavor Detect(NodeFacts node) => Flavors.FirstOrDefault(flavor => flavor.NodeRules.Any(rule => rule.Matches(node))) ?? Unknown;
 
+    /// <summary>The flavor of those nodes of a cluster whose own Node objects match no flavor.</summary>
+    public Flavor DetectCluster(IEnumerable<NodeFacts> nodes) =>
+        Flavors.FirstOrDefault(flavor => flavor.ClusterRules.Any(rule => nodes.Any(rule.Matches))) ?? Unknown;
+
     /// <summary>The flavor of a node by its files.</summary>
     public Flavor Detect(IHostFacts host) => Flavors.FirstOrDefault(flavor => flavor.HostRules.Any(rule => rule.Matches(host))) ?? Unknown;
 

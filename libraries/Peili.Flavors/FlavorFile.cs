@@ -40,6 +40,7 @@ public static class FlavorFile
             Title = fields.Required("title"),
             Priority = fields.RequiredNumber("priority"),
             NodeRules = [.. fields.Mappings("node").Select(rule => Rule(rule, IsNodeField))],
+            ClusterRules = [.. fields.Mappings("cluster").Select(rule => Rule(rule, IsNodeField))],
             HostRules = [.. fields.Mappings("host").Select(rule => Rule(rule, IsHostField))],
             Paths = ReadPaths(fields.Mapping("paths")),
             Restart = fields.Optional("restart"),

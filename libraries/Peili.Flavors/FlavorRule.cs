@@ -12,7 +12,8 @@ internal sealed record FlavorRule(IReadOnlyList<KeyValuePair<string, Regex>> Pat
     private const int MaxFileLength = 64 * 1024;
 
     /// <summary>The fields of a Node object that a rule may name, besides labels and annotations.</summary>
-    public static readonly IReadOnlyList<string> NodeFields = ["providerID", "osImage", "containerRuntimeVersion", "kubeletVersion", "name"];
+    public static readonly IReadOnlyList<string> NodeFields =
+        ["providerID", "osImage", "containerRuntimeVersion", "kubeletVersion", "name", "fieldManager"];
 
     public bool Matches(NodeFacts node) => Patterns.All(pattern => Value(node, pattern.Key) is { } value && pattern.Value.IsMatch(value));
 
@@ -32,6 +33,7 @@ internal sealed record FlavorRule(IReadOnlyList<KeyValuePair<string, Regex>> Pat
         "containerRuntimeVersion" => node.ContainerRuntimeVersion,
         "kubeletVersion" => node.KubeletVersion,
         "name" => node.Name,
+        "fieldManager" => string.Join('\n', node.FieldManagers),
         _ when field.StartsWith(Label, StringComparison.Ordinal) => node.Labels.GetValueOrDefault(field[Label.Length..]),
         _ => node.Annotations.GetValueOrDefault(field[Annotation.Length..]),
     };

@@ -18,6 +18,9 @@ public sealed record NodeFacts
     /// <summary><c>metadata.name</c>.</summary>
     public string Name { get; init; } = "";
 
+    /// <summary>The names of the managers in <c>metadata.managedFields</c>.</summary>
+    public IReadOnlyList<string> FieldManagers { get; init; } = [];
+
     /// <summary><c>metadata.labels</c>.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 

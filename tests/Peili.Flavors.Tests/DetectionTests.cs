@@ -48,6 +48,18 @@ public sealed class DetectionTests
     }).Name.ShouldBe("kubeadm");
 
     [Theory]
+    [InlineData("kubeadm", "kubeadm")]
+    [InlineData("unknown", "kops-controller")]
+    [InlineData("unknown", "kubeadm-like")]
+    public void A_cluster_is_kubeadms_if_kubeadm_has_written_to_a_node(string flavor, string manager)
+    {
+        NodeFacts[] nodes = [new() { FieldManagers = ["kubelet"] }, new() { FieldManagers = ["kubelet", manager, "peili-operator"] }];
+
+        Catalog.DetectCluster(nodes).Name.ShouldBe(flavor);
+    }
+
+    [Theory]
+    [InlineData("minikube", "/var/lib/minikube/binaries/v1.34.3/kubelet", "", "/var/lib/kubelet/kubeadm-flags.env", "")]
     [InlineData("kind", "/kind/version", "v1.34.0", "/var/lib/kubelet/kubeadm-flags.env", "")]
     [InlineData("k3s", "/var/lib/rancher/k3s/agent/etc/containerd/config.toml", "", null, "")]
     [InlineData("rke2", "/var/lib/rancher/rke2/agent/etc/containerd/config.toml", "", null, "")]

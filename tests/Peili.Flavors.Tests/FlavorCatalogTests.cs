@@ -53,6 +53,24 @@ public sealed class FlavorCatalogTests
             .SelectMany(flavor => Enum.GetValues<Finding>().Select(flavor.StepFor).OfType<FlavorStep>()).ShouldAllBe(step => !step.Text.Contains("remediate"));
     }
 
+    [Theory]
+    [InlineData("kubeadm", Finding.ConfigPathUnset, "config_path", "discard_unpacked_layers")]
+    [InlineData("kubeadm", Finding.LayersDiscarded, "discard_unpacked_layers", "config_path")]
+    [InlineData("kind", Finding.ConfigPathUnset, "config_path", "discard_unpacked_layers")]
+    [InlineData("kind", Finding.LayersDiscarded, "discard_unpacked_layers", "config_path")]
+    public void A_step_names_only_the_setting_that_is_wrong(string flavor, Finding finding, string wrong, string right)
+    {
+        var step = Catalog.Get(flavor).StepFor(finding).ShouldNotBeNull();
+
+        step.Snippets.Select(snippet => snippet.Text).Append(step.Text).ShouldAllBe(text => text.Contains(wrong) && !text.Contains(right));
+    }
+
+    [Fact]
+    public void No_remedy_for_users_of_kubectl_names_the_agents_remediate() =>
+        Catalog.Flavors.SelectMany(flavor => Enum.GetValues<Finding>().Select(flavor.StepFor).OfType<FlavorStep>())
+            .Select(step => FindingRemedies.WithoutAgentCommand(step.Text))
+            .ShouldAllBe(text => !text.Contains("peili-agent remediate") && text.Length > 0);
+
     [Fact]
     public void Where_a_file_is_edited_something_restarts_containerd() =>
         Catalog.Flavors.Where(flavor => flavor.Remediation.Edits == RemediationKind.Config).ShouldAllBe(flavor => flavor.Remediation.Units.Count > 0);

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using k8s.Models;
 using Peili.Flavors;
 using Peili.Kubernetes.Models;
@@ -52,6 +54,20 @@ internal sealed record Node : ApiObject
         && (Status?.NodeInfo?.Architecture ?? Metadata.Labels?.GetValueOrDefault("kubernetes.io/arch")) is null or "" or "amd64" or "arm64"
         && !IsVirtual;
 
+    /// <summary>True if a label marks it as a host of the API server or of etcd.</summary>
+    [JsonIgnore]
+    public bool IsControlPlane => Metadata.Labels?.Keys.Any(label => label
+        is "node-role.kubernetes.io/control-plane" or "node-role.kubernetes.io/controlplane" or "node-role.kubernetes.io/master"
+        or "node-role.kubernetes.io/etcd" or "node.kubernetes.io/microk8s-controlplane") == true;
+
+    /// <summary>The names in <c>metadata.managedFields</c>. A cache that drops those fields sets this first.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> FieldManagers
+    {
+        get => field ?? ReadFieldManagers();
+        init;
+    }
+
     public IReadOnlyList<Taint> Taints => Spec?.Taints ?? [];
 
     /// <summary>Whether its kubelet does not answer, so that no pod would start there.</summary>
@@ -86,9 +102,22 @@ internal sealed record Node : ApiObject
         OsImage = Status?.NodeInfo?.OsImage ?? "",
         ContainerRuntimeVersion = Status?.NodeInfo?.ContainerRuntimeVersion ?? "",
         KubeletVersion = Status?.NodeInfo?.KubeletVersion ?? "",
+        FieldManagers = FieldManagers,
         Labels = Metadata.Labels ?? new Dictionary<string, string>(),
         Annotations = Metadata.Annotations ?? new Dictionary<string, string>(),
     };
+
+    private string[] ReadFieldManagers()
+    {
+        if (Metadata.Unknown is not { } fields || !fields.TryGetValue("managedFields", out var entries)
+            || entries.ValueKind != JsonValueKind.Array)
+        {
+            return [];
+        }
+
+        var names = entries.EnumerateArray().Select(entry => entry.TryGetProperty("manager", out var name) ? name.GetString() : null);
+        return [.. names.OfType<string>()];
+    }
 
     private IPAddress? AddressOf(string type) => (Status?.Addresses ?? []).Where(address => address.Type == type)
         .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null)

@@ -22,7 +22,7 @@ internal sealed class ClusterCache
     {
         var ours = new ListOptions { Namespace = options.Namespace, LabelSelector = AgentSelector };
         Mirrors = Add(new Informer<RegistryMirror>(client, CrdKinds.RegistryMirror, Of(new ListOptions()), Trim));
-        Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), Trim));
+        Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), TrimNode));
         Statuses = Add(new Informer<NodeMirrorStatus>(client, CrdKinds.NodeMirrorStatus, Of(new ListOptions()), Trim));
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
         Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), Trim));
@@ -99,6 +99,8 @@ internal sealed class ClusterCache
             _agentPods[node] = key;
         }
     }
+
+    private static Node TrimNode(Node node) => Trim(node with { FieldManagers = node.FieldManagers });
 
     private static ApiObject TrimConfigMap(ApiObject item) => item.Metadata.Name == OwnImages.ConfigMap ? item : Trim(item);
 

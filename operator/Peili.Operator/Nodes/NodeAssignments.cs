@@ -15,39 +15,48 @@ internal sealed class NodeAssignments(ClusterCache cache, FlavorCatalog flavors)
     private static readonly ContainerdSpec s_nothingSaid = new();
 
     /// <summary>The assignment of a node.</summary>
-    public NodeAssignment Of(Node node) => Of(node, InOrder());
+    public NodeAssignment Of(Node node) => Of(node, InOrder(), new Lazy<Flavor>(DetectCluster));
 
     /// <summary>The assignments of all nodes.</summary>
     public IEnumerable<(Node Node, NodeAssignment Assignment)> All()
     {
         var mirrors = InOrder();
-        return cache.Nodes.Items.Values.Select(node => (node, Of(node, mirrors)));
+        var ofCluster = new Lazy<Flavor>(DetectCluster);
+        return cache.Nodes.Items.Values.Select(node => (node, Of(node, mirrors, ofCluster)));
     }
 
-    private NodeAssignment Of(Node node, IReadOnlyList<(RegistryMirror Mirror, bool MayChange)> mirrors)
+    private NodeAssignment Of(Node node, IReadOnlyList<(RegistryMirror Mirror, bool MayChange)> mirrors, Lazy<Flavor> ofCluster)
     {
         // One that must not change anything keeps its nodes, whoever else selects them.
         var selecting = mirrors.Where(mirror => Selects(mirror.Mirror, mirror.MayChange, node)).OrderBy(mirror => mirror.MayChange).ToArray();
         return selecting is [var owner, .. var others]
             ? new NodeAssignment(
                 owner.Mirror.Metadata.Name,
-                FlavorOf(node, owner.MayChange),
+                FlavorOf(node, owner.MayChange, ofCluster),
                 [.. others.Where(other => other.Mirror.Spec.Priority >= owner.Mirror.Spec.Priority).Select(other => other.Mirror.Metadata.Name!)])
-            : new NodeAssignment(null, FlavorOf(node, mayChange: true), []);
+            : new NodeAssignment(null, FlavorOf(node, mayChange: true, ofCluster), []);
     }
 
     /// <summary>
     /// A node keeps the flavor that its agent was made for while nothing may be changed, and where another one would put the agent in the same places: what tells flavors apart
     /// comes and goes with versions of Kubernetes, as kubeadm's annotation does.
     /// </summary>
-    private Flavor FlavorOf(Node node, bool mayChange)
+    private Flavor FlavorOf(Node node, bool mayChange, Lazy<Flavor> ofCluster)
     {
         var detected = _flavors.GetValue(node, seen => flavors.Detect(seen.Facts));
+        if (node.Flavor is null && ReferenceEquals(detected, flavors.Unknown))
+        {
+            // Only for a node without an agent: a change of flavor releases a node, and would release all of them at once.
+            return ofCluster.Value;
+        }
+
         return node.Flavor is { } name && name != detected.Name && flavors.Flavors.FirstOrDefault(flavor => flavor.Name == name) is { } standing
             && (!mayChange || IsSameToAgents(standing, detected))
                 ? standing
                 : detected;
     }
+
+    private Flavor DetectCluster() => flavors.DetectCluster(cache.Nodes.Items.Values.Select(node => node.Facts));
 
     /// <summary>Whether an agent of the one flavor has all that one of the other would have; folders that are only looked at may be more.</summary>
     private bool IsSameToAgents(Flavor standing, Flavor detected)

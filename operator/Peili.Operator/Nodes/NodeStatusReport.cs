@@ -91,7 +91,9 @@ internal static class NodeStatusReport
         Severity = Enum.TryParse<FindingSeverity>(finding.Severity, out var severity) ? severity : FindingSeverity.Warning,
         Message = Cut(finding.Message, 1024),
         Evidence = Cut(finding.Evidence, 1024),
-        Remedy = Cut(finding.Snippet.Length > 0 ? $"{finding.Remedy}\n{finding.Snippet}" : finding.Remedy, LongestText),
+        Remedy = Cut(
+            FindingRemedies.WithoutAgentCommand(finding.Snippet.Length > 0 ? $"{finding.Remedy}\n{finding.Snippet}" : finding.Remedy),
+            LongestText),
     };
 
     private static RegistryStatus RegistryOf(AgentApi.RegistryState registry) => new()
