@@ -77,7 +77,10 @@ internal static class CheckupTable
     {
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",
         { Verdict: Verdict.Unsupported } => "Nodes of this flavor do not support mirroring. They pull from upstream, as without Peili.",
-        { Verdict: Verdict.NeedsConfiguration } => "Apply the remedies above on the node, or let the operator do it: set spec.containerd.remediation: Restart in the RegistryMirror.",
+        { Verdict: Verdict.NeedsConfiguration, Node.Status: { } status } when RemediationOffer.CanRepair(status.Flavor, check.Findings) =>
+            "Apply the remedies above on the node, or let the operator do it: "
+            + "set spec.containerd.remediation: Restart in the RegistryMirror.",
+        { Verdict: Verdict.NeedsConfiguration } => "Apply the remedies above. The operator's remediation cannot repair this node.",
         { IsReady: false } when NodeRow.ReadyOf(check.Node) is { Message.Length: > 0 } ready => $"Reason: {ready.Message}",
         _ => "The status is not known yet. Try again in a minute, then run kubectl peili status.",
     };

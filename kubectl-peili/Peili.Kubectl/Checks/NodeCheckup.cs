@@ -29,7 +29,8 @@ internal sealed record NodeCheckup(NodeMirrorStatus Node, Pod? Pod, LiveReport? 
             Severity = Enum.Parse<FindingSeverity>(finding.Severity.ToString()),
             Message = finding.Message,
             Evidence = finding.Evidence ?? "",
-            Remedy = string.Join('\n', new[] { finding.Remedy, finding.Snippet }.OfType<string>()),
+            Remedy = Flavors.FindingRemedies.WithoutAgentCommand(
+                string.Join('\n', new[] { finding.Remedy, finding.Snippet }.OfType<string>())),
         }),
     ];
 

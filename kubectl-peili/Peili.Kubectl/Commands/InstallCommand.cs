@@ -102,6 +102,14 @@ internal static partial class InstallCommand
             report.Paragraph(new Cell($"{node.Key}: {NodeRow.ReadyOf(node)?.Message}", Tint.Yellow));
         }
 
+        var offers = rollout.WrongNodes.Select(node => RemediationOffer.For(node, rollout.Mirrors)).OfType<string>();
+        foreach (var offer in offers.Distinct(StringComparer.Ordinal))
+        {
+            report.Line();
+            report.Paragraph(RemediationOffer.Explanation);
+            report.Line("What to do: ", new Cell(offer, Tint.Bold));
+        }
+
         if (rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
         {
             report.Line("The agents only report. To mirror, run this command again with --mode Mirror");

@@ -20,7 +20,7 @@ internal static class ProblemFinder
         var isJoining = nodes.ToLookup(node => JoiningNodes.Contains(node, mirrors, now));
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. OfOutages(mirrors, supply, now),
             .. OfImageSets(sets), .. sets.SelectMany(ImageSetGaps.Find),
-            .. OfNodes([.. isJoining[false]]), .. JoiningNodes.Note(isJoining[true]),
+            .. OfNodes([.. isJoining[false]], mirrors), .. JoiningNodes.Note(isJoining[true]),
             .. OfFullDisks(nodes), .. GrantProblems.Find(mirrors, nodes)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
@@ -72,7 +72,11 @@ internal static class ProblemFinder
             foreach (var condition in conditions.Where(IsWrong))
             {
                 // NeedsConfiguration is said of the nodes, with the remedy of each.
-                if (condition.Reason != nameof(Verdict.NeedsConfiguration))
+                if (condition.Reason == "ContainersLost" && condition.Message.Split(", run: ") is [var loss, var command])
+                {
+                    yield return new(true, $"{name}, {condition.Reason}: {loss}, delete the pod that holds this report.", command);
+                }
+                else if (condition.Reason != nameof(Verdict.NeedsConfiguration))
                 {
                     yield return new(true, $"{name}, {condition.Reason}: {condition.Message}", describe);
                 }
@@ -135,10 +139,13 @@ internal static class ProblemFinder
         }
     }
 
-    private static IEnumerable<Problem> OfNodes(IReadOnlyList<NodeMirrorStatus> nodes)
+    private static IEnumerable<Problem> OfNodes(IReadOnlyList<NodeMirrorStatus> nodes, IReadOnlyList<RegistryMirror> mirrors)
     {
         var groups = nodes.Where(node => !NodeRow.IsReady(node))
-            .GroupBy(node => (Verdict: node.Status?.Verdict ?? Verdict.Unknown, Reason: NodeRow.ReadyOf(node)?.Reason ?? "NotSeenYet"))
+            .GroupBy(node => (
+                Verdict: node.Status?.Verdict ?? Verdict.Unknown,
+                Reason: NodeRow.ReadyOf(node)?.Reason ?? "NotSeenYet",
+                Offer: RemediationOffer.For(node, mirrors)))
             .OrderByDescending(group => group.Count());
         foreach (var group in groups)
         {
@@ -147,6 +154,12 @@ internal static class ProblemFinder
             var message = NodeRow.ReadyOf(group.First())?.Message is { Length: > 0 } said ? $" {said.Split('\n')[0]}" : "";
             var count = names.Length == 1 ? $"Node {listed} does" : $"{names.Length} nodes do";
             var of = names.Length == 1 ? "" : $" ({listed})";
+            if (group.Key.Offer is { } offer)
+            {
+                yield return new(true, $"{count} not mirror{of}, {group.Key.Reason}.{message} {RemediationOffer.Explanation}", offer);
+                continue;
+            }
+
             yield return group.Key.Verdict == Verdict.Unsupported
                 ? new(false, $"{count} not support mirroring{of}.{message}", "")
                 : group.Key.Reason == "HostsNotWritten" ? new(false, $"{count} not mirror yet{of}.{message}",

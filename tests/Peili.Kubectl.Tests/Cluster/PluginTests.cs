@@ -49,7 +49,7 @@ public sealed class PluginTests : IClassFixture<Scene>
         status.Output.ShouldMatch(@"default +False +3 +1 +1 +\d+s +Degraded");
         status.Output.ShouldMatch(@"eks-al2023 +NeedsConfiguration +1 +0");
         status.Output.ShouldContain("Node node-b does not mirror, LayersDiscarded. discard_unpacked_layers is on Set it to false.");
-        status.Output.ShouldContain("What to do: kubectl peili check node-b");
+        status.Output.ShouldContain("What to do: kubectl patch registrymirror default");
         status.Output.ShouldContain("Node node-c does not support mirroring.");
         status.Output.ShouldNotContain("\e[");
         JsonNode.Parse((await RunAsync("peili", "status", "-o", "json")).Output)!["problems"]!.AsArray().Count(problem => (bool)problem!["isWrong"]!).ShouldBe(1);
@@ -164,7 +164,7 @@ public sealed class PluginTests : IClassFixture<Scene>
         files["support/resources/pods.json"].ShouldContain("agent-b");
         files["support/agents/node-a/check.json"].ShouldContain("eks-al2023");
         files["support/agents/node-a/metrics.txt"].ShouldContain("peili_agent_ready 1");
-        files["support/status.txt"].ShouldContain("kubectl peili check node-b");
+        files["support/status.txt"].ShouldContain("kubectl patch registrymirror default");
         files.Keys.ShouldNotContain(name => name.Contains("secret", StringComparison.OrdinalIgnoreCase));
 
         var manifest = JsonNode.Parse(files["support/manifest.json"])!;
@@ -182,7 +182,7 @@ public sealed class PluginTests : IClassFixture<Scene>
         var viewer = await _scene.KubeConfigOfAsync("viewer", "peili-viewer");
         var status = await Plugin.RunAsync(viewer, null, "peili", "status");
         status.ExitCode.ShouldBe(1, status.Error);
-        status.Output.ShouldContain("kubectl peili check node-b");
+        status.Output.ShouldContain("kubectl patch registrymirror default");
         status.Output.ShouldContain("could not be read: the operator's Deployment");
         (await Plugin.RunAsync(viewer, null, "peili", "nodes")).Output.ShouldContain("node-c");
 

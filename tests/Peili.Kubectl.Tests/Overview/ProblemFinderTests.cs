@@ -64,6 +64,41 @@ public sealed class ProblemFinderTests
         ]);
     }
 
+    [Theory]
+    [InlineData("kubeadm", "ConfigPathUnset", MirrorMode.Mirror, false, """-p '{"spec":{"containerd":{"remediation":"Restart"}}}'""")]
+    [InlineData("kubeadm", "ConfigPathUnset", MirrorMode.Inspect, true, """{"mode":"Mirror","containerd":{"remediation":"Restart"}}}'""")]
+    [InlineData("kubeadm", "ConfigPathUnset", MirrorMode.Mirror, true, "kubectl peili check a")]
+    [InlineData("kubeadm", "ConfigPathUnset LegacyMirrors", MirrorMode.Mirror, false, "kubectl peili check a")]
+    [InlineData("kubeadm", "LazySnapshotter FromALaterVersion", MirrorMode.Mirror, false, "kubectl peili check a")]
+    [InlineData("talos", "LayersDiscarded", MirrorMode.Mirror, false, "kubectl peili check a")]
+    public void Remediation_is_offered_where_it_would_help(string flavor, string findings, MirrorMode mode, bool isOn, string next)
+    {
+        var node = Node("a", Verdict.NeedsConfiguration, "False", "ConfigPathUnset");
+        var status = node.Status! with
+        {
+            Mirror = "default",
+            Flavor = flavor,
+            Findings = [.. findings.Split(' ').Select(reason => new NodeFinding { Reason = reason, Severity = FindingSeverity.Error })],
+        };
+        var containerd = isOn ? new ContainerdSpec { Remediation = RemediationMode.Restart } : new ContainerdSpec();
+        var mirror = s_mirror with { Spec = new RegistryMirrorSpec { Mode = mode, Containerd = containerd } };
+
+        Find(s_operator, [mirror], node with { Status = status }).ShouldHaveSingleItem().Next.ShouldEndWith(next);
+    }
+
+    [Fact]
+    public void A_loss_of_containers_is_wrong_and_has_the_command_that_continues()
+    {
+        const string command = "kubectl -n peili-system delete pod peili-remediate-a";
+        const string message = $"x/y/z. To continue, run: {command}";
+        var lost = new Condition { Type = "Degraded", Status = "True", Reason = "ContainersLost", Message = message };
+
+        var problem = Find(s_operator, [s_mirror with { Status = s_mirror.Status! with { Conditions = [lost] } }]).ShouldHaveSingleItem();
+
+        (problem.IsWrong, problem.Next).ShouldBe((true, command));
+        problem.What.ShouldContain("ContainersLost: x/y/z.");
+    }
+
     [Fact]
     public void Nodes_that_cannot_mirror_are_good_to_know_and_not_wrong() =>
         Find(s_operator, [s_mirror], Node("a", Verdict.Unsupported, "False", "NotContainerd")).ShouldHaveSingleItem().IsWrong.ShouldBeFalse();
