@@ -280,6 +280,106 @@ public sealed class NodeTests(SharedControlPlane shared)
         await PodIsAsync(scene, "b", exists: false);
     }
 
+    [Theory]
+    [InlineData(3, "Error", "containerd lost 1 of 4 running containers in its restart: shop/web/main. Check")]
+    [InlineData(255, "Unknown", "containerd lost the remediation's own container")]
+    public async Task A_loss_of_containers_stops_remediation_until_its_pod_is_deleted(int exitCode, string reason, string report)
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var agents = await RemedyAsync(scene, "a", "b");
+        await PodIsAsync(scene, "a", exists: true);
+
+        // The agent sees the new configuration while the pod still compares. The loss then takes the operator away.
+        agents[0].Change(agent => agent.Verdict = "Compatible");
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status?.Nodes.Compatible == 1, "a is compatible");
+        await scene.StopOperatorAsync();
+        const string log = "restarting\npeili-agent: containerd lost 1 of 4 running containers in its restart: shop/web/main\n";
+        await scene.EndPodAsync("peili-remediate-a", "Failed", exitCode, log, reason);
+        await scene.StartOperatorAsync();
+
+        var degraded = await scene.ConditionAsync("Degraded", "True", reason: "ContainersLost");
+        degraded.Message.ShouldContain($"node a: {report}");
+        degraded.Message.ShouldEndWith($"To continue, run: kubectl -n {OperatorScene.Namespace} delete pod peili-remediate-a");
+        await scene.EventAsync("ContainersLost", "default", "Warning");
+        await PodIsAsync(scene, "b", exists: false);
+
+        // Turning remediation off does not hide the report.
+        await scene.ApplyAsync("default");
+        await Eventually.IsTrueAsync(
+            async () => await scene.MirrorAsync() is { } mirror && mirror.Status!.ObservedGeneration == mirror.Metadata.Generation,
+            "the change is reconciled");
+        await scene.ConditionAsync("Degraded", "True", reason: "ContainersLost");
+        await scene.ApplyAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
+
+        await scene.KubectlAsync(degraded.Message.Split("run: kubectl ")[1].Split(' '));
+        await PodIsAsync(scene, "b", exists: true);
+    }
+
+    [Fact]
+    public async Task Control_planes_are_remediated_after_all_workers_and_stop_at_their_first_failure()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        (await scene.AddNodeAsync("a", labels: ("node-role.kubernetes.io/control-plane", ""))).Verdict = "NeedsConfiguration";
+        (await scene.AddNodeAsync("b", labels: ("node-role.kubernetes.io/master", "true"))).Verdict = "NeedsConfiguration";
+        var worker = await scene.AddNodeAsync("c");
+        worker.Verdict = "Unknown";
+        await scene.ApplyAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status?.Nodes.NeedsConfiguration == 2, "a and b are known");
+        await PodIsAsync(scene, "a", exists: false);
+
+        worker.Change(agent => agent.Verdict = "NeedsConfiguration");
+        await PodIsAsync(scene, "c", exists: true);
+        await PodIsAsync(scene, "a", exists: false);
+        await EndPodAsync(scene, "c", "Succeeded", 0);
+        worker.Change(agent => agent.Verdict = "Compatible");
+
+        await PodIsAsync(scene, "a", exists: true);
+        await EndPodAsync(scene, "a", "Failed", 1);
+        (await scene.ConditionAsync("Degraded", "True", reason: "RemediationFailed")).Message.ShouldContain("so no other node");
+        await PodIsAsync(scene, "b", exists: false);
+    }
+
+    [Fact]
+    public async Task A_worker_without_a_verdict_delays_a_control_plane_only_for_minutes()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        (await scene.AddNodeAsync("a", labels: ("node-role.kubernetes.io/control-plane", ""))).Verdict = "NeedsConfiguration";
+        (await scene.AddNodeAsync("b")).Verdict = "Unknown";
+        await scene.ApplyAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
+        await Eventually.IsTrueAsync(
+            async () => (await scene.MirrorAsync())!.Status?.Nodes.NeedsConfiguration == 1 && await ReadyAsync(scene, "b") is not null,
+            "both have a status");
+
+        scene.Time.Leap(TimeSpan.FromMinutes(4));
+
+        await PodIsAsync(scene, "a", exists: true);
+    }
+
+    [Fact]
+    public async Task Nodes_without_kubeadms_annotation_are_detected_by_their_control_plane()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        string[] names = ["plane", "worker", "minikube", "kind", "upgraded"];
+        foreach (var name in names)
+        {
+            await scene.AddNodeAsync(name, kubelet: "v1.34.3");
+        }
+
+        await scene.StopOperatorAsync();
+        await scene.KubectlAsync("annotate", "nodes", "--all", "kubeadm.alpha.kubernetes.io/cri-socket-");
+        await scene.KubectlAsync("label", "node", "plane", "node-role.kubernetes.io/control-plane=", "--field-manager=kubeadm");
+        await scene.KubectlAsync("label", "node", "minikube", "minikube.k8s.io/name=minikube");
+        await scene.KubectlAsync("patch", "node", "kind", "-p", """{"spec": {"providerID": "kind://docker/kind/kind"}}""");
+        await scene.KubectlAsync("label", "node", "upgraded", $"{Node.MirrorLabel}=default", $"{Node.FlavorLabel}=unknown");
+        await scene.ApplyAsync("default");
+        await scene.StartOperatorAsync();
+
+        await Eventually.IsTrueAsync(async () => !(await FlavorsAsync()).Contains(null), "all have a status");
+        (await FlavorsAsync()).ShouldBe(["kubeadm", "kubeadm", "minikube", "kind", "unknown"]);
+
+        Task<string?[]> FlavorsAsync() => Task.WhenAll(names.Select(async name => (await scene.StatusAsync(name))?.Status?.Flavor));
+    }
+
     [Fact]
     public async Task A_third_failed_remediation_stops_the_others()
     {

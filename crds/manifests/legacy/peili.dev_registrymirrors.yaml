@@ -698,8 +698,9 @@ spec:
                   remediation:
                     description: >-
                       Whether the operator repairs the configuration of containerd on nodes that need it. Disabled only reports the nodes and
-                      the remedy. Restart edits the configuration in a privileged pod and restarts containerd, one node at a time, and stops after
-                      three failures. Off is the same as Disabled, and must be quoted in YAML. Defaults to Off.
+                      the remedy. Restart edits the configuration in a privileged pod and restarts containerd, one node at a time, control planes
+                      last. It stops when containers are lost or nodes fail. Off is the same as Disabled, and must be quoted in YAML. Defaults
+                      to Off.
                     type: string
                     enum:
                     - "Off"

@@ -13,6 +13,7 @@ namespace Peili.NodeAgent.Commands;
 internal static class RemediateCommand
 {
     private const int NotHere = 2;
+    private const int ContainersLost = 3;
     private const int MaxUnpacks = 64;
 
     private static readonly Option<bool> DryRun = new("--dry-run")
@@ -42,7 +43,7 @@ internal static class RemediateCommand
             "remediate",
             "Apply the remedy that `check` prints: edit containerd's configuration, restart containerd through systemd, and wait for it and its CRI plugin. "
             + "If they do not start, all changes are reverted. Exit status 0: done, or nothing to do; 1: failed and reverted; 2: not fixable by a file "
-            + "on this host, prints what to do instead.",
+            + "on this host, prints what to do instead; 3: containerd lost running containers in its restart, prints their names.",
             """
             peili-agent check                    # find the problems
             peili-agent remediate --dry-run      # preview the edits and restarts
@@ -105,7 +106,8 @@ internal static class RemediateCommand
         Console.WriteLine($"setting: {plan.Wish}");
         if (!parsed.GetValue(DryRun))
         {
-            return await ActAsync(parsed, node, planner, remediator => remediator.RunAsync(plan, cancellationToken)) ? Succeed("done") : Fail($"remediation failed; see containerd's log (journalctl -u {ServiceOf(node)})");
+            var result = await ActAsync(parsed, node, planner, remediator => remediator.RunAsync(plan, cancellationToken));
+            return Conclude(result, node, "remediation failed");
         }
 
         foreach (var edit in plan.Edits)
@@ -120,9 +122,26 @@ internal static class RemediateCommand
     private static async Task<int> RestartAsync(ParseResult parsed, NodeUnderCheck node, Planner planner, CancellationToken cancellationToken)
     {
         Console.WriteLine("the files are correct, but containerd was not restarted after they changed");
-        return parsed.GetValue(DryRun) ? Succeed(RestartPreview(node))
-            : await ActAsync(parsed, node, planner, remediator => remediator.RestartAsync(cancellationToken)) ? Succeed("done")
-            : Fail($"the restart failed; see containerd's log (journalctl -u {ServiceOf(node)})");
+        if (parsed.GetValue(DryRun))
+        {
+            return Succeed(RestartPreview(node));
+        }
+
+        var result = await ActAsync(parsed, node, planner, remediator => remediator.RestartAsync(cancellationToken));
+        return Conclude(result, node, "the restart failed");
+    }
+
+    /// <summary>The operator reports the last line of a run that has lost containers.</summary>
+    private static int Conclude(RemediationResult result, NodeUnderCheck node, string failure)
+    {
+        var failed = $"{failure}; see containerd's log (journalctl -u {ServiceOf(node)})";
+        if (result.Loss is null)
+        {
+            return result.IsApplied ? Succeed("done") : Fail(failed);
+        }
+
+        Console.Error.WriteLine($"peili-agent: {result.Loss}. Result: {(result.IsApplied ? "the configuration is repaired" : failed)}");
+        return ContainersLost;
     }
 
     private static bool IsStale(CheckReport report) => report.Findings.Any(finding => finding.Reason == Finding.EditedSinceStart);
@@ -134,7 +153,8 @@ internal static class RemediateCommand
         return await NodeLook.LookAsync(parsed, cancellationToken);
     }
 
-    private static async Task<bool> ActAsync(ParseResult parsed, NodeUnderCheck node, Planner planner, Func<Remediator, Task<bool>> act)
+    private static async Task<RemediationResult> ActAsync(
+        ParseResult parsed, NodeUnderCheck node, Planner planner, Func<Remediator, Task<RemediationResult>> act)
     {
         using var progress = Progress.Start();
         return await act(new Remediator(node.Host, node.Flavor, planner, node.SocketPath, node.Startup?.Unit, parsed.GetRequiredValue(CommonOptions.StatePath), progress));

@@ -24,18 +24,41 @@ internal sealed class Remediator(HostRoot host, Flavor flavor, Planner planner, 
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Does it. Once the first file is written it goes on to an end, success or the old state, whatever signals come; every wait has a bound.</summary>
-    /// <returns>Whether the plan is carried out; false when all is as it was.</returns>
     /// <exception cref="IOException">Nothing was changed: a file cannot be written, or systemd not be reached.</exception>
-    public async Task<bool> RunAsync(Plan plan, CancellationToken cancellationToken)
+    public async Task<RemediationResult> RunAsync(Plan plan, CancellationToken cancellationToken)
     {
         using var systemd = flavor.Remediation.Units.Count > 0 ? await SystemdUnits.ConnectAsync(host, cancellationToken) : null;
         var unit = systemd is null ? null : await FindUnitAsync(systemd, cancellationToken);
         var wasWell = await DaemonHealth.WaitAsync(host.At(socketPath), TimeSpan.Zero, cancellationToken) is null;
-        var started = Started();
+        return await WatchAsync(wasWell, () => ApplyAsync(plan, systemd, unit, wasWell), cancellationToken);
+    }
+
+    /// <summary>Restarts containerd, for files that are right already.</summary>
+    /// <exception cref="IOException">systemd cannot be reached.</exception>
+    public async Task<RemediationResult> RestartAsync(CancellationToken cancellationToken)
+    {
+        using var systemd = await SystemdUnits.ConnectAsync(host, cancellationToken);
+        var unit = await FindUnitAsync(systemd, cancellationToken);
+        var wasWell = await DaemonHealth.WaitAsync(host.At(socketPath), TimeSpan.Zero, cancellationToken) is null;
+        return await WatchAsync(wasWell, () => RestartOnlyAsync(systemd, unit), cancellationToken);
+    }
+
+    /// <summary>Runs a change, and compares the containers. It ignores signals: kubelet sends one if this pod's sandbox is lost.</summary>
+    private async Task<RemediationResult> WatchAsync(bool wasWell, Func<Task<bool>> change, CancellationToken cancellationToken)
+    {
+        var containers = await ContainerWatch.StartAsync(host.At(socketPath), wasWell, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
 
         using var terminate = Ignore(PosixSignal.SIGTERM);
         using var interrupt = Ignore(PosixSignal.SIGINT);
+        var isApplied = await change();
+        return new RemediationResult(isApplied, await containers.FindLossAsync(progress));
+    }
+
+    /// <summary>Returns false if it has restored the old files.</summary>
+    private async Task<bool> ApplyAsync(Plan plan, SystemdUnits? systemd, string? unit, bool wasWell)
+    {
+        var started = Started();
         var files = new FileChanges(host, statePath, plan.Edits);
         var backup = files.Apply(DateTimeOffset.UtcNow);
         foreach (var edit in plan.Edits)
@@ -63,13 +86,9 @@ internal sealed class Remediator(HostRoot host, Flavor flavor, Planner planner, 
         return false;
     }
 
-    /// <summary>Restarts containerd, for files that are right already.</summary>
-    /// <returns>Whether it is up afterwards.</returns>
-    /// <exception cref="IOException">systemd cannot be reached.</exception>
-    public async Task<bool> RestartAsync(CancellationToken cancellationToken)
+    private async Task<bool> RestartOnlyAsync(SystemdUnits systemd, string unit)
     {
-        using var systemd = await SystemdUnits.ConnectAsync(host, cancellationToken);
-        if (await TryAsync(systemd, await FindUnitAsync(systemd, cancellationToken), Started()) is not { } problem)
+        if (await TryAsync(systemd, unit, Started()) is not { } problem)
         {
             return true;
         }

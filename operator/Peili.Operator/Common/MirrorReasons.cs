@@ -85,7 +85,13 @@ internal static class MirrorReasons
     /// </remarks>
     public const string StartupTaintStays = nameof(StartupTaintStays);
 
-    /// <summary><c>Degraded</c> is true: the remediation of a node failed. Three failures stop all remediation.</summary>
+    /// <summary><c>Degraded</c> is true: containerd lost the containers in the message in its restart. Remediation has stopped.</summary>
+    /// <remarks>Check the node's pods. To continue, run <c>kubectl -n peili-system delete pod peili-remediate-NODE</c>.</remarks>
+    public const string ContainersLost = nameof(ContainersLost);
+
+    /// <summary>
+    /// <c>Degraded</c> is true: the remediation of a node failed. Three failures, or one on a control plane, stop all remediation.
+    /// </summary>
     /// <remarks>Read <c>kubectl -n peili-system logs peili-remediate-NODE</c>, repair the node, then delete that pod.</remarks>
     public const string RemediationFailed = nameof(RemediationFailed);
 

@@ -24,6 +24,12 @@ internal static class MirrorConditions
         var (progressing, conflicted, security) = (ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
         var upstream = RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
+        if (seen.Loss is { } loss)
+        {
+            // The loss of an API server causes other problems, which must not hide it.
+            degraded = Make(Degraded, "True", MirrorReasons.ContainersLost, loss.Describe(seen.Namespace));
+        }
+
         foreach (var condition in new[] { ready, StalledOf(seen), progressing, degraded, conflicted, security, upstream })
         {
             conditions = (condition with { ObservedGeneration = seen.Mirror.Metadata.Generation }).In(conditions, now);

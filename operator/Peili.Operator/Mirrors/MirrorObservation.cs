@@ -34,6 +34,9 @@ internal sealed record MirrorObservation(
     /// <summary>The image that the agents are to run.</summary>
     public string AgentImage { get; init; } = "";
 
+    /// <summary>The loss of containers that has stopped remediation; null for none.</summary>
+    public RemediationLoss? Loss { get; init; }
+
     /// <summary>The images for new nodes; null if it serves none.</summary>
     public BootstrapStatus? Bootstrap { get; init; }
 

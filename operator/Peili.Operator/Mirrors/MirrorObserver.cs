@@ -76,6 +76,7 @@ internal sealed class MirrorObserver(
             ownNamespace?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "")
         {
             AgentImage = pass.AgentImage,
+            Loss = Remediation.FindLoss(cache, pass.Name),
             Bootstrap = pass.Bootstrap,
             AwaitingImage = [.. pass.AgentPods.Where(delivery.IsPending).Select(pod => pod.Key.Name)],
             Refused = [.. refusals.Of(pass.Name), .. refusedPods],

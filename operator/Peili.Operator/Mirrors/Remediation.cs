@@ -11,9 +11,9 @@ using Peili.Operator.Resources;
 namespace Peili.Operator.Mirrors;
 
 /// <summary>
-/// Has nodes that need configuration remedied, one at a time, by a pod each. All that it knows stands in these pods: a failed one stays, with its log, until somebody deletes it or
-/// its node is compatible; one that succeeded stays until the agent finds its node compatible. One node that fails or falls silent is passed over; a third stops the series, for
-/// then it is not the node.
+/// Remediates nodes one at a time, by a pod each: workers first, control planes last. The pods are its only state. A failed one stays, with
+/// its log, until somebody deletes it or its node is compatible; one that succeeded stays until its node is compatible; one that records
+/// a loss stays until somebody deletes it. A loss, a failed control plane or a third failure stops the series.
 /// </summary>
 internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, EventRecorder events, OperatorOptions options, TimeProvider time)
 {
@@ -22,10 +22,20 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
     /// <summary>The pod's own deadline, and time for the agent to look again.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(15);
 
+    /// <summary>The longest time for which control planes wait for a worker that has no verdict.</summary>
+    private static readonly TimeSpan s_verdictTimeout = TimeSpan.FromMinutes(3);
+
     private const string NodeAnnotation = "peili.dev/remediates";
 
     /// <summary>The name of the pod that remedies a node.</summary>
     public static string PodNameOf(string node) => HostPod.NameOf("remediate", node);
+
+    /// <summary>The node of a remediation's pod.</summary>
+    public static string NodeOf(Pod pod) => pod.Metadata.Annotations![NodeAnnotation];
+
+    /// <summary>Returns the first loss that nobody has acknowledged, even if remediation is off or paused by now; null for none.</summary>
+    public static RemediationLoss? FindLoss(ClusterCache cache, string mirror) =>
+        PodsOf(cache, mirror).Select(RemediationLoss.Of).FirstOrDefault(loss => loss is not null);
 
     /// <summary>Goes on with it.</summary>
     /// <param name="mirror">Whose nodes they are.</param>
@@ -36,13 +46,16 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
     public async Task<RemediationState?> AdvanceAsync(
         RegistryMirror mirror, IReadOnlyList<(Node Node, Flavor Flavor, NodeMirrorStatusStatus? Status)> nodes, string image, CancellationToken cancellationToken)
     {
-        var pods = cache.Pods.Items.Values.Where(pod => pod.Metadata.Annotations?.ContainsKey(NodeAnnotation) == true && pod.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror.Metadata.Name).ToArray();
+        var all = PodsOf(cache, mirror.Key.Name);
+        var pods = Array.FindAll(all, pod => RemediationLoss.Of(pod) is null);
         var isWanted = mirror.Spec is { Containerd.Remediation: RemediationMode.Restart, Mode: MirrorMode.Mirror }
             && mirror.Metadata.DeletionTimestamp is null;
         foreach (var pod in pods)
         {
-            var status = nodes.FirstOrDefault(node => node.Node.Name == NodeOf(pod)).Status;
-            if (status is null || status.Verdict == Verdict.Compatible || (!isWanted && pod.Status?.Phase is "Succeeded" or "Failed"))
+            // A node is compatible as soon as containerd is back, while its pod still compares the containers.
+            var (node, _, status) = nodes.FirstOrDefault(one => one.Node.Name == NodeOf(pod));
+            var hasEnded = pod.Status?.Phase is "Succeeded" or "Failed";
+            if (node is null || (hasEnded && (!isWanted || status?.Verdict == Verdict.Compatible)))
             {
                 await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
             }
@@ -55,9 +68,9 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
 
         // A node that is away keeps the verdict of before: what it needs now is not known, and no pod would start there.
         var waiting = nodes.Where(node => node.Status?.Verdict == Verdict.NeedsConfiguration && !IsSilent(node.Status)
-            && node.Flavor.Remediation.Edits != RemediationKind.None && pods.All(pod => NodeOf(pod) != node.Node.Name)).ToArray();
+            && node.Flavor.Remediation.Edits != RemediationKind.None && all.All(pod => NodeOf(pod) != node.Node.Name)).ToArray();
         var failed = pods.Where(pod => pod.Status?.Phase == "Failed" || time.GetUtcNow() - pod.Metadata.CreationTimestamp >= s_patience)
-            .OrderBy(NodeOf, StringComparer.Ordinal).ToArray();
+            .ToArray();
         var (names, why) = (failed.Select(NodeOf).ToArray(), failed.Length > 0 ? HostPod.FailureOf(failed[0]) : "");
 
         // One that has succeeded is under way until its node is seen to be compatible.
@@ -66,16 +79,44 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
             return new RemediationState(NodeOf(running), names, why, waiting.Length, IsStopped: false);
         }
 
-        if (waiting.Length == 0 || failed.Length >= FailuresThatStop)
+        // A second control plane in trouble could cost etcd its quorum.
+        var hasLoss = pods.Length < all.Length;
+        var hasFailedControlPlane = nodes.Any(node => node.Node.IsControlPlane && names.Contains(node.Node.Name, StringComparer.Ordinal));
+        if (waiting.Length == 0 || hasLoss || hasFailedControlPlane || failed.Length >= FailuresThatStop)
         {
             return failed.Length == 0 ? null : new RemediationState(null, names, why, waiting.Length, IsStopped: waiting.Length > 0);
         }
 
-        var next = waiting.OrderBy(node => node.Node.Name, StringComparer.Ordinal).First();
+        var next = waiting.OrderBy(node => node.Node.IsControlPlane).ThenBy(node => node.Node.Name, StringComparer.Ordinal).First();
+        if (next.Node.IsControlPlane && nodes.Any(node => IsWorkerAboutToReport(node.Node, node.Status)))
+        {
+            return new RemediationState(null, names, why, waiting.Length, IsStopped: false);
+        }
+
         var rendered = Render(mirror, next.Node, next.Flavor, image);
         await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, mirror.Spec.Agent), cancellationToken);
         events.Record(Kinds.Node, next.Node, isWarning: false, "Remediating", "Remediate", $"Editing the configuration of containerd and restarting it: {(next.Status!.Findings is [var worst, ..] ? worst.Message : "")}");
         return new RemediationState(next.Node.Name, names, why, waiting.Length - 1, IsStopped: false);
+    }
+
+    private static Pod[] PodsOf(ClusterCache cache, string mirror) =>
+    [
+        .. cache.Pods.Items.Values
+            .Where(pod => pod.Metadata.Annotations?.ContainsKey(NodeAnnotation) == true)
+            .Where(pod => pod.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror)
+            .OrderBy(NodeOf, StringComparer.Ordinal),
+    ];
+
+    /// <summary>In a new installation, the agent of a control plane can be the first to report.</summary>
+    private bool IsWorkerAboutToReport(Node node, NodeMirrorStatusStatus? status)
+    {
+        if (node.IsControlPlane || node.IsUnreachable || status is { Verdict: not Verdict.Unknown })
+        {
+            return false;
+        }
+
+        var check = status?.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.ContainerdCompatible);
+        return check?.LastTransitionTime is not { } since || time.GetUtcNow() - since < s_verdictTimeout;
     }
 
     private JsonObject Render(RegistryMirror mirror, Node node, Flavor flavor, string image)
@@ -94,6 +135,4 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
     }
 
     private static bool IsSilent(NodeMirrorStatusStatus status) => status.Conditions.Any(condition => condition is { Type: NodeConditions.AgentReachable, Status: "False" });
-
-    private static string NodeOf(Pod pod) => pod.Metadata.Annotations![NodeAnnotation];
 }

@@ -44,6 +44,10 @@ public sealed class KubernetesNode : IAsyncDisposable
     /// <summary>The node without Kubernetes.</summary>
     internal ClusterNode Node { get; }
 
+    /// <summary>Runs a fault once its systemd has stopped containerd for a restart, which waits for the fault.</summary>
+    public Task DuringNextRestartAsync(Func<Task> fault) =>
+        (_systemd ?? throw new InvalidOperationException($"{Name} has no systemd")).BeforeNextStartAsync(fault);
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

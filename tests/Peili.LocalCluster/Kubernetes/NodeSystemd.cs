@@ -30,12 +30,32 @@ internal sealed class NodeSystemd : IAsyncDisposable
     private readonly NodeContainerd _containerd;
     private readonly CancellationTokenSource _ending = new();
     private readonly Task _serving;
+    private Func<Task>? _beforeStart;
 
     private NodeSystemd(SystemdHost host, NodeContainerd containerd)
     {
         _host = host;
         _containerd = containerd;
         _serving = ServeAsync();
+    }
+
+    /// <summary>Runs an action before the unit's next start of containerd. The start goes on if the action fails.</summary>
+    internal async Task BeforeNextStartAsync(Func<Task> action)
+    {
+        var starting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = RunAsync();
+        _beforeStart = () =>
+        {
+            starting.SetResult();
+            return running;
+        };
+        await running;
+
+        async Task RunAsync()
+        {
+            await starting.Task.WaitAsync(_ending.Token);
+            await action();
+        }
     }
 
     /// <summary>Boots it and puts its bus where the node looks for it.</summary>
@@ -117,6 +137,12 @@ internal sealed class NodeSystemd : IAsyncDisposable
 
             if (asked == "start")
             {
+                if (Interlocked.Exchange(ref _beforeStart, null) is { } before)
+                {
+                    // The caller of BeforeNextStartAsync gets the exception.
+                    await before().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+
                 await _containerd.StartWithoutCriAsync(_ending.Token);
             }
         }

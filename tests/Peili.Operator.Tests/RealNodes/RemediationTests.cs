@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Operator.Tests.RealNodes;
 
@@ -10,18 +11,24 @@ namespace Peili.Operator.Tests.RealNodes;
 /// </summary>
 public sealed class RemediationTests(ITestOutputHelper output)
 {
+    private static readonly TimeSpan s_faultTimeout = TimeSpan.FromMinutes(5);
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Discarding_nodes_mirror_without_a_restart_or_are_remediated_one_at_a_time_past_a_failure()
+    public async Task Discarding_nodes_mirror_without_a_restart_or_are_remediated_one_at_a_time_past_a_failure_and_a_loss()
     {
         var settings = new ContainerdSettings { DiscardUnpackedLayers = true, ConfigPathIsList = true };
         await using var cluster = await RealCluster.StartAsync(new KubernetesNodeOptions { Systemd = true, Settings = settings });
         await cluster.InstallAsync();
         var daemons = await DaemonsAsync(cluster);
+        await RunAsync(cluster.Nodes[1], "mkdir -p /etc/docker/certs.d/old.test && cd /etc/docker/certs.d/old.test"
+            + " && echo '[host.\"https://mirror.test\"]' >hosts.toml");
         await InspectAsync(cluster);
-        await MirrorAsync(cluster);
+        var image = await MirrorAsync(cluster);
         (await DaemonsAsync(cluster)).ShouldBe(daemons);
+        await RunAsync(cluster.Nodes[1], "grep mirror.test /etc/containerd/certs.d/old.test/hosts.toml");
+        await RunAsync(cluster.Nodes[0], "test ! -e /etc/docker/certs.d");
 
         await cluster.ApplyMirrorAsync("default", Spec("""{"keepLayers": {"mode": "Disabled"}}"""));
         await IsTrueAsync(cluster, async () => await NodesAsync(cluster, "needsConfiguration") == "3", "the operator sees that they need configuration");
@@ -30,7 +37,20 @@ public sealed class RemediationTests(ITestOutputHelper output)
         // The second one's configuration cannot be written, as on a system whose /etc is an image.
         var second = cluster.Nodes[1];
         await RemountAsync(second, "ro");
-        await cluster.ApplyMirrorAsync("default", Spec("""{"keepLayers": {"mode": "Disabled"}, "containerd": {"remediation": "Restart"}}"""));
+        await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, "node-role.kubernetes.io/control-plane=");
+        await StartPodsAsync(cluster, cluster.Nodes[2], image);
+        var fault = cluster.Nodes[2].DuringNextRestartAsync(() => EndPodsAsync(cluster, cluster.Nodes[2]));
+        await FollowStatusAsync(cluster, "kubectl patch");
+        await fault.WaitAsync(s_faultTimeout, Cancellation);
+        await IsTrueAsync(
+            cluster,
+            async () => (await DegradedAsync(cluster)).Contains("ContainersLost", StringComparison.Ordinal),
+            "the loss is reported");
+        (await DegradedAsync(cluster)).ShouldMatch(
+            $@"node {cluster.Nodes[2].Name}: containerd lost 1 of \d+ running containers in its restart: default/lost/lost\. ");
+        EditedOn(cluster).ShouldBe([cluster.Nodes[2].Name]);
+
+        await FollowStatusAsync(cluster, "kubectl -n peili-system delete");
         var most = 0;
         await BecomeCompatibleAsync(2);
         var degraded = await DegradedAsync(cluster);
@@ -57,6 +77,47 @@ public sealed class RemediationTests(ITestOutputHelper output)
             $"{nodes} are compatible");
     }
 
+    private static async Task StartPodsAsync(RealCluster cluster, KubernetesNode node, string image)
+    {
+        var placement = $$$"""--overrides={"apiVersion": "v1", "spec": {"nodeName": "{{{node.Name}}}"}}""";
+        foreach (var (name, seconds) in new[] { ("lost", 3601), ("completed", 3602), ("deleted", 3603) })
+        {
+            await cluster.KubectlAsync(
+                "run", name, $"--image={image}", "--restart=Never", placement,
+                "--command", "--", "/bin/app/busybox", "sh", "-c", $"/bin/app/busybox sleep {seconds}; exit 0");
+        }
+
+        await cluster.KubectlAsync("wait", "pod/lost", "pod/completed", "pod/deleted", "--for=condition=Ready", "--timeout=180s");
+    }
+
+    /// <summary>Fault injection: one pod loses its shim while containerd is down. Then one completes, and one is deleted.</summary>
+    private static async Task EndPodsAsync(RealCluster cluster, KubernetesNode node)
+    {
+        await RunAsync(node, "shell=$(ps -o ppid= -p $(pgrep -fx '/bin/app/busybox sleep 3601')); kill -KILL $(ps -o ppid= -p $shell)");
+        await node.Containerd.StartAsync(Cancellation);
+        await RunAsync(node, "kill $(pgrep -fx '/bin/app/busybox sleep 3602')");
+        await cluster.KubectlAsync("delete", "pod", "deleted", "--grace-period=1");
+    }
+
+    /// <summary>Runs a command that <c>status</c> prints, in a shell.</summary>
+    private async Task FollowStatusAsync(RealCluster cluster, string start)
+    {
+        var status = (await cluster.PluginAsync("status")).Output;
+        output.WriteLine(status);
+        status.ShouldNotContain("peili-agent remediate");
+        var command = status.Split('\n').Select(line => line.Split("What to do: ")[^1])
+            .Single(line => line.StartsWith(start, StringComparison.Ordinal));
+        (await Command.RunAsync("env", [$"KUBECONFIG={cluster.Kubernetes.KubeConfig}", "sh", "-c", command], "", Cancellation))
+            .OutputOrThrow(command);
+    }
+
+    /// <summary>Runs a script in the node's own PID namespace, so that it can signal only the node's processes.</summary>
+    private static async Task RunAsync(KubernetesNode node, string script)
+    {
+        await using var shell = await node.Machine.StartProcessAsync("sh", ["-ec", script], cancellationToken: Cancellation);
+        (await shell.Exited.WaitAsync(s_faultTimeout, Cancellation)).ShouldBe(0, $"{script}: {shell.Error}");
+    }
+
     private static JsonObject Spec(string json) => JsonNode.Parse(json)!.AsObject();
 
     private static Task<string> StatusesAsync(RealCluster cluster, string field) =>
@@ -79,6 +140,7 @@ public sealed class RemediationTests(ITestOutputHelper output)
             && row.Contains("write /etc/containerd/certs.d/", StringComparison.Ordinal));
         var pending = await StatusesAsync(cluster, "pendingChanges");
         pending.ShouldContain("write /etc/containerd/certs.d/_default/hosts.toml");
+        pending.ShouldContain("write /etc/containerd/certs.d/old.test/hosts.toml");
         pending.ShouldContain("label manifests");
         await IsTrueAsync(cluster, PredictsMirroringAsync, "coverage predicts what mirroring would give");
         cluster.ReadHosts().ShouldBe(before);
@@ -91,7 +153,7 @@ public sealed class RemediationTests(ITestOutputHelper output)
             (await cluster.Nodes[0].Machine.RunAsync("find", ["/etc/containerd", "/etc/docker", "/var/lib/peili"], Cancellation)).Output;
     }
 
-    private async Task MirrorAsync(RealCluster cluster)
+    private async Task<string> MirrorAsync(RealCluster cluster)
     {
         await cluster.ApplyMirrorAsync("default");
         await IsTrueAsync(
@@ -110,6 +172,7 @@ public sealed class RemediationTests(ITestOutputHelper output)
         await cluster.KubectlAsync("run", "app", $"--image={image.ByTag}", placement);
         await cluster.KubectlAsync("wait", "pod/app", "--for=condition=Ready", "--timeout=180s");
         await cluster.Machines.Upstream.StartAsync(Cancellation);
+        return image.ByTag;
     }
 
     private static IEnumerable<string> EditedOn(RealCluster cluster) =>

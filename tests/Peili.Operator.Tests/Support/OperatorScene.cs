@@ -276,8 +276,11 @@ internal sealed class OperatorScene : IAsyncDisposable
         $"{name} is {(exists ? "there" : "not there")}");
 
     /// <summary>Ends a pod as its kubelet would report it.</summary>
-    public Task EndPodAsync(string name, string phase, int exitCode) =>
-        SetPodAsync(name, phase, new JsonObject { ["terminated"] = new JsonObject { ["exitCode"] = exitCode, ["message"] = "cannot restart" } });
+    public Task EndPodAsync(string name, string phase, int exitCode, string message = "cannot restart", string? reason = null)
+    {
+        var terminated = new JsonObject { ["exitCode"] = exitCode, ["message"] = message, ["reason"] = reason };
+        return SetPodAsync(name, phase, new JsonObject { ["terminated"] = terminated });
+    }
 
     /// <summary>Has a pod wait, as its kubelet would report it.</summary>
     public Task HoldPodAsync(string name, string reason) => SetPodAsync(name, "Pending", new JsonObject { ["waiting"] = new JsonObject { ["reason"] = reason } });
