@@ -119,7 +119,7 @@ else
 endif
 
 test-all: export PEILI_TEST_ALL := 1
-test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, and with more nodes
+test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, with more nodes, and on clusters of kubeadm and minikube
 
 audit: ## Fail if a dependency has a security advisory
 	@dotnet restore Operator.sln --force --verbosity quiet -p:NuGetAudit=true -p:NuGetAuditMode=all

@@ -12,7 +12,7 @@ internal sealed class ClusterDirectory : IDisposable
     /// <summary>Removes the directory that is its first argument, its lock, and the cgroups named after it, whose processes are dead.</summary>
     internal const string Remove =
         """
-        for group in /sys/fs/cgroup/peili-"${1##*/}"-* /sys/fs/cgroup/*/peili-"${1##*/}"-*; do
+        for group in $(find /sys/fs/cgroup -type d -name "peili-${1##*/}-*" -prune 2>/dev/null); do
             tries=0
             until [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || [ $((tries += 1)) -gt 100 ]; do sleep 0.1; done
         done

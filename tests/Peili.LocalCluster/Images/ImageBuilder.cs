@@ -59,7 +59,7 @@ public sealed class ImageBuilder
             uncompressedDigests[^1] = $"sha256:{new string('0', 64)}";
         }
 
-        var config = await WriteJsonAsync(OciJson.ConfigType, OciJson.Config(platform, recipe.Command, uncompressedDigests), cancellationToken);
+        var config = await WriteJsonAsync(OciJson.ConfigType, OciJson.Config(platform, recipe, uncompressedDigests), cancellationToken);
         var manifest = await WriteJsonAsync(OciJson.ManifestType, OciJson.Manifest(config, layers), cancellationToken);
         return new BuiltPlatform(platform, manifest, config, layers);
 

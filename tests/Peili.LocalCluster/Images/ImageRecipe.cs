@@ -17,6 +17,12 @@ public sealed record ImageRecipe
     /// <summary>What a container of the image runs.</summary>
     public IReadOnlyList<string> Command { get; init; } = ["/bin/true"];
 
+    /// <summary>The program that receives the command as its arguments. Defaults to none.</summary>
+    public IReadOnlyList<string> Entrypoint { get; init; } = [];
+
+    /// <summary>The user and group of a container, as in 65535:65535. Defaults to root.</summary>
+    public string? User { get; init; }
+
     /// <summary>The platforms, each with layers of its own; more than one make a multi-arch index.</summary>
     public IReadOnlyList<string> Platforms { get; init; } = [OwnPlatform];
 

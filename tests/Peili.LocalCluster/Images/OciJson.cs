@@ -33,10 +33,21 @@ internal static class OciJson
             ["layers"] = Array(layers.Select(layer => Descriptor(layer))),
         };
 
-    internal static JsonObject Config(string platform, IEnumerable<string> command, IEnumerable<string> uncompressedDigests)
+    internal static JsonObject Config(string platform, ImageRecipe recipe, IEnumerable<string> uncompressedDigests)
     {
+        var process = new JsonObject { ["Cmd"] = Array(recipe.Command.Select(word => JsonValue.Create(word))) };
+        if (recipe.Entrypoint.Count > 0)
+        {
+            process["Entrypoint"] = Array(recipe.Entrypoint.Select(word => JsonValue.Create(word)));
+        }
+
+        if (recipe.User is { } user)
+        {
+            process["User"] = user;
+        }
+
         var config = Platform(platform);
-        config["config"] = new JsonObject { ["Cmd"] = Array(command.Select(word => JsonValue.Create(word))) };
+        config["config"] = process;
         config["rootfs"] = new JsonObject
         {
             ["type"] = "layers",
