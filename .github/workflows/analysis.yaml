@@ -23,9 +23,9 @@ jobs:
       contents: read
       security-events: write
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
     - if: matrix.language == 'csharp'
-      uses: actions/setup-dotnet@v5
+      uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
     - uses: github/codeql-action/init@v4
@@ -42,8 +42,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-    - uses: actions/checkout@v5
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: actions/checkout@v7
+    - uses: mamba-org/setup-micromamba@v3
       with:
         environment-name: lint
         create-args: --channel conda-forge actionlint shellcheck

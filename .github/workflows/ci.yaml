@@ -10,12 +10,12 @@ permissions:
   contents: read
 
 jobs:
-  # All tests, and the pull tests once more on the long-term release of containerd.
+  # All tests on Debian's containerd, and the pull tests once more on containerd's long-term and newest release.
   test:
     strategy:
       fail-fast: false
       matrix:
-        containerd: [debian, 2.3.4]
+        containerd: [debian, "2.3", "2.4"] # https://containerd.io/releases/
     runs-on: ubuntu-24.04
     # The tests install packages of Debian 12, for which .NET has no image, and run containerd in network namespaces.
     container:
@@ -23,47 +23,90 @@ jobs:
       options: --privileged --cgroupns=host
       volumes:
       - /tmp # containerd cannot keep snapshots on the container's overlayfs
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
     - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
       with:
         fetch-depth: 0 # the upgrade tests build earlier releases from their commits
-    - uses: actions/setup-dotnet@v5
+    - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
-    - uses: azure/setup-kubectl@v4
-    - uses: mamba-org/setup-micromamba@v2 # setup fetches Kubernetes, Helm and other clients by it
+    - uses: azure/setup-kubectl@v5
+    - uses: mamba-org/setup-micromamba@v3 # setup fetches Kubernetes, Helm and other clients by it
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-    - name: All tests
+    - name: All tests, with the walk on kubeadm and minikube
       if: matrix.containerd == 'debian'
       # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
       run: umount /var/run/docker.sock && .ci/run test-all
-    - name: Pull tests on containerd's official release
+    - name: Fetch the newest official release of containerd ${{ matrix.containerd }}
       if: matrix.containerd != 'debian'
+      shell: bash
       env:
-        VERSION: ${{ matrix.containerd }}
-        PEILI_CONTAINERD: /opt/containerd/bin
+        LINE: ${{ matrix.containerd }}
       run: |
-        archive=containerd-$VERSION-linux-amd64.tar.gz
-        url=https://github.com/containerd/containerd/releases/download/v$VERSION/$archive
+        repository=https://github.com/containerd/containerd
+        version=$(git ls-remote --tags --refs "$repository" "v$LINE.*" | sed 's#.*/v##; /-/d' | sort --version-sort | tail -n 1)
+        archive=containerd-${version:?containerd has no release $LINE}-linux-amd64.tar.gz
+        url=$repository/releases/download/v$version/$archive
         mkdir -p /opt/containerd
         cd /opt/containerd
         curl --fail --silent --show-error --location --retry 3 --remote-name-all "$url" "$url.sha256sum"
         sha256sum --check "$archive.sha256sum"
         tar --extract --file "$archive"
-        cd "$GITHUB_WORKSPACE"
-        make setup native
-        pulls=artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests
-        "$pulls" -class '*2_1' -failSkips
-        "$pulls" -namespace Peili.Pulls.Tests.Outages -failSkips
+        bin/containerd --version
+    - name: Pull tests on that release
+      if: matrix.containerd != 'debian'
+      env:
+        PEILI_CONTAINERD: /opt/containerd/bin # replaces containerd 2.1
+        ONLY: pulls.tests+2.1,pulls.tests+outages,pulls.tests+rest,pulls.tests+once
+      run: .ci/run
+    - uses: actions/upload-artifact@v7
+      if: ${{ !cancelled() }}
+      with:
+        name: logs-test-${{ matrix.containerd }}
+        path: artifacts/test-logs
+
+  # The walk on clusters whose images only the internet has.
+  walk:
+    strategy:
+      fail-fast: false
+      matrix:
+        cluster: [k3s, kind]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+    - uses: actions/checkout@v7
+    - uses: actions/setup-dotnet@v6
+      with:
+        dotnet-version: 10.0.x
+    - uses: mamba-org/setup-micromamba@v3
+    - name: Install kind
+      if: matrix.cluster == 'kind'
+      run: |
+        program=kind-linux-$(dpkg --print-architecture)
+        url=https://github.com/kubernetes-sigs/kind/releases/download/v0.32.0/$program
+        cd "$RUNNER_TEMP"
+        curl --fail --silent --show-error --location --retry 3 --remote-name-all "$url" "$url.sha256sum"
+        sha256sum --check "$program.sha256sum"
+        sudo install "$program" /usr/local/bin/kind
+    - run: .ci/run test-all
+      env:
+        ONLY: walk
+        PEILI_WALK: ${{ matrix.cluster }}
+    - uses: actions/upload-artifact@v7
+      if: ${{ !cancelled() }}
+      with:
+        name: logs-walk-${{ matrix.cluster }}-${{ matrix.runner }}
+        path: artifacts/test-logs
 
   k3s:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-    - uses: actions/checkout@v5
-    - uses: actions/setup-dotnet@v5
+    - uses: actions/checkout@v7
+    - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang lld zlib1g-dev
@@ -71,18 +114,24 @@ jobs:
       shell: bash
       run: grep --only-matching 'docker\.io/[^"]*' tests/Peili.Demo.K3s/K3sImages.cs | xargs --max-args=1 docker pull
     - run: make programs
-    - run: dotnet run --project tests/Peili.K3s.Tests --configuration Release -- -failSkips
+    - shell: bash
+      run: dotnet run --project tests/Peili.K3s.Tests --configuration Release -- -failSkips 2>&1 | tee artifacts/k3s.log
+    - uses: actions/upload-artifact@v7
+      if: ${{ !cancelled() }}
+      with:
+        name: logs-k3s
+        path: artifacts/k3s.log
 
   demo:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
     - run: make demo ARGS=--docker
 
   release:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [test, k3s, demo]
+    needs: [test, walk, k3s, demo]
     uses: ./.github/workflows/release.yaml
     permissions:
       contents: write

@@ -19,7 +19,7 @@ jobs:
       version: ${{ steps.names.outputs.version }}
       registry: ${{ steps.names.outputs.registry }}
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
     - name: Check that the tag is the version of the programs
       run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
     - id: names
@@ -44,16 +44,16 @@ jobs:
       contents: read
       packages: write
     steps:
-    - uses: actions/checkout@v5
-    - uses: actions/setup-dotnet@v5
+    - uses: actions/checkout@v7
+    - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld skopeo zlib1g-dev
-    - uses: azure/setup-kubectl@v4
+    - uses: azure/setup-kubectl@v5
     - run: make package
     - run: scripts/check-glibc artifacts/bin/peili-agent artifacts/bin/kubectl-peili
-    - uses: docker/setup-buildx-action@v3
-    - uses: docker/login-action@v3
+    - uses: docker/setup-buildx-action@v4
+    - uses: docker/login-action@v4
       with:
         registry: ghcr.io
         username: ${{ github.actor }}
@@ -65,7 +65,7 @@ jobs:
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --tag "$REGISTRY/peili-$program:$VERSION-${{ matrix.architecture }}" .
         done
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: dist-linux-${{ matrix.architecture }}
         path: |
@@ -79,8 +79,8 @@ jobs:
     env:
       VERSION: ${{ needs.names.outputs.version }}
     steps:
-    - uses: actions/checkout@v5
-    - uses: actions/setup-dotnet@v5
+    - uses: actions/checkout@v7
+    - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
     - name: Build the kubectl plugin
@@ -94,7 +94,7 @@ jobs:
             kubectl-peili kubectl_complete-peili LICENSE
         done
     - run: artifacts/bin/osx-arm64/kubectl-peili --help
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: dist-macos
         path: dist
@@ -112,19 +112,19 @@ jobs:
       packages: write # images and chart
       id-token: write # signatures
     steps:
-    - uses: actions/checkout@v5
-    - uses: actions/download-artifact@v5
+    - uses: actions/checkout@v7
+    - uses: actions/download-artifact@v8
       with:
         pattern: dist-*
         path: dist
         merge-multiple: true
-    - uses: docker/setup-buildx-action@v3
-    - uses: docker/login-action@v3
+    - uses: docker/setup-buildx-action@v4
+    - uses: docker/login-action@v4
       with:
         registry: ghcr.io
         username: ${{ github.actor }}
         password: ${{ github.token }}
-    - uses: sigstore/cosign-installer@v3
+    - uses: sigstore/cosign-installer@v4.1.2 # has no major tag
     - name: Join the architectures in one index, and sign it
       run: |
         for program in agent operator; do
