@@ -23,6 +23,9 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
 {
     private static readonly TimeSpan s_repairPeriod = TimeSpan.FromSeconds(2);
 
+    /// <summary>The list of a new image can arrive before its first holder has announced the blobs.</summary>
+    private static readonly TimeSpan s_announcementGrace = TimeSpan.FromSeconds(1.5);
+
     private readonly AgentOptions _options;
     private readonly INodeStore _store;
     private readonly LoadedNames _names;
@@ -113,7 +116,12 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
     {
         if (failure is BlobMissingException missing)
         {
-            RecordFailure(image.Image, CopyState.NoSource, $"no node delivers {missing.Digest}");
+            image.FirstMissAt ??= _time.GetTimestamp();
+            var wasHeld = _copies.BlobsOf(image.Image.Digest) is not null;
+            if (wasHeld || _time.GetElapsedTime(image.FirstMissAt.Value) >= s_announcementGrace)
+            {
+                RecordFailure(image.Image, CopyState.NoSource, $"no node delivers {missing.Digest}");
+            }
         }
         else if (failure is not null)
         {

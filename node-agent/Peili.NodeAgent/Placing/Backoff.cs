@@ -6,7 +6,10 @@ internal sealed class Backoff(TimeSpan first, TimeSpan max)
     private TimeSpan? _pause;
     private long _since;
 
-    public bool IsDue(TimeProvider time) => _pause is null || time.GetElapsedTime(_since) >= _pause;
+    public bool IsDue(TimeProvider time) => Remaining(time) <= TimeSpan.Zero;
+
+    /// <summary>Returns the rest of the pause; zero or less if an attempt is due.</summary>
+    public TimeSpan Remaining(TimeProvider time) => _pause - time.GetElapsedTime(_since) ?? TimeSpan.Zero;
 
     /// <summary>Begins the next pause.</summary>
     public void Pause(TimeProvider time)

@@ -17,11 +17,14 @@ internal sealed partial class ImageReconciler<TImage>(
     ImageList<TImage> list, INodeStore store, TimeProvider time, ILogger logger)
     where TImage : WantedImage
 {
-    /// <summary>Pulls and kubelet change the store too, and retries fall due.</summary>
+    /// <summary>Pulls and kubelet change the store too.</summary>
     private readonly TimeSpan _period = TimeSpan.FromSeconds(1);
 
     /// <summary>The image of the last attempt that was started.</summary>
     private TImage? _current;
+
+    /// <summary>The time from the last reconcile to the next.</summary>
+    private TimeSpan _wait;
 
     private bool _hasFailed;
     private bool _hasLoggedFailure;
@@ -35,7 +38,7 @@ internal sealed partial class ImageReconciler<TImage>(
             while (true)
             {
                 await list.InTurnAsync(() => ReconcileAsync(cancellationToken), cancellationToken);
-                var timeout = list.IsIdle && !_hasFailed ? Timeout.InfiniteTimeSpan : _period;
+                var timeout = list.IsIdle && !_hasFailed ? Timeout.InfiniteTimeSpan : _wait;
                 await using var timer = time.CreateTimer(_ => list.Changed.Set(), null, timeout, Timeout.InfiniteTimeSpan);
                 await list.Changed.WaitAsync(cancellationToken);
             }
@@ -59,6 +62,9 @@ internal sealed partial class ImageReconciler<TImage>(
             await EndAttemptAsync();
         }
 
+        // A timer rounds down to milliseconds, and must not fire before the pause ends.
+        var pauses = missing.Select(image => image.Retry.Remaining(time)).Where(pause => pause > TimeSpan.Zero);
+        _wait = pauses.Select(pause => pause + TimeSpan.FromMilliseconds(1)).Append(_period).Min();
         if (_current?.Attempt is null && missing.FirstOrDefault(IsDue) is { } next)
         {
             StartAttempt(next);

@@ -96,6 +96,20 @@ public sealed class LoadingTests
     });
 
     [Fact]
+    public Task Holder_that_announces_its_blobs_a_moment_late_causes_no_warning_and_no_long_pause() => PlacingNode.RunAsync(async node =>
+    {
+        var small = new ScriptedImage("small", 1);
+        await node.LoadAsync(small.ToLoadEntry());
+        await node.WaitAsync(seconds: 0.2);
+        node.CopyOf(small).State.ShouldBe(CopyState.Copying);
+
+        node.Sources.Offer(small);
+
+        (await node.WaitUntilAsync(() => node.CopyOf(small).State == CopyState.Held)).ShouldBeLessThan(0.4);
+        node.Messages.ShouldBeEmpty();
+    });
+
+    [Fact]
     public Task Image_that_exceeds_its_declared_size_gets_no_layer() => PlacingNode.RunAsync(async node =>
     {
         node.Sources.Offer(s_image);
