@@ -22,6 +22,7 @@ internal sealed class Steps(Progress progress, TimeSpan timeout)
     public async Task WaitAsync(Func<CancellationToken, Task<string?>> findPending, CancellationToken cancellationToken)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
+        var reported = new HashSet<string>(StringComparer.Ordinal);
         var lastChange = Stopwatch.GetTimestamp();
         while (true)
         {
@@ -36,9 +37,19 @@ internal sealed class Steps(Progress progress, TimeSpan timeout)
                 progress.Say($"waiting for {pending}");
                 lastChange = start;
             }
-            else if (Stopwatch.GetElapsedTime(lastChange) > timeout)
+            else
             {
-                throw new TimeoutException($"no progress for {timeout.TotalSeconds:0} s while waiting for {pending}");
+                // The line of progress is drawn only on a terminal.
+                var stalled = Stopwatch.GetElapsedTime(lastChange);
+                if (stalled > timeout / 10 && reported.Add(pending))
+                {
+                    Report($"still waiting for {pending}");
+                }
+
+                if (stalled > timeout)
+                {
+                    throw new TimeoutException($"no progress for {timeout.TotalSeconds:0} s while waiting for {pending}");
+                }
             }
 
             // Lists of a large cluster take long, and load its API server.

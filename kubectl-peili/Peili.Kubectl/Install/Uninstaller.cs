@@ -102,7 +102,13 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         }
 
         var nodes = await OwnResources.ListAsync(_client, CrdKinds.NodeMirrorStatus, cancellationToken);
-        return $"the operator to release {kind.Kind} {items[0].Key} ({nodes.Count} nodes have an agent)";
+        if (kind.Kind != CrdKinds.RegistryMirror.Kind || nodes.Count == 0)
+        {
+            return $"the operator to release {kind.Kind} {items[0].Key}";
+        }
+
+        var others = nodes.Count > 1 ? $" and {nodes.Count - 1} more nodes" : "";
+        return $"the operator to restore {nodes[0].Key.Name}{others} (a silent agent gets two minutes)";
     }
 
     private async Task ReportUnrestoredNodesAsync(CancellationToken cancellationToken)

@@ -65,6 +65,7 @@ public sealed class RefusalTests : IDisposable
         await kubectl.RunAsync("create", "configmap", "peili-images", "--from-literal=tag=copied", "--namespace=shared");
         var installed = await Plugin.RunAsync(
             server.KubeConfig, null, ["peili", "install", "--registry", "registry.example", "--namespace", "shared", "--timeout", "1s"]);
+        installed.Output.ShouldContain("still waiting for");
         (await SnapshotAsync()).ShouldContain(
             line => line.StartsWith("shared", StringComparison.Ordinal) && line.Contains("privileged", StringComparison.Ordinal),
             installed.Error);
