@@ -51,6 +51,34 @@ public sealed class DrainTests(SharedRealCluster shared)
     }
 
     [Fact]
+    public async Task Two_holders_that_are_drained_at_once_leave_a_copy()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "drain-parallel");
+        var cluster = scene.Cluster;
+        await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(613, 30_000_000)));
+        var holders = (await scene.ReadAsync()).Status!.Nodes;
+        var target = cluster.Nodes.Single(node => !holders.Contains(node.Name));
+        await WaitForBudgetsAsync(cluster, "peili-copies 2 1");
+        try
+        {
+            await target.Machine.LimitReceivingAsync(1_000_000, Cancellation);
+            var drains = Task.WhenAll(holders.Select(holder => DrainAsync(cluster, holder, "240s")));
+            await WaitForAsync(cluster, "get events -A --field-selector=reason=DrainWaits", scene.Name);
+            drains.IsCompleted.ShouldBeFalse();
+
+            await target.Machine.LimitReceivingAsync(null, Cancellation);
+
+            (await drains).ShouldAllBe(drain => drain.ExitCode == 0);
+            (await target.Containerd.ReadImageStatusAsync(scene.Name, Cancellation)).ShouldNotBeNull();
+        }
+        finally
+        {
+            await target.Machine.LimitReceivingAsync(null, Cancellation);
+            await cluster.KubectlAsync(["uncordon", .. holders]);
+        }
+    }
+
+    [Fact]
     public async Task Wait_ends_without_the_operator_and_unload_removes_the_guards()
     {
         await using var scene = await LoadScene.StartAsync(shared, "drain-alone");
