@@ -76,6 +76,23 @@ public sealed class RefusalTests(SharedControlPlane shared)
         await IsAdmittedAsync(scene);
     }
 
+    [Fact]
+    public async Task DaemonSet_waits_for_its_ServiceAccount_without_which_its_pods_would_be_rejected()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        scene.Time.LongestTimer = s_longestTimer;
+        using (Refuse(scene, "/serviceaccounts/"))
+        {
+            await scene.AddNodeAsync("a");
+            await scene.ApplyAsync("default");
+            await IsToldAsync(scene, "ServiceAccount peili-system/peili-agent");
+
+            (await scene.KubectlAsync("get", "daemonsets", "-n", OperatorScene.Namespace, "-o", "name")).ShouldBeEmpty();
+        }
+
+        await IsAdmittedAsync(scene);
+    }
+
     [Theory]
     [MemberData(nameof(Restored))]
     public async Task What_somebody_took_away_and_is_refused_shows_too(string path, string what, string takeAway)

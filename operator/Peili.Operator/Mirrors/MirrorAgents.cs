@@ -28,7 +28,10 @@ internal sealed class MirrorAgents(
         var configuration = MirrorConfiguration.Render(pass.Mirror, cache.Secrets, options.Namespace, pass.Missing);
         var needed = pass.Nodes.Select(node => node.Flavor).Where(flavor => flavor.Verdict != FlavorVerdict.Unsupported)
             .Distinct().ToArray();
-        if (pass.Missing.Count > 0)
+
+        // The installation's controller creates the account. Until then the API server would reject the pods, with a warning.
+        var hasAccount = cache.ServiceAccounts.Items.Count > 0;
+        if (pass.Missing.Count > 0 || !hasAccount)
         {
             pass.WantedDaemonSets = needed.Length;
             return;
