@@ -60,11 +60,14 @@ internal sealed class UserWalk(Site site, IWalkCluster cluster, Administrator ad
     {
         var installation = await administrator.TryAsync("kubectl peili install");
         installation.ExitCode.ShouldBe(cluster.NeedsRemedy ? 1 : 0, installation.Output + installation.Error);
+        installation.Output.ShouldNotContain("warning:");
         var flavors = await administrator.GetAsync("nodemirrorstatus", "{.status.flavor}");
         flavors.ShouldBe(cluster.Nodes.Select(_ => cluster.Flavor));
         (await administrator.GetAsync("events --all-namespaces", "{.reason}")).ShouldNotContain("RolloutStopped");
         if (cluster.NeedsRemedy)
         {
+            installation.Output.Split('\n').Where(line => line.Contains("config_path is not set", StringComparison.Ordinal))
+                .ShouldHaveSingleItem();
             await administrator.RunAsync(RemedyIn(installation.Output));
         }
 

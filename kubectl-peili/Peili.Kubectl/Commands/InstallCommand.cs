@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Peili.Crds;
+using Peili.Kubectl.Coverage;
 using Peili.Kubectl.Install;
 using Peili.Kubectl.Nodes;
 using Peili.NodeAgent.Common;
@@ -97,9 +98,11 @@ internal static partial class InstallCommand
         var report = TextReport.ForStandardOutput();
         report.Line();
         NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, DateTimeOffset.UtcNow);
-        foreach (var node in rollout.WrongNodes.Take(MaxRemedies))
+        var remedies = rollout.WrongNodes.GroupBy(node => NodeRow.ReadyOf(node)?.Message, node => node.Key.Name, StringComparer.Ordinal);
+        foreach (var nodes in remedies.Take(MaxRemedies))
         {
-            report.Paragraph(new Cell($"{node.Key}: {NodeRow.ReadyOf(node)?.Message}", Tint.Yellow));
+            report.Line();
+            report.Paragraph(new Cell($"{NameList.Join([.. nodes])}: {nodes.Key}", Tint.Yellow));
         }
 
         var offers = rollout.WrongNodes.Select(node => RemediationOffer.For(node, rollout.Mirrors)).OfType<string>();

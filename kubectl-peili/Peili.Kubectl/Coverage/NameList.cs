@@ -9,7 +9,13 @@ internal static class NameList
     public static string[] Note(string text, IEnumerable<string> names)
     {
         var all = names.Distinct(StringComparer.Ordinal).ToList();
-        var more = all.Count > MaxNamed ? $" and {all.Count - MaxNamed} more" : "";
-        return all.Count == 0 ? [] : [$"{text}: {string.Join(", ", all.Take(MaxNamed))}{more}."];
+        return all.Count == 0 ? [] : [$"{text}: {Join(all)}."];
+    }
+
+    /// <summary>Lists the first names, and counts the others.</summary>
+    public static string Join(IReadOnlyCollection<string> names)
+    {
+        var more = names.Count > MaxNamed ? $" and {names.Count - MaxNamed} more" : "";
+        return string.Join(", ", names.Take(MaxNamed)) + more;
     }
 }

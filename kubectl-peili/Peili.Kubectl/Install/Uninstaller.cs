@@ -2,6 +2,7 @@ using Peili.Crds;
 using Peili.Delivery;
 using Peili.Delivery.Pipes;
 using Peili.Kubectl.Api;
+using Peili.Kubectl.Coverage;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
@@ -107,8 +108,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
             return $"the operator to release {kind.Kind} {items[0].Key}";
         }
 
-        var others = nodes.Count > 1 ? $" and {nodes.Count - 1} more nodes" : "";
-        return $"the operator to restore {nodes[0].Key.Name}{others} (a silent agent gets two minutes)";
+        return $"the operator to restore {NameList.Join([.. nodes.Select(node => node.Key.Name)])} (a silent agent gets two minutes)";
     }
 
     private async Task ReportUnrestoredNodesAsync(CancellationToken cancellationToken)
