@@ -50,7 +50,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
             await steps.WaitAsync(token => DeleteAllAsync(kind, token), cancellationToken);
         }
 
-        await ReportUnrestoredNodesAsync(cancellationToken);
+        var areRestored = await ReportUnrestoredNodesAsync(cancellationToken);
         await _client.DeleteAsync(
             Kinds.Deployment, new NamespacedName(installation.Namespace, Installation.OperatorName), cancellationToken);
         await steps.WaitAsync(FindRunningPodAsync, cancellationToken);
@@ -67,6 +67,11 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         await space.RemoveAddedLabelsAsync(cancellationToken);
         await steps.WaitAsync(token => FindRemainingAsync(objects, token), cancellationToken);
         steps.Report($"Peili is removed from {installation.Server}");
+        if (!areRestored || !isComplete)
+        {
+            steps.Report("To clean the nodes above without a login: when they are up, run kubectl peili install, then uninstall");
+        }
+
         return isComplete;
     }
 
@@ -111,16 +116,22 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         return $"the operator to restore {NameList.Join([.. nodes.Select(node => node.Key.Name)])} (a silent agent gets two minutes)";
     }
 
-    private async Task ReportUnrestoredNodesAsync(CancellationToken cancellationToken)
+    /// <summary>Returns false if the operator has not reached a node.</summary>
+    private async Task<bool> ReportUnrestoredNodesAsync(CancellationToken cancellationToken)
     {
+        var areRestored = true;
         var warnings = new ListOptions { FieldSelector = "involvedObject.kind=Node,type=Warning" };
         foreach (var warning in (await _client.ListAsync(CoreKinds.Event, warnings, cancellationToken)).Items)
         {
-            if ($"{warning.Field("reason")}" is "NotReleased" or "HostsLeft")
+            var reason = $"{warning.Field("reason")}";
+            if (reason is "NotReleased" or "HostsLeft")
             {
                 steps.Report($"warning: {warning.Field("involvedObject").Text("name")}: {warning.Field("message")}");
+                areRestored &= reason != "NotReleased";
             }
         }
+
+        return areRestored;
     }
 
     /// <summary>Pods of a node that is down never end.</summary>
@@ -128,10 +139,32 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
     {
         var pods =
             (await installation.ReadOperatorPodsAsync(cancellationToken)).Concat(await installation.ReadAgentPodsAsync(cancellationToken));
-        var nodes = await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
-        var reachable = nodes.Items.Where(node => !node.IsUnreachable).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
+        var reachable = await ListReachableNodesAsync(cancellationToken);
         var running = pods.Count(pod => reachable.Contains(pod.Spec?.NodeName ?? ""));
         return running > 0 ? $"{running} pods to end" : null;
+    }
+
+    /// <summary>Such a pod would keep the namespace for ever. A kubelet that returns stops the pods that no longer exist.</summary>
+    private async Task DeletePodsOfDeadNodesAsync(CancellationToken cancellationToken)
+    {
+        var own = new ListOptions { Namespace = installation.Namespace, LabelSelector = OwnSelector };
+        var pods = (await _client.ListAsync(Kinds.Pod, own, cancellationToken)).Items;
+        if (pods.Count == 0)
+        {
+            return;
+        }
+
+        var reachable = await ListReachableNodesAsync(cancellationToken);
+        foreach (var pod in pods.Where(pod => !reachable.Contains(pod.Spec?.NodeName ?? "")))
+        {
+            await _client.ForceDeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
+        }
+    }
+
+    private async Task<HashSet<string>> ListReachableNodesAsync(CancellationToken cancellationToken)
+    {
+        var nodes = await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
+        return nodes.Items.Where(node => !node.IsUnreachable).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
     }
 
     private async Task<List<PipeTarget>> FindImageHoldersAsync(CancellationToken cancellationToken) =>
@@ -176,6 +209,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
 
     private async Task<string?> FindRemainingAsync(List<Manifest> objects, CancellationToken cancellationToken)
     {
+        await DeletePodsOfDeadNodesAsync(cancellationToken);
         foreach (var manifest in objects)
         {
             if (await _client.GetAsync(manifest.Kind, manifest.Key, cancellationToken) is not null)

@@ -115,6 +115,14 @@ public sealed partial class ApiClient : IDisposable
         return await OrNullAsync(CallAsync(request, ModelJson.Default.JsonObject, cancellationToken)) is not null;
     }
 
+    /// <summary>Deletes a pod without its kubelet's confirmation, as <c>kubectl delete --force</c> does. It may be gone already.</summary>
+    public Task ForceDeleteAsync<T>(ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken)
+        where T : ApiObject
+    {
+        var request = new ApiRequest(HttpMethod.Delete, kind.PathOf(key)) { Body = """{"gracePeriodSeconds":0}"""u8.ToArray() };
+        return OrNullAsync(CallAsync(request, ModelJson.Default.JsonObject, cancellationToken));
+    }
+
     /// <summary>Which Kubernetes the server is.</summary>
     public Task<VersionInfo> GetVersionAsync(CancellationToken cancellationToken) =>
         CallAsync(new ApiRequest(HttpMethod.Get, "version"), ModelJson.Default.VersionInfo, cancellationToken);

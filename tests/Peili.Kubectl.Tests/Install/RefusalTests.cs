@@ -21,6 +21,12 @@ public sealed class RefusalTests : IDisposable
         {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "pi"}, "status": {"nodeInfo": {"architecture": "arm64"}}}
         """;
 
+    private const string StrandedPod = """
+        {"apiVersion": "v1", "kind": "Pod",
+         "metadata": {"name": "agent", "namespace": "shared", "labels": {"app.kubernetes.io/part-of": "peili"}},
+         "spec": {"nodeName": "pi", "containers": [{"name": "agent", "image": "none", "resources": {"limits": {"cpu": "1m"}}}]}}
+        """;
+
     private readonly TestDirectory _folder = new();
 
     private static string Version => PluginVersion.Current.Split('+')[0];
@@ -74,6 +80,10 @@ public sealed class RefusalTests : IDisposable
             .ShouldBe("install.peili.invalid/peili-operator:copied");
         await kubectl.RunAsync("wait", "--for=condition=Established", "crds", "--all");
         await kubectl.RunAsync("delete", "registrymirrors", "--all");
+
+        // No kubelet confirms the end of this pod.
+        await kubectl.RunAsync("taint", "node", "pi", "node.kubernetes.io/unreachable:NoSchedule");
+        await kubectl.RunWithAsync(StrandedPod, "create", "-f", "-");
         var removed = await Plugin.RunAsync(server.KubeConfig, null, ["peili", "uninstall", "--namespace", "shared"]);
         removed.ExitCode.ShouldBe(ExitStatus.Success, removed.Error);
         (await SnapshotAsync()).ShouldBe(before);
