@@ -77,9 +77,10 @@ internal sealed partial class InstallationController(
             yield break;
         }
 
-        yield return KeepServiceAccountAsync;
+        // The DaemonSets wait for the account, so what their pods need comes before it.
         yield return KeepSeedsAsync;
         yield return token => AdmitAgentsAsync(ownNamespace, token);
+        yield return KeepServiceAccountAsync;
         yield return KeepServiceAsync;
         if (cache.Mirrors.Items.Values.Any(mirror => mirror.Spec.Metrics.Mode == MetricsMode.Node))
         {
