@@ -105,15 +105,17 @@ internal static partial class InstallCommand
             report.Paragraph(new Cell($"{NameList.Join([.. nodes])}: {nodes.Key}", Tint.Yellow));
         }
 
-        var offers = rollout.WrongNodes.Select(node => RemediationOffer.For(node, rollout.Mirrors)).OfType<string>();
-        foreach (var offer in offers.Distinct(StringComparer.Ordinal))
+        var offers = rollout.WrongNodes.Select(node => RemediationOffer.For(node, rollout.Mirrors)).OfType<string>()
+            .Distinct(StringComparer.Ordinal).ToList();
+        foreach (var offer in offers)
         {
             report.Line();
             report.Paragraph(RemediationOffer.Explanation);
             report.Line("What to do: ", new Cell(offer, Tint.Bold));
         }
 
-        if (rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
+        // An offer switches the mode too.
+        if (offers.Count == 0 && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
         {
             report.Line("The agents only report. To mirror, run this command again with --mode Mirror");
         }
