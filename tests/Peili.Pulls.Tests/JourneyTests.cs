@@ -139,7 +139,8 @@ public sealed partial class JourneyTests(Cluster1_6 nodes) : ClusterTest(nodes),
 
     /// <summary>What a person reads: the finding, the file, how to restart, and the lines to paste.</summary>
     [GeneratedRegex(
-        @"^error    (?<finding>\w+).*\n(  .*\n)*?  What to do: Set config_path to \S+ in (?<file>/\S+)\. .*: (?<restart>[^.]+)\..*\n(      (?<line>.*)\n)+",
+        @"^error    (?<finding>\w+).*\n(  .*\n)*?  What to do: Set config_path to \S+ in (?<file>/\S+)\. "
+        + @".*: (?<restart>[^.]+)\..*\n(      (?<line>.*)\n)+",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Remedy();
 }

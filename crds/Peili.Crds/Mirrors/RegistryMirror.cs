@@ -12,7 +12,8 @@ namespace Peili.Crds;
 [KubernetesEntity(Group = CrdKinds.Group, ApiVersion = CrdKinds.Version, Kind = nameof(RegistryMirror), PluralName = "registrymirrors")]
 [EntityScope(EntityScope.Cluster)]
 [ShortName("regmirror")]
-[PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the agents are rolled out and the nodes mirror.")]
+[PrinterColumn(
+    "Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the agents are rolled out and the nodes mirror.")]
 [PrinterColumn("Nodes", ".status.nodes.selected", Type = "integer", Description = "Number of selected nodes.")]
 [PrinterColumn("Compatible", ".status.nodes.compatible", Type = "integer", Description = "Number of nodes that can pull from peers.")]
 [PrinterColumn("Needs-Config", ".status.nodes.needsConfiguration", Type = "integer", Description = "Number of nodes that can pull from peers after the remedy in their NodeMirrorStatus.")]

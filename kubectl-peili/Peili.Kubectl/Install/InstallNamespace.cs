@@ -85,9 +85,19 @@ internal sealed class InstallNamespace(ApiClient client, IEnumerable<Manifest> m
     private static string[] AddedLabelsOf(ApiObject? space) =>
         space?.Metadata.Annotations?.GetValueOrDefault(AddedAnnotation)?.Split(',') ?? [];
 
-    private Task WaitWhileTerminatingAsync(CancellationToken cancellationToken) => steps.WaitAsync(
-        async token => (await ReadAsync(token))?.Metadata.DeletionTimestamp is null ? null : $"the deletion of {_manifest}",
-        cancellationToken);
+    private Task WaitWhileTerminatingAsync(CancellationToken cancellationToken) => steps.WaitAsync(FindDeletionAsync, cancellationToken);
+
+    private async Task<string?> FindDeletionAsync(CancellationToken cancellationToken)
+    {
+        if ((await ReadAsync(cancellationToken))?.Metadata.DeletionTimestamp is null)
+        {
+            return null;
+        }
+
+        // A node can go down at any time during the wait.
+        await StrandedPods.DeleteAsync(client, _manifest.Key.Name, cancellationToken);
+        return $"the deletion of {_manifest}";
+    }
 
     private async Task PatchAsync(string[] labels, string? level, string? added, CancellationToken cancellationToken)
     {

@@ -6,6 +6,9 @@ namespace Peili.Kubectl.Install;
 /// <summary>Reads Peili's custom resources in a cluster that may lack their definitions.</summary>
 internal static class OwnResources
 {
+    /// <summary>Selects Peili's objects of any kind in a namespace.</summary>
+    public static ListOptions In(string space) => new() { Namespace = space, LabelSelector = "app.kubernetes.io/part-of=peili" };
+
     /// <summary>The kinds that the manifests define.</summary>
     public static IEnumerable<ResourceKind<ApiObject>> KindsOf(IEnumerable<Manifest> manifests) =>
         from manifest in manifests

@@ -12,8 +12,6 @@ namespace Peili.Kubectl.Install;
 /// <summary>Removes Peili in an order that restores the nodes. After an interruption it goes on where it ended.</summary>
 internal sealed class Uninstaller(Installation installation, Steps steps)
 {
-    private const string OwnSelector = "app.kubernetes.io/part-of=peili";
-
     /// <summary>The core kinds that the operator creates in its namespace.</summary>
     private static readonly string[] s_operatorKinds = ["Pod", "Secret", "ConfigMap", "Service", "ServiceAccount"];
 
@@ -119,12 +117,15 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
     /// <summary>Returns false if the operator has not reached a node.</summary>
     private async Task<bool> ReportUnrestoredNodesAsync(CancellationToken cancellationToken)
     {
+        // The events of an earlier installation can still exist.
+        var installedAt = (await installation.ReadDeploymentAsync(cancellationToken))?.Metadata.CreationTimestamp;
         var areRestored = true;
         var warnings = new ListOptions { FieldSelector = "involvedObject.kind=Node,type=Warning" };
         foreach (var warning in (await _client.ListAsync(CoreKinds.Event, warnings, cancellationToken)).Items)
         {
             var reason = $"{warning.Field("reason")}";
-            if (reason is "NotReleased" or "HostsLeft")
+            var isOutdated = warning.Metadata.CreationTimestamp < installedAt;
+            if (reason is "NotReleased" or "HostsLeft" && !isOutdated)
             {
                 steps.Report($"warning: {warning.Field("involvedObject").Text("name")}: {warning.Field("message")}");
                 areRestored &= reason != "NotReleased";
@@ -139,32 +140,9 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
     {
         var pods =
             (await installation.ReadOperatorPodsAsync(cancellationToken)).Concat(await installation.ReadAgentPodsAsync(cancellationToken));
-        var reachable = await ListReachableNodesAsync(cancellationToken);
+        var reachable = await StrandedPods.ListReachableNodesAsync(_client, cancellationToken);
         var running = pods.Count(pod => reachable.Contains(pod.Spec?.NodeName ?? ""));
         return running > 0 ? $"{running} pods to end" : null;
-    }
-
-    /// <summary>Such a pod would keep the namespace for ever. A kubelet that returns stops the pods that no longer exist.</summary>
-    private async Task DeletePodsOfDeadNodesAsync(CancellationToken cancellationToken)
-    {
-        var own = new ListOptions { Namespace = installation.Namespace, LabelSelector = OwnSelector };
-        var pods = (await _client.ListAsync(Kinds.Pod, own, cancellationToken)).Items;
-        if (pods.Count == 0)
-        {
-            return;
-        }
-
-        var reachable = await ListReachableNodesAsync(cancellationToken);
-        foreach (var pod in pods.Where(pod => !reachable.Contains(pod.Spec?.NodeName ?? "")))
-        {
-            await _client.ForceDeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
-        }
-    }
-
-    private async Task<HashSet<string>> ListReachableNodesAsync(CancellationToken cancellationToken)
-    {
-        var nodes = await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
-        return nodes.Items.Where(node => !node.IsUnreachable).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
     }
 
     private async Task<List<PipeTarget>> FindImageHoldersAsync(CancellationToken cancellationToken) =>
@@ -193,7 +171,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
     /// <summary>A namespace that existed before Peili stays, so its deletion cannot be relied on.</summary>
     private async Task DeleteOperatorObjectsAsync(CancellationToken cancellationToken)
     {
-        var own = new ListOptions { Namespace = installation.Namespace, LabelSelector = OwnSelector };
+        var own = OwnResources.In(installation.Namespace);
         foreach (var name in s_operatorKinds)
         {
             var kind = ResourceKinds.Any("", "v1", $"{name.ToLowerInvariant()}s", name, isNamespaced: true);
@@ -203,13 +181,13 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
             }
         }
 
+        await StrandedPods.DeleteAsync(_client, installation.Namespace, cancellationToken);
         await _client.DeleteAsync(
             Lease.ResourceKind, new NamespacedName(installation.Namespace, Installation.OperatorName), cancellationToken);
     }
 
     private async Task<string?> FindRemainingAsync(List<Manifest> objects, CancellationToken cancellationToken)
     {
-        await DeletePodsOfDeadNodesAsync(cancellationToken);
         foreach (var manifest in objects)
         {
             if (await _client.GetAsync(manifest.Kind, manifest.Key, cancellationToken) is not null)

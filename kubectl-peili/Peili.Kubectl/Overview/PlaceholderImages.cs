@@ -20,7 +20,8 @@ internal static class PlaceholderImages
     public static IEnumerable<Problem> Find(Deployment? @operator, IEnumerable<Pod> pods, IEnumerable<RegistryMirror> mirrors)
     {
         var template = (@operator?.Spec?.Template ?? default).Field("spec").Items("containers").ToList();
-        var ofTemplate = template.Where(container => container.Text("imagePullPolicy") != "Never").Select(container => container.Text("image"));
+        var ofTemplate = template.Where(container => container.Text("imagePullPolicy") != "Never")
+            .Select(container => container.Text("image"));
         var ofPods = pods.SelectMany(pod => pod.Spec?.Containers ?? []).Where(container => container.ImagePullPolicy != "Never")
             .Select(container => container.Image);
 
