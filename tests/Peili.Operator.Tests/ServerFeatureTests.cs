@@ -58,6 +58,7 @@ public sealed class ServerFeatureTests(SharedControlPlane shared)
         await scene.AddNodeAsync("a");
         await scene.ApplyAsync("default", new JsonObject { ["podSecurity"] = "Report" });
         await scene.ConditionAsync("PodSecurityReady", "False", reason: "TooStrict");
+        await Eventually.IsTrueAsync(async () => await scene.DaemonSetAsync("peili-default-kubeadm") is not null, "there is a DaemonSet");
         var template = JsonNode.Parse(await scene.KubectlAsync("get", "daemonset", "peili-default-kubeadm", "-n", OperatorScene.Namespace, "-o", "jsonpath={.spec.template}"))!.AsObject();
         (template["apiVersion"], template["kind"]) = ("v1", "Pod");
         template["metadata"]!["name"] = "admitted";
