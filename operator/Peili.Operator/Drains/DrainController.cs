@@ -1,6 +1,7 @@
 using Peili.Crds;
 using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
 using Peili.Operator.Agents;
 using Peili.Operator.Cluster;
 using Peili.Operator.Common;
@@ -90,7 +91,6 @@ internal sealed class DrainController(
     /// <summary>Releases a node only after the watch has confirmed the stricter rules of those that keep its images.</summary>
     private async Task ApplyRulesAsync(GuardChanges changes, CancellationToken cancellationToken)
     {
-        var rules = changes.Keep.ConvertAll(guard => guard.Rule);
         await budgets.RaiseAsync(changes.ListRulesDuringChange(), cancellationToken);
         var stricter = changes.Keep.FindAll(guard => guard.Rule > GuardPod.RuleOf(guard.Pod));
         if (stricter.Count > 0)
@@ -105,14 +105,15 @@ internal sealed class DrainController(
             await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
         }
 
-        await budgets.LowerAsync(rules, cancellationToken);
+        await budgets.LowerAsync(changes.ListRulesAfterChange(), cancellationToken);
     }
 
     private async Task SetRulesAsync(List<(Pod Pod, DrainRule Rule)> guards, CancellationToken cancellationToken)
     {
         foreach (var (pod, rule) in guards)
         {
-            await writer.PatchAsync(Kinds.Pod, pod.Key, GuardPod.SetRule(rule), cancellationToken);
+            var patch = Patch.Merge(GuardPod.RenderRule(pod, rule, time.GetUtcNow()));
+            await writer.PatchAsync(Kinds.Pod, pod.Key, patch, cancellationToken);
         }
     }
 

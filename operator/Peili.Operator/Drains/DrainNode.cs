@@ -45,8 +45,20 @@ internal sealed record DrainNode(Node Node, RegistryMirror Mirror, AgentReport? 
         return reply is { Loading: not null, Released: false } && !isSilent;
     }
 
-    /// <summary>Returns false for an available node whose agent responds, but does not serve. It gets no new copy.</summary>
-    public bool CanReceive(DateTimeOffset now) => Report?.Reply?.NotReady == "" || IsNew(now);
+    /// <summary>Returns false for an available node whose agent has not served for longer than a restart. It gets no new copy.</summary>
+    public bool CanReceive(DateTimeOffset now)
+    {
+        if (IsNew(now))
+        {
+            return true;
+        }
+
+        return Report?.Reply is { } reply
+            && (reply.NotReady == "" || now - DateTimeOffset.FromUnixTimeMilliseconds(reply.Since) < s_restartTime);
+    }
+
+    /// <summary>Returns false if the agent reports less room, or cannot measure its disk.</summary>
+    public bool HasRoomFor(LoadedContent content) => Report?.Reply?.Loading is { HasRoom: true } status && status.Room >= content.Size;
 
     private bool IsNew(DateTimeOffset now) => now - Node.Metadata.CreationTimestamp < s_firstStartTime;
 }

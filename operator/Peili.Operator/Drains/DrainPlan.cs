@@ -20,7 +20,7 @@ internal sealed class DrainPlan
     {
         var available = nodes.Where(node => node.IsAvailable(now)).ToList();
         var receivers = available.Where(node => node.CanReceive(now));
-        _pools = [.. receivers.GroupBy(node => (node.Mirror.Spec.LoadedImages, node.Node.Platform)).Select(pool => pool.ToArray())];
+        _pools = [.. receivers.GroupBy(node => (node.Mirror.Key, node.Node.Platform)).Select(pool => pool.ToArray())];
         var copies = available.SelectMany(node => node.Copies.Select(copy => (copy.Digest, Copy: new Copy(node, copy.State))))
             .ToLookup(entry => entry.Digest, entry => entry.Copy, StringComparer.Ordinal);
 
@@ -49,13 +49,16 @@ internal sealed class DrainPlan
     private static bool Accepts(DrainNode node, LoadedImage image) =>
         image.Spec.Content!.Platforms.Contains(node.Node.Platform, StringComparer.Ordinal)
         && ImageReference.ParseStored(image.Spec.Image) is { } name
-        && AllowedPrefixes.Of(node.Mirror.Spec.LoadedImages).Allow(name.QualifiedRepository);
+        && AllowedPrefixes.Of(node.Mirror.Spec.LoadedImages).Allow(name.QualifiedRepository)
+        && MirrorScope.FindRemedy(node.Mirror.Spec, name, image.Spec.Content.Digest) is null;
 
     private void DecideForDigest(List<LoadedImage> names, List<Copy> copies)
     {
         var holders = copies.Where(copy => copy.State == CopyState.Held).Select(copy => copy.Node).ToList();
-        var excluded = copies.Where(copy => copy.State is CopyState.Held or CopyState.Failed)
-            .Select(copy => copy.Node.Name).ToHashSet(StringComparer.Ordinal);
+
+        // A copy that has failed despite enough room is retried, as after a restart of containerd.
+        var full = copies.Where(copy => copy.State == CopyState.Failed && !copy.Node.HasRoomFor(names[0].Spec.Content!));
+        var excluded = holders.Concat(full.Select(copy => copy.Node)).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         var pools = _pools.FindAll(pool => names.Exists(image => Accepts(pool[0], image)));
         foreach (var (node, state) in copies)
         {

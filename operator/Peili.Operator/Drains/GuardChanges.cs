@@ -11,6 +11,9 @@ internal sealed class GuardChanges
     /// <summary>A pod that kubelet has rejected stays this long, as a backoff.</summary>
     private static readonly TimeSpan s_rejectionBackoff = TimeSpan.FromMinutes(1);
 
+    /// <summary>After a conflict, the API server retries an eviction for up to 11 s, with the budget that it selected first.</summary>
+    private static readonly TimeSpan s_maxEvictionTime = TimeSpan.FromSeconds(15);
+
     private readonly DateTimeOffset _now;
 
     public GuardChanges(IReadOnlyDictionary<string, DrainDecision> decisions, IEnumerable<Pod> guards, DateTimeOffset now)
@@ -46,7 +49,17 @@ internal sealed class GuardChanges
     {
         var changing = Keep.Where(guard => GuardPod.RuleOf(guard.Pod) != guard.Rule).Select(guard => guard.Pod);
         var ending = Delete.Where(pod => pod.IsReady && !HasEnded(pod));
-        return [.. Keep.Select(guard => guard.Rule), .. changing.Concat(ending).Select(GuardPod.RuleOf)];
+        return [.. ListRulesAfterChange(), .. changing.Concat(ending).Select(GuardPod.RuleOf)];
+    }
+
+    /// <summary>
+    /// Returns the rules that the budgets must count when all changes are written. A guard that was just blocked still counts for its
+    /// former budget: an eviction in flight succeeds if that is lowered, and kubectl takes the 404 of a deleted one for success.
+    /// </summary>
+    public List<DrainRule> ListRulesAfterChange()
+    {
+        var justBlocked = Keep.Where(guard => guard.Rule == DrainRule.Blocked && _now - GuardPod.BlockedAt(guard.Pod) < s_maxEvictionTime);
+        return [.. Keep.Select(guard => guard.Rule), .. justBlocked.Select(_ => DrainRule.OneAtATime)];
     }
 
     private static bool HasEnded(Pod pod) => pod.Status?.Phase is "Failed" or "Succeeded" || pod.Metadata.DeletionTimestamp is not null;

@@ -1,9 +1,9 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Delivery.Pipes;
-using Peili.Kubernetes.Rest;
 using Peili.Operator.Manifests;
 using Peili.Operator.Resources;
 
@@ -19,6 +19,9 @@ internal static class GuardPod
 
     private const string NameLabel = "app.kubernetes.io/name";
 
+    /// <summary>The time at which the rule changed from <see cref="DrainRule.OneAtATime"/> to <see cref="DrainRule.Blocked"/>.</summary>
+    private const string BlockedAtAnnotation = "peili.dev/blocked-at";
+
     public static bool IsGuard(Pod pod) => pod.Metadata.Labels?.GetValueOrDefault(NameLabel) == Name;
 
     /// <summary>Returns the two names that a node's guards alternate between. Fixed names make a repeated creation harmless.</summary>
@@ -31,8 +34,24 @@ internal static class GuardPod
     public static DrainRule RuleOf(Pod pod) =>
         Enum.TryParse<DrainRule>(pod.Metadata.Labels?.GetValueOrDefault(RuleLabel), out var rule) ? rule : DrainRule.None;
 
-    public static Patch SetRule(DrainRule rule) =>
-        Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["labels"] = new JsonObject { [RuleLabel] = rule.ToString() } } });
+    /// <summary>Returns when the pod left the budget of healthy holders to be blocked; null if it never did.</summary>
+    public static DateTimeOffset? BlockedAt(Pod pod)
+    {
+        var text = pod.Metadata.Annotations?.GetValueOrDefault(BlockedAtAnnotation);
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
+    }
+
+    /// <summary>Renders the merge patch that changes a pod's rule.</summary>
+    public static JsonObject RenderRule(Pod pod, DrainRule rule, DateTimeOffset now)
+    {
+        var metadata = new JsonObject { ["labels"] = new JsonObject { [RuleLabel] = rule.ToString() } };
+        if (RuleOf(pod) == DrainRule.OneAtATime && rule == DrainRule.Blocked)
+        {
+            metadata["annotations"] = new JsonObject { [BlockedAtAnnotation] = now.ToString("O", CultureInfo.InvariantCulture) };
+        }
+
+        return new JsonObject { ["metadata"] = metadata };
+    }
 
     public static long SecondsOf(TimeSpan lifetime) => (long)Math.Ceiling(lifetime.TotalSeconds);
 

@@ -32,6 +32,8 @@ internal static class DrainNodes
         return node with { Node = node.Node with { Spec = new NodeSpec { Unschedulable = true, Taints = [taint] } } };
     }
 
-    public static DrainNode With(this DrainNode node, LoadedImagesSpec spec) =>
-        node with { Mirror = new RegistryMirror { Spec = new RegistryMirrorSpec { LoadedImages = spec } } };
+    public static DrainNode With(this DrainNode node, LoadedImagesSpec spec) => node.With(new RegistryMirrorSpec { LoadedImages = spec });
+
+    public static DrainNode With(this DrainNode node, RegistryMirrorSpec spec) =>
+        node with { Mirror = new RegistryMirror { Metadata = new ObjectMeta { Name = $"of-{node.Name}" }, Spec = spec } };
 }

@@ -61,6 +61,7 @@ public sealed class DrainPlanTests
             DrainNodes.Of("c", CopyState.Failed),
             s_empty with { Node = s_empty.Node with { Status = arm } },
             s_empty.With(new LoadedImagesSpec { Prefixes = ["other.example"] }),
+            s_empty.With(new RegistryMirrorSpec { Filters = ["/app"] }),
             s_empty with { Report = null },
             s_empty with { Report = new() { Reply = new StatusReply() } },
             s_empty with { Report = new() { Reply = new StatusReply { Loading = new LoadingStatus(), NotReady = "no containerd" } } },
@@ -73,6 +74,29 @@ public sealed class DrainPlanTests
         {
             Decide(s_a.Cordoned(), other).ShouldBe("", $"{other}");
         }
+    }
+
+    [Theory]
+    [InlineData(1, "a Blocked")]
+    [InlineData(0, "")]
+    public void Failed_copy_releases_a_drain_only_if_its_node_lacks_room(long room, string expected)
+    {
+        var failed = DrainNodes.Of("c", CopyState.Failed);
+        failed.Report!.Reply!.Loading.Room = room;
+
+        Decide(s_a.Cordoned(), failed).ShouldBe(expected);
+    }
+
+    [Theory]
+    [InlineData(29, "a Blocked")]
+    [InlineData(30, "")]
+    public void Drain_keeps_waiting_while_the_only_other_node_restarts_its_agent_or_containerd(int seconds, string expected)
+    {
+        var restarting = DrainNodes.Of("c");
+        restarting.Report!.Reply!.NotReady = "no containerd";
+        restarting.Report.Reply.Since = DrainNodes.Now.AddSeconds(-seconds).ToUnixTimeMilliseconds();
+
+        Decide(s_a.Cordoned(), restarting).ShouldBe(expected);
     }
 
     [Fact]

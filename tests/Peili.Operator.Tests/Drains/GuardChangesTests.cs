@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Drains;
@@ -81,6 +82,33 @@ public sealed class GuardChangesTests
 
         var replaced = Compare(s_node, Guard(0, minutes: 11), Guard(1, minutes: 0));
         replaced.ListRulesDuringChange().ShouldBe([DrainRule.Blocked, DrainRule.Blocked]);
+    }
+
+    [Theory]
+    [InlineData(14, true)]
+    [InlineData(15, false)]
+    public void Blocked_guard_counts_for_its_former_budget_while_an_eviction_can_be_in_flight(int secondsAgo, bool counts)
+    {
+        var blocked = Block(Guard(0, minutes: 1, DrainRule.OneAtATime), secondsAgo);
+
+        Compare(s_node, blocked).ListRulesAfterChange().Contains(DrainRule.OneAtATime).ShouldBe(counts);
+    }
+
+    [Fact]
+    public void New_guard_of_a_last_copy_does_not_hold_the_drains_of_healthy_holders()
+    {
+        var blocked = Block(Guard(0, minutes: 0, DrainRule.None), secondsAgo: 0);
+
+        Compare(s_node, blocked).ListRulesAfterChange().ShouldBe([DrainRule.Blocked]);
+    }
+
+    /// <summary>Returns the pod as the operator's patch leaves it.</summary>
+    private static Pod Block(Pod pod, int secondsAgo)
+    {
+        var patch = GuardPod.RenderRule(pod, DrainRule.Blocked, DrainNodes.Now.AddSeconds(-secondsAgo))["metadata"]!;
+        var labels = patch["labels"].Deserialize<Dictionary<string, string>>();
+        var annotations = patch["annotations"].Deserialize<Dictionary<string, string>>();
+        return pod with { Metadata = pod.Metadata with { Labels = labels, Annotations = annotations } };
     }
 
     private static GuardChanges Compare(DrainNode node, params Pod[] pods) => new(

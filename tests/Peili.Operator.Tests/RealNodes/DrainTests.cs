@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
+using Peili.Containerd.Pinning;
+using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
+using Peili.Oci;
 
 namespace Peili.Operator.Tests.RealNodes;
 
@@ -34,7 +37,7 @@ public sealed class DrainTests(SharedRealCluster shared)
 
             await target.Machine.LimitReceivingAsync(null, Cancellation);
             (await DrainAsync(cluster, holders[1], "240s")).OutputOrThrow("drain");
-            (await target.Containerd.ReadImageStatusAsync(scene.Name, Cancellation)).ShouldNotBeNull();
+            await ShouldHaveCopyAsync(scene, target);
 
             // No node is left that could take the copy.
             (await DrainAsync(cluster, target.Name, "120s")).OutputOrThrow("drain");
@@ -69,7 +72,7 @@ public sealed class DrainTests(SharedRealCluster shared)
             await target.Machine.LimitReceivingAsync(null, Cancellation);
 
             (await drains).ShouldAllBe(drain => drain.ExitCode == 0);
-            (await target.Containerd.ReadImageStatusAsync(scene.Name, Cancellation)).ShouldNotBeNull();
+            await ShouldHaveCopyAsync(scene, target);
         }
         finally
         {
@@ -103,6 +106,13 @@ public sealed class DrainTests(SharedRealCluster shared)
         await scene.PluginAsync(0, "unload", scene.Name);
         await WaitUntilNothingIsLeftAsync(cluster);
         await scene.WaitUntilNothingIsLeftAsync();
+    }
+
+    /// <summary>The agent pins only a complete copy. The CRI learns its name a moment later.</summary>
+    private static async Task ShouldHaveCopyAsync(LoadScene scene, KubernetesNode node)
+    {
+        var digest = Digest.Parse((await scene.ReadAsync()).Spec.Content!.Digest);
+        (await LoadScene.CtrAsync(node, "images", "ls", "-q")).ShouldContain(ImagePins.NameOf(digest));
     }
 
     private static Task<CommandResult> DrainAsync(RealCluster cluster, string node, string timeout) =>
