@@ -1,8 +1,7 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Peili.Docs.Tests.Support;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.Docs.Tests;
@@ -33,14 +32,7 @@ public sealed class JsonLogTests : IDisposable
         await AssertJsonAsync(
             "peili-operator",
             "run --kubeconfig kubeconfig --agent-image a:1 "
-            + $"--probe-address {FreeAddress()} --page-address {FreeAddress()} --metrics-address {FreeAddress()}");
-    }
-
-    private static string FreeAddress()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"{listener.LocalEndpoint}";
+            + $"--probe-address {FreePort.Find()} --page-address {FreePort.Find()} --metrics-address {FreePort.Find()}");
     }
 
     private async Task AssertJsonAsync(string program, string arguments)

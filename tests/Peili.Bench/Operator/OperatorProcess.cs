@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.Bench.Operator;
@@ -58,7 +57,7 @@ internal sealed class OperatorProcess : IAsyncDisposable
             throw new FileNotFoundException($"{program} is not there: make build");
         }
 
-        string[] arguments = ["run", $"--kubeconfig={kubeConfig}", "--agent-image=peili.dev/peili-agent:bench", $"--probe-address=127.0.0.1:{FreePort()}", $"--page-address=127.0.0.1:{FreePort()}"];
+        string[] arguments = ["run", $"--kubeconfig={kubeConfig}", "--agent-image=peili.dev/peili-agent:bench", $"--probe-address={FreePort.Find()}", $"--page-address={FreePort.Find()}"];
         var options = new CommandOptions { Environment = [new("MALLOC_ARENA_MAX", "1")] }; // as in config/manager
         var limits = ContainerLimits.Create();
         return new OperatorProcess(Command.Start("sh", limits.Wrap([program, .. arguments]), options), limits);
@@ -92,12 +91,5 @@ internal sealed class OperatorProcess : IAsyncDisposable
         {
             _caughtUp.TrySetResult(Stopwatch.GetElapsedTime(_start));
         }
-    }
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 }

@@ -1,7 +1,7 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Operations;
 using Peili.NodeAgent.Operations.Copies;
@@ -15,17 +15,11 @@ namespace Peili.Kubectl.Tests.Support;
 internal sealed class AgentStandIn : IDisposable
 {
     private readonly HttpListener _listener = new();
-    private readonly int _port;
+    private readonly int _port = FreePort.Find().Port;
 
     public AgentStandIn(
         LocateReport? located = null, CheckReport? checkedNow = null, AgentStatus? status = null, CopiesReport? copies = null)
     {
-        using (var probe = new TcpListener(IPAddress.Loopback, 0))
-        {
-            probe.Start();
-            _port = ((IPEndPoint)probe.LocalEndpoint).Port;
-        }
-
         _listener.Prefixes.Add($"http://127.0.0.1:{_port}/");
         _listener.Start();
         _ = ServeAsync(located, checkedNow, status, copies);

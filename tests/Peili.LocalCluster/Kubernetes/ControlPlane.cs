@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Kubernetes;
@@ -16,6 +16,7 @@ public sealed class ControlPlane : IAsyncDisposable
     private const string Guard =
         """
         dir=$1 server=$2 etcd=$3; shift 3
+        trap : HUP INT TERM # a signal to the whole process group ends the loop too
         "$etcd" </dev/null >"$dir/etcd.log" 2>&1 &
         etcd=$!
         start() { "$server" "$@" </dev/null >>"$dir/apiserver.log" 2>&1 & api=$!; }
@@ -29,8 +30,6 @@ public sealed class ControlPlane : IAsyncDisposable
         wait
         rm -rf "$dir"
         """;
-
-    private const int Attempts = 3;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("peili-kube-").FullName;
     private readonly ControlPlaneFiles _files;
@@ -76,25 +75,17 @@ public sealed class ControlPlane : IAsyncDisposable
 
     private static async Task<ControlPlane> StartAsync(KubernetesPrograms programs, CancellationToken cancellationToken)
     {
-        for (var attempt = 1; ; attempt++)
+        var controlPlane = new ControlPlane(programs);
+        try
         {
-            var controlPlane = new ControlPlane(programs);
-            try
-            {
-                controlPlane.Run();
-                await controlPlane.WaitUntilReadyAsync(cancellationToken);
-                return controlPlane;
-            }
-            catch (InvalidOperationException) when (attempt < Attempts)
-            {
-                // Somebody else took one of the ports between its choice and its use.
-                await controlPlane.DisposeAsync();
-            }
-            catch
-            {
-                await controlPlane.DisposeAsync();
-                throw;
-            }
+            controlPlane.Run();
+            await controlPlane.WaitUntilReadyAsync(cancellationToken);
+            return controlPlane;
+        }
+        catch
+        {
+            await controlPlane.DisposeAsync();
+            throw;
         }
     }
 
@@ -125,10 +116,10 @@ public sealed class ControlPlane : IAsyncDisposable
 
     private void Run()
     {
-        var etcd = $"http://127.0.0.1:{FreePort()}";
-        Server = new Uri($"https://127.0.0.1:{FreePort()}");
+        var etcd = $"http://{FreePort.Find()}";
+        Server = new Uri($"https://{FreePort.Find()}");
         _files.WriteKubeConfig(Server);
-        var etcdVariables = ControlPlaneFlags.Etcd(_directory, etcd, $"http://127.0.0.1:{FreePort()}");
+        var etcdVariables = ControlPlaneFlags.Etcd(_directory, etcd, $"http://{FreePort.Find()}");
         _guard = Command.Start(
             "/bin/sh",
             [
@@ -158,11 +149,4 @@ public sealed class ControlPlane : IAsyncDisposable
 
     private string Find(string program) =>
         _programs.TryFind(program) ?? throw new FileNotFoundException(_programs.WhyNot(program));
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 }
