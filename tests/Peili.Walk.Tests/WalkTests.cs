@@ -17,7 +17,7 @@ public sealed class WalkTests
     public async Task Peili_installs_survives_an_outage_and_a_reboot_and_uninstalls(string name)
     {
         var create = Select(name);
-        Skip(Site.WhyNot ?? Administrator.WhyNot);
+        SkipIfUnavailable(Site.WhyNot ?? Administrator.WhyNot);
         await using var site = await Site.StartAsync(name);
         await using var cluster = create(site);
         try
@@ -40,21 +40,22 @@ public sealed class WalkTests
         switch (name)
         {
             case "kubeadm":
-                Skip(MachineFiles.WhyNot);
+                SkipIfUnavailable(MachineFiles.WhyNot);
                 return site => new KubeadmCluster(site);
             case "minikube":
-                Skip(MachineFiles.WhyNot);
+                SkipIfUnavailable(MachineFiles.WhyNot);
                 return site => new MinikubeCluster(site);
             case "k3s":
-                Skip(DockerCluster.WhyNot("docker"));
+                SkipIfUnavailable(DockerCluster.WhyNot("docker"));
                 return site => new K3sCluster(site);
             case "kind":
-                Skip(DockerCluster.WhyNot("docker", "kind"));
+                SkipIfUnavailable(DockerCluster.WhyNot("docker", "kind"));
                 return site => new KindCluster(site);
             default:
                 throw new ArgumentException($"{Variable} names \"{name}\", but knows only kubeadm, minikube, k3s and kind", nameof(name));
         }
     }
 
-    private static void Skip(string? reason) => Assert.SkipWhen(reason is not null, reason ?? "");
+    /// <summary>Skips with the reason why this machine cannot run the cluster; null means that it can.</summary>
+    private static void SkipIfUnavailable(string? reason) => Assert.SkipWhen(reason is not null, reason ?? "");
 }
