@@ -14,8 +14,10 @@ namespace Peili.Delivery;
 /// <param name="Digests">The digests of the manifests, by <see cref="KeyOf"/>.</param>
 internal sealed record OwnImages(string Tag, IReadOnlyDictionary<string, string> Digests)
 {
-    /// <summary>The start of their names. The top-level domain is reserved, so no registry can ever serve them.</summary>
-    public const string Prefix = "install.peili.invalid/";
+    /// <summary>The host of their names. The top-level domain is reserved, so no registry can ever serve them.</summary>
+    public const string Registry = "install.peili.invalid";
+
+    public const string Prefix = Registry + "/";
 
     public const string ConfigMap = "peili-images";
     public const string Agent = "peili-agent";

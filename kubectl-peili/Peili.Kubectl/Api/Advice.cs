@@ -9,6 +9,10 @@ internal static class Advice
     /// <summary>The command that installs Peili. The kustomize bases alone would pull from a domain that the project does not own.</summary>
     public const string Install = "kubectl peili install";
 
+    /// <summary>Creates a RegistryMirror for all nodes. It needs no file, because the plugin's archive has no samples.</summary>
+    public const string CreateMirror =
+        """echo '{"apiVersion":"peili.dev/v1alpha1","kind":"RegistryMirror","metadata":{"name":"default"}}' | kubectl apply -f -""";
+
     /// <summary>What it said, and what to do next.</summary>
     public static string For(ApiException exception) => exception.StatusCode switch
     {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Peili.Crds;
-using Peili.Kubectl.Coverage;
 using Peili.Kubectl.Install;
 using Peili.Kubectl.Nodes;
 using Peili.NodeAgent.Common;

@@ -15,7 +15,6 @@ namespace Peili.Kubectl.Commands;
 /// <summary><c>kubectl peili unload</c>: removes loaded images.</summary>
 internal static class UnloadCommand
 {
-    private const int MaxListedUsers = 10;
     private const int MaxDays = 36500;
 
     private static readonly Argument<string[]> s_images = new("IMAGE")
@@ -123,9 +122,8 @@ internal static class UnloadCommand
             Console.WriteLine($"{image.Spec.Image}: {(isDryRun ? "would be unloaded" : "unloaded")}");
             if (ImageUsers.Of(image, workloads).ToList() is [_, ..] users)
             {
-                var others = users.Count > MaxListedUsers ? $" and {users.Count - MaxListedUsers} more" : "";
-                await Console.Error.WriteLineAsync($"Warning: {image.Spec.Image} is used by {string.Join(", ", users.Take(MaxListedUsers))}"
-                    + $"{others}. New containers cannot start until it is loaded again");
+                await Console.Error.WriteLineAsync(
+                    $"Warning: {image.Spec.Image} is used by {NameList.Join(users)}. New containers cannot start until it is loaded again");
             }
         }
     }

@@ -1,6 +1,7 @@
 using Peili.Crds;
 using Peili.NodeAgent.Operations.Copies;
 using Peili.Oci;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Coverage;
 
@@ -63,10 +64,9 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
 
     private static CoverageFinding WithFullDisks(CoverageFinding finding, IReadOnlyList<string> nodes, string mirror)
     {
-        var others = nodes.Count > 1 ? $" and {nodes.Count - 1} more" : "";
         return finding with
         {
-            Reason = $"{finding.Reason}, and the disk is too full to keep layers on {nodes[0]}{others}",
+            Reason = $"{finding.Reason}, and the disk is too full to keep layers on {NameList.Join(nodes, maxNames: 1)}",
             Remedy = $"Free disk space, or raise spec.keepLayers.releasePercent of RegistryMirror {mirror}. {finding.Remedy}",
         };
     }

@@ -1,5 +1,6 @@
 using Peili.Kubectl.Workloads;
 using Peili.NodeAgent.Operations.Copies;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Coverage;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Coverage;
 

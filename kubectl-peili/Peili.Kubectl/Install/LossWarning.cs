@@ -2,14 +2,13 @@ using Peili.Crds;
 using Peili.Kubectl.Loading;
 using Peili.Kubectl.Workloads;
 using Peili.Kubernetes.Rest;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Install;
 
 /// <summary>Names the loaded images that <c>uninstall</c> removes, and the workloads that use them.</summary>
 internal static class LossWarning
 {
-    private const int MaxListedUsers = 10;
-
     /// <summary>Returns the lines of the warning; none if no image is loaded.</summary>
     public static async Task<IReadOnlyList<string>> ReadAsync(ApiClient client, CancellationToken cancellationToken)
     {
@@ -52,12 +51,6 @@ internal static class LossWarning
 
     private static string Describe(List<string> users)
     {
-        if (users.Count == 0)
-        {
-            return "";
-        }
-
-        var others = users.Count > MaxListedUsers ? $" and {users.Count - MaxListedUsers} more" : "";
-        return $", used by {string.Join(", ", users.Take(MaxListedUsers))}{others}";
+        return users.Count == 0 ? "" : $", used by {NameList.Join(users)}";
     }
 }

@@ -2,10 +2,10 @@ using Peili.Crds;
 using Peili.Delivery;
 using Peili.Delivery.Pipes;
 using Peili.Kubectl.Api;
-using Peili.Kubectl.Coverage;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Install;
 

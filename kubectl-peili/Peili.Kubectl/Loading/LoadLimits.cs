@@ -140,8 +140,7 @@ internal sealed class LoadLimits
             return null;
         }
 
-        var others = refused.Count > MaxNamesInMessage ? $" and {refused.Count - MaxNamesInMessage} more" : "";
-        var message = $"no RegistryMirror allows loading {string.Join(", ", refused.Take(MaxNamesInMessage))}{others}.";
+        var message = $"no RegistryMirror allows loading {NameList.Join(refused, MaxNamesInMessage)}.";
         if (_prefixes.Count > 0 && _options.Command is { } command)
         {
             var newName = $"{SuggestedPrefix}/{(names.Count == 1 ? ImageSelection.ShortNameOf(refused[0]) : "")}";

@@ -1,5 +1,7 @@
 using Peili.Crds;
+using Peili.Delivery;
 using Peili.Oci;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 
@@ -29,7 +31,7 @@ internal static class GrantProblems
 
         // The remedy is a pull, and the default names of Peili's own images have no registry.
         var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
-            .Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, "install.peili.invalid"], repository)).ToList();
+            .Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, OwnImages.Registry], repository)).ToList();
         if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
         {
             var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";
@@ -52,9 +54,5 @@ internal static class GrantProblems
     private static bool IsBeforeGrants(string? version) =>
         Version.TryParse(version?.Split('-', '+')[0], out var release) && release < new Version(0, 4);
 
-    private static string List(List<string> names)
-    {
-        var first = string.Join(", ", names.Order(StringComparer.Ordinal).Take(MaxNames));
-        return names.Count <= MaxNames ? first : $"{first} and more";
-    }
+    private static string List(List<string> names) => NameList.Join([.. names.Order(StringComparer.Ordinal)], MaxNames);
 }

@@ -1,5 +1,5 @@
 using Peili.Crds;
-using Peili.Kubectl.Coverage;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 

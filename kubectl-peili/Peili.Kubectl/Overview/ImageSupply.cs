@@ -1,18 +1,20 @@
 using System.Net;
 using Peili.Crds;
 using Peili.Kubectl.Api;
-using Peili.Kubectl.Coverage;
 using Peili.Kubectl.Loading;
 using Peili.Kubectl.Workloads;
 using Peili.Kubernetes.Rest;
 using Peili.Oci;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 
 /// <summary>Compares the images of pods with the loaded ones, to find the registries and the archives that the cluster needs.</summary>
 /// <param name="loaded">All LoadedImages.</param>
 /// <param name="pods">The pods that were read; null if the user may not list them.</param>
-internal sealed class ImageSupply(IReadOnlyList<LoadedImage> loaded, IReadOnlyList<WorkloadObject>? pods)
+/// <param name="templates">The workloads that start pods later; null if they were not read.</param>
+internal sealed class ImageSupply(
+    IReadOnlyList<LoadedImage> loaded, IReadOnlyList<WorkloadObject>? pods, IReadOnlyList<WorkloadObject>? templates)
 {
     private const string LoadRemedy = "kubectl peili load ARCHIVE, or correct the names; kubectl peili images lists the loaded ones.";
 
@@ -23,29 +25,27 @@ internal sealed class ImageSupply(IReadOnlyList<LoadedImage> loaded, IReadOnlyLi
     public static async Task<ImageSupply> ReadAsync(
         Installation installation, IReadOnlyList<LoadedImage> loaded, bool hasOutages, CancellationToken cancellationToken)
     {
-        var options = new ListOptions { FieldSelector = hasOutages && loaded.Count > 0 ? null : "status.phase=Pending" };
-        try
+        var client = installation.Client;
+        if (!hasOutages || loaded.Count == 0)
         {
-            var list = await installation.Client.ListAsync(
-                WorkloadKinds.Pod, options, pod => WorkloadFields.Read(pod, "v1", "Pod"), cancellationToken);
-            return new ImageSupply(loaded, list.Items);
+            var pending = await ListAsync(client, [WorkloadKinds.Pod], "status.phase=Pending", cancellationToken);
+            return new ImageSupply(loaded, pending, templates: null);
         }
-        catch (ApiException refused) when (refused.StatusCode == HttpStatusCode.Forbidden)
-        {
-            // The status needs no right to other namespaces. Without it, every outage is a problem.
-            return new ImageSupply(loaded, pods: null);
-        }
+
+        var pods = await ListAsync(client, [WorkloadKinds.Pod], fieldSelector: null, cancellationToken);
+        var templates = await ListAsync(client, WorkloadKinds.LongLived, fieldSelector: null, cancellationToken);
+        return new ImageSupply(loaded, pods, templates);
     }
 
-    /// <summary>Returns true if loaded images replace a registry: all pods run on them, or all pods with that registry's names.</summary>
+    /// <summary>Returns true if loaded images replace a registry: all workloads use them, or all with that registry's names.</summary>
     public bool Replaces(string registry)
     {
-        if (pods is null || _names.Count == 0)
+        if (pods is null || templates is null || _names.Count == 0)
         {
             return false;
         }
 
-        var others = NotLoaded(ImagesOf(pods)).ToList();
+        var others = NotLoaded(ImagesOf(pods.Concat(templates))).ToList();
         return others.Count == 0 || (_names.Any(IsOfRegistry) && !others.Exists(IsOfRegistry));
 
         bool IsOfRegistry(ImageReference name) => name.Registry.Equals(registry, StringComparison.OrdinalIgnoreCase);
@@ -62,6 +62,30 @@ internal sealed class ImageSupply(IReadOnlyList<LoadedImage> loaded, IReadOnlyLi
         var names = missing.Select(name => name.ToString()).Order(StringComparer.Ordinal);
         return NameList.Note("Pods or ImageSets wait for images that are not loaded, and that no registry delivers", names)
             .Select(note => new Problem(false, note, LoadRemedy));
+    }
+
+    /// <summary>Returns null if one of the kinds cannot be listed in all namespaces. Every outage is then a problem.</summary>
+    private static async Task<List<WorkloadObject>?> ListAsync(
+        ApiClient client, IEnumerable<ResourceKind<WorkloadObject>> kinds, string? fieldSelector, CancellationToken cancellationToken)
+    {
+        var options = new ListOptions { FieldSelector = fieldSelector };
+        var all = new List<WorkloadObject>();
+        foreach (var kind in kinds)
+        {
+            try
+            {
+                var list = await client.ListAsync(
+                    kind, options, item => WorkloadFields.Read(item, kind.ApiVersion, kind.Kind), cancellationToken);
+                all.AddRange(list.Items);
+            }
+            catch (ApiException refused) when (refused.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
+            {
+                // The status needs no right to other namespaces, and Kubernetes 1.20 has no batch/v1 CronJobs.
+                return null;
+            }
+        }
+
+        return all;
     }
 
     private static IEnumerable<string> ImagesOf(IEnumerable<WorkloadObject> pods) =>

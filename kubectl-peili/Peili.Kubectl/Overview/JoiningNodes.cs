@@ -1,7 +1,7 @@
 using Peili.Crds;
-using Peili.Kubectl.Coverage;
 using Peili.Kubectl.Nodes;
 using Peili.Operator.Resources;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Peili.Crds;
 using Peili.Kubectl.Api;
-using Peili.Kubectl.Coverage;
 using Peili.Kubernetes.Serialization;
 using Peili.Oci;
 using Peili.Operator.Resources;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 

@@ -2,6 +2,7 @@ using Peili.Crds;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Nodes;
 using Peili.Kubernetes.Models;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Overview;
 
@@ -56,7 +57,7 @@ internal static class ProblemFinder
     {
         if (mirrors.Count == 0)
         {
-            yield return new(true, "There is no RegistryMirror: nothing is mirrored.", "kubectl apply -f config/samples/registrymirror.yaml");
+            yield return new(true, "There is no RegistryMirror: nothing is mirrored.", Advice.CreateMirror);
         }
 
         foreach (var mirror in mirrors)
@@ -72,9 +73,10 @@ internal static class ProblemFinder
             foreach (var condition in conditions.Where(IsWrong))
             {
                 // NeedsConfiguration is said of the nodes, with the remedy of each.
-                if (condition.Reason == "ContainersLost" && condition.Message.Split(", run: ") is [var loss, var command])
+                if (condition.Reason == "ContainersLost" && ConditionCommand.Split(condition.Message) is var (loss, command))
                 {
-                    yield return new(true, $"{name}, {condition.Reason}: {loss}, delete the pod that holds this report.", command);
+                    var text = $"{name}, {condition.Reason}: {loss} To continue, delete the pod that holds this report.";
+                    yield return new(true, text, command);
                 }
                 else if (condition.Reason != nameof(Verdict.NeedsConfiguration))
                 {
@@ -134,8 +136,8 @@ internal static class ProblemFinder
             .Where(node => node.Condition is { Status: "False" }).OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
         if (full is [var (first, condition), ..])
         {
-            var others = full.Count > 1 ? $" and {full.Count - 1} more" : "";
-            yield return new(true, $"Node {first}{others}, {condition!.Reason}: {condition.Message}", $"kubectl describe node {first}");
+            var names = NameList.Join(full.ConvertAll(node => node.Name ?? ""), maxNames: 1);
+            yield return new(true, $"Node {names}, {condition!.Reason}: {condition.Message}", $"kubectl describe node {first}");
         }
     }
 
@@ -150,7 +152,7 @@ internal static class ProblemFinder
         foreach (var group in groups)
         {
             string[] names = [.. group.Select(node => node.Metadata.Name ?? "").Order(StringComparer.Ordinal)];
-            var listed = names.Length <= MostNames ? string.Join(", ", names) : $"{string.Join(", ", names.Take(MostNames))} and {names.Length - MostNames} more";
+            var listed = NameList.Join(names, MostNames);
             var message = NodeRow.ReadyOf(group.First())?.Message is { Length: > 0 } said ? $" {said.Split('\n')[0]}" : "";
             var count = names.Length == 1 ? $"Node {listed} does" : $"{names.Length} nodes do";
             var of = names.Length == 1 ? "" : $" ({listed})";

@@ -18,6 +18,10 @@ internal static class WorkloadKinds
         Of("batch", "CronJob"), Of("batch", "Job"), Of("", "ReplicationController"), Pod,
     ];
 
+    /// <summary>Those that can have no pod now, and start one later.</summary>
+    public static IReadOnlyList<ResourceKind<WorkloadObject>> LongLived { get; } =
+        [Of("apps", "Deployment"), Of("apps", "StatefulSet"), Of("apps", "DaemonSet"), Of("batch", "CronJob")];
+
     /// <summary>Further kinds that name images: the old revisions of StatefulSets and DaemonSets, and ImageSets.</summary>
     public static IReadOnlyList<ResourceKind<WorkloadObject>> Referring { get; } =
     [

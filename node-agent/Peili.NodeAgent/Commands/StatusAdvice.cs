@@ -1,5 +1,6 @@
 using System.Net;
 using Peili.NodeAgent.Operations;
+using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
 
@@ -58,6 +59,6 @@ internal static class StatusAdvice
     private static string? Names(IReadOnlyList<MemberReport> members, Func<MemberReport, bool> isMeant)
     {
         string[] names = [.. members.Where(isMeant).Select(member => member.Name)];
-        return names.Length == 0 ? null : string.Join(", ", names.Take(MaxNamed)) + (names.Length > MaxNamed ? $" and {names.Length - MaxNamed} more" : string.Empty);
+        return names.Length == 0 ? null : NameList.Join(names, MaxNamed);
     }
 }

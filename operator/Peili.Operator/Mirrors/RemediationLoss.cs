@@ -1,3 +1,4 @@
+using Peili.Crds;
 using Peili.Operator.Resources;
 
 namespace Peili.Operator.Mirrors;
@@ -29,9 +30,9 @@ internal sealed record RemediationLoss(string Node, string What)
         return isItselfLost ? new(node, "containerd lost the remediation's own container, so the others were not compared") : null;
     }
 
-    /// <summary>The message of the condition. It ends with the command that continues, which the plugin prints on its own line.</summary>
-    public string Describe(string inNamespace) =>
+    /// <summary>Returns the message of the condition.</summary>
+    public string Describe(string inNamespace) => ConditionCommand.Append(
         $"Remediation has stopped after node {Node}: {What}. "
-        + $"Check the node's pods (kubectl get pods -A --field-selector spec.nodeName={Node}). "
-        + $"Other nodes can lose containers too. To continue, run: kubectl -n {inNamespace} delete pod {Remediation.PodNameOf(Node)}";
+        + $"Check the node's pods (kubectl get pods -A --field-selector spec.nodeName={Node}). Other nodes can lose containers too.",
+        $"kubectl -n {inNamespace} delete pod {Remediation.PodNameOf(Node)}");
 }

@@ -29,21 +29,28 @@ public sealed class ImageSupplyTests
     [InlineData("quay.io", "install.peili.invalid/peili-agent:1", false)]
     [InlineData("quay.io", "ghcr.io/other:1", true)]
     public void Outage_is_wrong_unless_loaded_images_replace_the_registry(string host, string otherImage, bool isWrong) =>
-        IsWrong(host, new ImageSupply(s_loaded, [Pod("nginx:1"), Pod(otherImage)])).ShouldBe(isWrong);
+        IsWrong(host, new ImageSupply(s_loaded, [Pod("nginx:1"), Pod(otherImage)], [])).ShouldBe(isWrong);
 
     [Fact]
     public void Outage_is_wrong_without_loaded_images_or_the_right_to_list_pods()
     {
-        IsWrong("docker.io", new ImageSupply([], [])).ShouldBeTrue();
-        IsWrong("docker.io", new ImageSupply(s_loaded, pods: null)).ShouldBeTrue();
+        IsWrong("docker.io", new ImageSupply([], [], [])).ShouldBeTrue();
+        IsWrong("docker.io", new ImageSupply(s_loaded, pods: null, [])).ShouldBeTrue();
+        IsWrong("docker.io", new ImageSupply(s_loaded, [], templates: null)).ShouldBeTrue();
     }
+
+    [Theory]
+    [InlineData("nginx:1", false)]
+    [InlineData("nginx:2", true)]
+    public void Outage_is_wrong_if_a_workload_without_pods_needs_the_registry(string image, bool isWrong) =>
+        IsWrong("docker.io", new ImageSupply(s_loaded, [Pod("nginx:1")], templates: [Pod(image)])).ShouldBe(isWrong);
 
     [Fact]
     public void Load_is_the_remedy_for_awaited_names_that_no_registry_delivers()
     {
         string[] awaited = ["nginx:1", "nginx:2", "quay.io/up:1", "local.peili.invalid/app:1", "install.peili.invalid/peili-agent:1"];
         var set = new ImageSet { Status = new ImageSetStatus { Images = [new ImageStatus { Name = "site.invalid/listed:1" }] } };
-        var supply = new ImageSupply(s_loaded, [.. awaited.Select(Pod), Pod("nginx:3") with { HasPulled = true }]);
+        var supply = new ImageSupply(s_loaded, [.. awaited.Select(Pod), Pod("nginx:3") with { HasPulled = true }], []);
 
         var problem = supply.FindMissing([set], ["docker.io"]).ShouldHaveSingleItem();
 

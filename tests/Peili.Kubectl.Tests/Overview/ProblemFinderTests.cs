@@ -90,7 +90,7 @@ public sealed class ProblemFinderTests
     public void A_loss_of_containers_is_wrong_and_has_the_command_that_continues()
     {
         const string command = "kubectl -n peili-system delete pod peili-remediate-a";
-        const string message = $"x/y/z. To continue, run: {command}";
+        var message = ConditionCommand.Append("x/y/z.", command);
         var lost = new Condition { Type = "Degraded", Status = "True", Reason = "ContainersLost", Message = message };
 
         var problem = Find(s_operator, [s_mirror with { Status = s_mirror.Status! with { Conditions = [lost] } }]).ShouldHaveSingleItem();
@@ -106,7 +106,7 @@ public sealed class ProblemFinderTests
     [Fact]
     public void RegistryMirrors_say_what_is_wrong_themselves()
     {
-        Find(s_operator, []).ShouldHaveSingleItem().Next.ShouldContain("kubectl apply -f config/samples/registrymirror.yaml");
+        Find(s_operator, []).ShouldHaveSingleItem().Next.ShouldEndWith("| kubectl apply -f -");
         Find(s_operator, [Mirror(("Degraded", "True", "RolloutStopped"))]).ShouldHaveSingleItem().What.ShouldBe("RegistryMirror default, RolloutStopped: said of Degraded");
         Find(s_operator, [Mirror(("PodSecurityReady", "False", "TooStrict"))]).ShouldHaveSingleItem().IsWrong.ShouldBeTrue();
         Find(s_operator, [Mirror(("Ready", "True", "NoNodes"))]).ShouldHaveSingleItem().IsWrong.ShouldBeTrue();
