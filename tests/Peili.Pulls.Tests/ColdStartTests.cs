@@ -186,7 +186,9 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
         }
 
         await Upstream.ForgetRequestsAsync(Cancelled);
-        await Nodes.First.Machine.LimitReceivingAsync(SlowBits, Cancelled);
+
+        // Only its uplink is slow. Behind a full link of its own, it would look like a hung peer, which each node leaves by itself.
+        await Nodes.First.Machine.LimitReceivingFromAsync(Upstream.Machine, SlowBits, Cancelled);
         try
         {
             var image = await LayersAsync(2);
@@ -194,7 +196,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
             await EventuallyAsync(() => Task.FromResult(image.Image.Layers.All(layer => WrittenOf(Nodes.First, layer) > 0)));
 
             // Far below what the others have measured, however busy the machine was then.
-            await Nodes.First.Machine.LimitReceivingAsync(SlowBits / 6, Cancelled);
+            await Nodes.First.Machine.LimitReceivingFromAsync(Upstream.Machine, SlowBits / 6, Cancelled);
             await Task.WhenAll(Nodes.Cluster.Nodes.Skip(1).Select(node => PullPatientlyAsync(node, image)));
             var wasDone = image.Image.Layers.All(Nodes.First.Containerd.Content.Has);
             await Nodes.First.Machine.LimitReceivingAsync(null, Cancelled);

@@ -131,6 +131,26 @@ public sealed class Machine : IAsyncDisposable
         _cables.RunAsync("tc", TokenBucket(_port, bitsPerSecond), "", cancellationToken);
 
     /// <summary>
+    /// Caps only what this machine receives from one sender, so that it still answers others without delay.
+    /// <see cref="LimitReceivingAsync"/> replaces or lifts the cap.
+    /// </summary>
+    public Task LimitReceivingFromAsync(Machine sender, long bitsPerSecond, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(sender);
+
+        // HTB passes the packets that no filter selects.
+        var commands = $"""
+            qdisc replace dev {_port} root noqueue
+            qdisc replace dev {_port} root handle 1: htb
+            class add dev {_port} parent 1: classid 1:1 htb rate {bitsPerSecond}bit quantum 1514
+            qdisc add dev {_port} parent 1:1 bfifo limit 128k
+            filter add dev {_port} parent 1: protocol ip u32 match ip src {sender.Address}/32 flowid 1:1
+
+            """;
+        return _cables.RunAsync("tc", ["-batch", "-"], commands, cancellationToken);
+    }
+
+    /// <summary>
     /// Makes this machine silent: it still answers on the link layer, but whatever it would send to others is dropped, so that they
     /// wait for it and hear no refusal. <see cref="SpeakAsync"/> ends it.
     /// </summary>
