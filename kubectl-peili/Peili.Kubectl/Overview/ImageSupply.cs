@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.Crds;
 using Peili.Kubectl.Api;
 using Peili.Kubectl.Loading;
@@ -28,12 +27,14 @@ internal sealed class ImageSupply(
         var client = installation.Client;
         if (!hasOutages || loaded.Count == 0)
         {
-            var pending = await ListAsync(client, [WorkloadKinds.Pod], "status.phase=Pending", cancellationToken);
+            var options = new ListOptions { FieldSelector = "status.phase=Pending" };
+            var pending = await WorkloadReader.TryListAsync(client, [WorkloadKinds.Pod], options, cancellationToken);
             return new ImageSupply(loaded, pending, templates: null);
         }
 
-        var pods = await ListAsync(client, [WorkloadKinds.Pod], fieldSelector: null, cancellationToken);
-        var templates = await ListAsync(client, WorkloadKinds.LongLived, fieldSelector: null, cancellationToken);
+        // The status needs no right to other namespaces. Without it, every outage is a problem.
+        var pods = await WorkloadReader.TryListAsync(client, [WorkloadKinds.Pod], new ListOptions(), cancellationToken);
+        var templates = await WorkloadReader.TryListAsync(client, [.. WorkloadKinds.LongLived], new ListOptions(), cancellationToken);
         return new ImageSupply(loaded, pods, templates);
     }
 
@@ -62,30 +63,6 @@ internal sealed class ImageSupply(
         var names = missing.Select(name => name.ToString()).Order(StringComparer.Ordinal);
         return NameList.Note("Pods or ImageSets wait for images that are not loaded, and that no registry delivers", names)
             .Select(note => new Problem(false, note, LoadRemedy));
-    }
-
-    /// <summary>Returns null if one of the kinds cannot be listed in all namespaces. Every outage is then a problem.</summary>
-    private static async Task<List<WorkloadObject>?> ListAsync(
-        ApiClient client, IEnumerable<ResourceKind<WorkloadObject>> kinds, string? fieldSelector, CancellationToken cancellationToken)
-    {
-        var options = new ListOptions { FieldSelector = fieldSelector };
-        var all = new List<WorkloadObject>();
-        foreach (var kind in kinds)
-        {
-            try
-            {
-                var list = await client.ListAsync(
-                    kind, options, item => WorkloadFields.Read(item, kind.ApiVersion, kind.Kind), cancellationToken);
-                all.AddRange(list.Items);
-            }
-            catch (ApiException refused) when (refused.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
-            {
-                // The status needs no right to other namespaces, and Kubernetes 1.20 has no batch/v1 CronJobs.
-                return null;
-            }
-        }
-
-        return all;
     }
 
     private static IEnumerable<string> ImagesOf(IEnumerable<WorkloadObject> pods) =>

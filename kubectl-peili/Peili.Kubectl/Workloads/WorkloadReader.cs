@@ -34,6 +34,14 @@ internal static class WorkloadReader
             [.. tree.ListOpaque(scalable).Select(item => $"{item.Kind} {item.Metadata.Namespace}/{item.Metadata.Name}")]);
     }
 
+    /// <summary>Returns the objects of some kinds; null if the user may not list one of them.</summary>
+    public static async Task<IReadOnlyList<WorkloadObject>?> TryListAsync(
+        ApiClient client, ResourceKind<WorkloadObject>[] kinds, ListOptions options, CancellationToken cancellationToken)
+    {
+        var lists = await ListAllAsync(client, kinds, options, WorkloadFields.Read, cancellationToken);
+        return lists.Any(list => list.Refusal is not null) ? null : [.. lists.SelectMany(list => list.Items)];
+    }
+
     /// <summary>Passes on each whole object that can name an image, and keeps none. Returns the kinds that could not be listed.</summary>
     /// <param name="client">The user's client.</param>
     /// <param name="visit">Called with the kind and the object, from several threads.</param>
