@@ -1,7 +1,6 @@
 using Peili.Crds;
 using Peili.Kubectl.Tests.Support;
 using Peili.LocalCluster.Kubernetes;
-using Peili.LocalCluster.Processes;
 
 namespace Peili.Kubectl.Tests.Cluster;
 
@@ -18,21 +17,21 @@ public sealed class OutageStatusTests(Scene scene) : IClassFixture<Scene>
     public async Task Outage_is_harmless_only_if_the_image_of_a_CronJob_is_loaded(string image, string expected)
     {
         Assert.SkipWhen(ControlPlanePrograms.WhyNot is not null, ControlPlanePrograms.WhyNot ?? "");
-        var hasBeta = (await KubectlAsync("", "api-versions")).Contains("batch/v1beta1", StringComparison.Ordinal);
+        var cronVersion = await scene.ReadCronJobVersionAsync();
         var objects = $$"""
             apiVersion: peili.dev/v1alpha1
             kind: LoadedImage
             metadata: {name: {{LoadedImageNames.ObjectNameOf(Loaded)}} }
             spec: {image: "{{Loaded}}", content: {digest: "sha256:{{1:x64}}", mediaType: manifest, targetSize: 1, size: 1} }
             ---
-            apiVersion: batch/{{(hasBeta ? "v1beta1" : "v1")}}
+            apiVersion: batch/{{cronVersion}}
             kind: CronJob
             metadata: {name: yearly, namespace: default}
             spec:
               schedule: "@yearly"
               jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: "{{image}}"}]} } } }
             """;
-        await KubectlAsync(objects, "create", "--validate=false", "-f", "-");
+        await scene.KubectlAsync(objects, "create", "--validate=false", "-f", "-");
         try
         {
             await SetOutagesAsync($$"""[{"host": "{{Registry}}", "nodes": 3, "reason": "Unreachable"}]""");
@@ -44,7 +43,7 @@ public sealed class OutageStatusTests(Scene scene) : IClassFixture<Scene>
         finally
         {
             await SetOutagesAsync("null");
-            await KubectlAsync(objects, "delete", "-f", "-");
+            await scene.KubectlAsync(objects, "delete", "-f", "-");
         }
     }
 
@@ -52,8 +51,4 @@ public sealed class OutageStatusTests(Scene scene) : IClassFixture<Scene>
         Scene.Any(CrdKinds.Group, CrdKinds.Version, "registrymirrors", "RegistryMirror", isNamespaced: false),
         """{"metadata": {"name": "default"}}""",
         $$"""{"outages": {{outages}} }""");
-
-    private async Task<string> KubectlAsync(string input, params string[] arguments) =>
-        (await Command.RunAsync("kubectl", ["--kubeconfig", scene.KubeConfig, .. arguments], input, TestContext.Current.CancellationToken))
-        .OutputOrThrow("kubectl");
 }

@@ -2,7 +2,6 @@ using Peili.Crds;
 using Peili.Kubectl.Tests.Support;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Kubernetes;
-using Peili.LocalCluster.Processes;
 
 namespace Peili.Kubectl.Tests.Cluster;
 
@@ -61,18 +60,18 @@ public sealed class UnloadTests : IClassFixture<Scene>, IAsyncLifetime
             metadata: {name: {{LoadedImageNames.ObjectNameOf(name)}} }
             spec: {image: "{{name}}", content: {digest: "sha256:{{1:x64}}", mediaType: manifest, targetSize: 1, size: 1} }
             """);
-        await KubectlAsync(string.Join("\n---\n", images), "create", "--validate=false", "-f", "-");
+        await _scene.KubectlAsync(string.Join("\n---\n", images), "create", "--validate=false", "-f", "-");
     }
 
-    public async ValueTask DisposeAsync() => await KubectlAsync("", "delete", "loadedimages", "--all");
+    public async ValueTask DisposeAsync() => await _scene.KubectlAsync("", "delete", "loadedimages", "--all");
 
     [Fact]
     public async Task Only_old_images_below_the_prefix_go_that_no_workload_names()
     {
-        await KubectlAsync("", "create", "namespace", "builds");
-        var hasBeta = (await KubectlAsync("", "api-versions")).Contains("batch/v1beta1", StringComparison.Ordinal);
-        var workloads = Workloads.Replace("CRON_VERSION", hasBeta ? "v1beta1" : "v1", StringComparison.Ordinal);
-        await KubectlAsync(workloads, "create", "--validate=false", "-f", "-");
+        await _scene.KubectlAsync("", "create", "namespace", "builds");
+        var cronVersion = await _scene.ReadCronJobVersionAsync();
+        var workloads = Workloads.Replace("CRON_VERSION", cronVersion, StringComparison.Ordinal);
+        await _scene.KubectlAsync(workloads, "create", "--validate=false", "-f", "-");
         try
         {
             (await UnloadAsync("--prefix", Prefix, "--older-than", "1d")).ShouldContain("0 unloaded, 0 in use, 5 newer");
@@ -88,14 +87,14 @@ public sealed class UnloadTests : IClassFixture<Scene>, IAsyncLifetime
         }
         finally
         {
-            await KubectlAsync("", "delete", "replicasets,jobs,cronjobs,controllerrevisions", "--all", "-n", "builds");
+            await _scene.KubectlAsync("", "delete", "replicasets,jobs,cronjobs,controllerrevisions", "--all", "-n", "builds");
         }
     }
 
     [Fact]
     public async Task Nothing_goes_if_workloads_cannot_be_read()
     {
-        await KubectlAsync("", "apply", "-f", Checkout.PathOf("config", "rbac", "image_loader_role.yaml"));
+        await _scene.KubectlAsync("", "apply", "-f", Checkout.PathOf("config", "rbac", "image_loader_role.yaml"));
         var loader = await _scene.KubeConfigOfAsync("loader", "peili-image-loader");
 
         var result = await Plugin.RunAsync(loader, null, "peili", "unload", "--prefix", Prefix, "--older-than", "0s");
@@ -123,9 +122,5 @@ public sealed class UnloadTests : IClassFixture<Scene>, IAsyncLifetime
         (await Plugin.RunAsync(_scene.KubeConfig, null, ["peili", "unload", .. arguments])).OutputOrThrow("unload");
 
     private async Task<string[]> ListAsync() =>
-        (await KubectlAsync("", "get", "loadedimages", "-o", "jsonpath={.items[*].spec.image}")).Split(' ');
-
-    private async Task<string> KubectlAsync(string input, params string[] arguments) =>
-        (await Command.RunAsync("kubectl", ["--kubeconfig", _scene.KubeConfig, .. arguments], input, TestContext.Current.CancellationToken))
-        .OutputOrThrow("kubectl");
+        (await _scene.KubectlAsync("", "get", "loadedimages", "-o", "jsonpath={.items[*].spec.image}")).Split(' ');
 }

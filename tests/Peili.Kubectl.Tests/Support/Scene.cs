@@ -6,6 +6,7 @@ using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 using Peili.Operator.Tests.Support;
 
 namespace Peili.Kubectl.Tests.Support;
@@ -96,6 +97,14 @@ public sealed class Scene : IAsyncLifetime
         await File.WriteAllTextAsync(path, config.Replace("user: {}", $"user: {{as: {user}}}", StringComparison.Ordinal), Cancellation);
         return path;
     }
+
+    /// <summary>Runs kubectl as the administrator, and returns its output.</summary>
+    public async Task<string> KubectlAsync(string input, params string[] arguments) =>
+        (await Command.RunAsync("kubectl", ["--kubeconfig", KubeConfig, .. arguments], input, Cancellation)).OutputOrThrow("kubectl");
+
+    /// <summary>Returns a version of the group batch that has CronJobs. Kubernetes 1.20 has them only in v1beta1.</summary>
+    public async Task<string> ReadCronJobVersionAsync() =>
+        (await KubectlAsync("", "api-versions")).Contains("batch/v1beta1", StringComparison.Ordinal) ? "v1beta1" : "v1";
 
     /// <summary>Creates an object, or makes it so.</summary>
     internal async Task ApplyAsync(ResourceKind<ApiObject> kind, string json, string? status = null)
