@@ -2,7 +2,9 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy check test test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
+# Steps of other targets, which `make help` does not list.
+.PHONY: _package-here _test-here _test-e2e-here _downloads-of-test _build-with-progress
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -26,12 +28,10 @@ unexport XDG_CACHE_HOME
 endif
 
 # A machine that cannot set itself up runs these targets in a container.
-ifneq ($(filter package test test-all,$(MAKECMDGOALS)),)
-IN_CONTAINER := $(shell CONTAINER=$(CONTAINER) scripts/in-container --needed && echo yes)
-endif
+IN_CONTAINER = $(shell CONTAINER=$(CONTAINER) scripts/setup/in-container --needed $@ && echo yes)
 
 REQUIRE_SDK := [[ $$(uname) == Linux ]] && dotnet --version >/dev/null 2>&1 || \
-	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, test and package also run with Docker alone" >&2; exit 69; }
+	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, test, test-e2e and package also run with Docker alone" >&2; exit 69; }
 
 # One compiler for all projects of a build, and not one a project; it ends by itself when it has nothing to do.
 export UseSharedCompilation := true
@@ -42,13 +42,14 @@ DOTNET_BUILD := DOTNET_GCgen0size=10000000 dotnet build Operator.sln --configura
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-setup: ## Install what build, tests, demo and benches need (packages of Debian or Ubuntu, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
+setup: ## Install what test-e2e, demo and benches need (packages of Debian or Ubuntu, as root or through sudo; Kubernetes, other containerd versions and clients into the cache)
 	@$(REQUIRE_SDK)
-	@scripts/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
-	@scripts/build-kubernetes
-	@scripts/fetch-kubectl
-	@scripts/fetch-containerd
-	@scripts/fetch-clients
+	@scripts/setup/install-packages || [[ $$? == 69 ]] # without the packages, the tests that need them skip
+	@scripts/setup/build-kubernetes
+	@scripts/setup/fetch-kubectl
+	@scripts/setup/fetch-containerd
+	@scripts/setup/fetch-runc
+	@scripts/setup/fetch-clients
 
 tools: setup ## The same as setup
 
@@ -57,75 +58,95 @@ build: ## Build everything; artifacts/bin has the programs, which need .NET
 
 programs: ## Compile the programs natively: artifacts/bin has one file each, which needs no .NET (ARCHITECTURE=arm64: artifacts/bin/arm64)
 	@$(DOTNET_BUILD:Operator.sln=Programs.slnf) -p:RunAnalyzers=false
-	@scripts/build-programs --native $(ARCHITECTURE)
+	@scripts/build/build-programs --native $(ARCHITECTURE)
 
 native: build ## Build everything, and compile the programs natively
-	@scripts/build-programs --native
+	@scripts/build/build-programs --native
 
-crds: ## Make crds/manifests and docs/api.md from the records of crds/Peili.Crds
-	@dotnet run --project crds/Peili.Crds.Generator --configuration Release --verbosity quiet -- crds/manifests docs/api.md
+crds: ## Make crds/manifests and docs/reference/api.md from the records of crds/Peili.Crds
+	@dotnet run --project crds/Peili.Crds.Generator --configuration Release --verbosity quiet -- crds/manifests docs/reference/api.md
 
 # The tests that compare these pages with the code also write them.
 docs: export PEILI_UPDATE_DOCS := 1
-docs: ## Generate docs/options.md and docs/reasons.md from the programs, docs/compatibility.md and the tables of docs/flavors from config/flavors
-	@dotnet run --project tests/Peili.Flavors.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*PageTests'
-	@dotnet run --project tests/Peili.Docs.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*.ReferenceTests' -class '*.ReasonTests'
+docs: ## Generate the options, the reasons and the compatibility of docs/reference from the programs and config/flavors
+	@dotnet run --project tests/components/Peili.Flavors.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*PageTests'
+	@dotnet run --project tests/contracts/Peili.Docs.Tests --configuration Release --verbosity quiet -- -noLogo -noColor -reporter quiet -class '*.ReferenceTests' -class '*.ReasonTests'
 
 chart: crds ## Make the Helm chart in config/chart, and config/legacy for Kubernetes before 1.25, from the same manifests as kustomize
 	@dotnet run --project config/Peili.Chart.Generator --configuration Release --verbosity quiet -- config
 
 manifests: chart ## Build dist/install.yaml, and dist/install-legacy.yaml for Kubernetes before 1.25
 	@mkdir -p dist
-	@scripts/manifests default >dist/install.yaml
-	@scripts/manifests legacy >dist/install-legacy.yaml
+	@scripts/release/manifests default >dist/install.yaml
+	@scripts/release/manifests legacy >dist/install-legacy.yaml
 
 images: programs ## Pack agent and operator as OCI archives in artifacts/images, without Docker (ARCHITECTURE=arm64; BASE_IMAGE= for another base than Debian's packages)
-	@ARCHITECTURE=$(ARCHITECTURE) scripts/build-images
+	@ARCHITECTURE=$(ARCHITECTURE) scripts/build/build-images
 
 arm64: ## Compile for arm64 on another processor, pack the images, and start each program once under qemu
-	@scripts/install-packages native kubernetes arm64
+	@scripts/setup/install-packages native kubernetes arm64
 	@$(MAKE) --no-print-directory images ARCHITECTURE=arm64
-	@scripts/start-arm64
+	@scripts/build/start-arm64
 
-package: ## Put a release into dist/: manifests, Helm chart, images, archives of agent and kubectl plugin (REGISTRY=registry.example/team names the images)
-ifdef IN_CONTAINER
-	@scripts/in-container package
-else
+package: ## Put a release into dist/: manifests, Helm chart, images, archives of agent and kubectl plugin (ARCHITECTURES=amd64,arm64 are those of your nodes; REGISTRY=registry.example/team names the images)
+	@$(if $(IN_CONTAINER),scripts/setup/in-container package,$(MAKE) --no-print-directory _package-here)
+
+_package-here:
 	@$(REQUIRE_SDK)
-	@scripts/package --check
+	@scripts/release/package --check
 	@$(MAKE) --no-print-directory programs
-	@scripts/package
-endif
+	@scripts/release/package --compile
+	@scripts/release/package
 
 deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
-	@scripts/deploy $(ARGS)
+	@scripts/release/deploy $(ARGS)
 
 check: ## Before a commit: build what changed, and run its unit tests, the docs tests and one real pull in an outage
 	@$(REQUIRE_SDK)
-	@scripts/fetch-containerd 2.1
-	@scripts/fetch-kubectl
+	@scripts/setup/fetch-containerd 2.1
+	@scripts/setup/fetch-kubectl
 	@$(MAKE) --no-print-directory --jobs=2 check-format build
-	@scripts/check
+	@scripts/test/check
 
-# The set-up waits for the network while the build compiles.
-test: ## Set up, run the tests, and report what this machine could not test (ONLY=pulls selects suites, ARGS="-method *skopeo*" tests)
-ifdef IN_CONTAINER
-	@scripts/in-container test
-else
-	@$(REQUIRE_SDK)
-	@scripts/run-tests --list >/dev/null
-	@$(MAKE) --no-print-directory --jobs=2 setup check-format build
-	@set -f && scripts/run-tests $(ARGS)
-endif
+test: ## Check the format, build, and run the tests that need neither root nor system packages (ONLY=overlay selects suites, ARGS="-method *Seed*" tests)
+	@$(if $(IN_CONTAINER),scripts/setup/in-container test,$(MAKE) --no-print-directory _test-here)
+
+test-e2e: ## Set up, and run the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*")
+	@$(if $(IN_CONTAINER),scripts/setup/in-container test-e2e,$(MAKE) --no-print-directory _test-e2e-here)
 
 test-all: export PEILI_TEST_ALL := 1
-test-all: test ## The same, with repeats on further versions of containerd, Helm and Peili, with more nodes, and on clusters of kubeadm and minikube
+test-all: export PEILI_TEST_BOTH := 1
+test-all: test test-e2e ## Both, with repeats on further versions of containerd, Helm and Peili, with more nodes, and on clusters of kubeadm and minikube
+	@scripts/test/summarize-tests artifacts/test-logs/test artifacts/test-logs/test-e2e | tail -n 1
+
+# The downloads wait for the network while the build compiles.
+_test-here:
+	@$(REQUIRE_SDK)
+	@scripts/test/run-tests --list >/dev/null
+	@$(MAKE) --no-print-directory --jobs=2 _downloads-of-test check-format _build-with-progress
+	@set -f && scripts/test/run-tests $(ARGS)
+
+_test-e2e-here:
+	@$(REQUIRE_SDK)
+	@scripts/test/run-e2e-tests --list >/dev/null
+	@$(MAKE) --no-print-directory --jobs=2 setup _build-with-progress
+	@set -f && scripts/test/run-e2e-tests $(ARGS)
+
+_downloads-of-test:
+	@scripts/setup/fetch-containerd 2.1
+	@scripts/setup/fetch-kubernetes 1.34
+	@scripts/setup/fetch-kubectl
+
+_build-with-progress:
+	@echo "== building; the first build with its analyzers takes minutes"
+	@built=0 total=$$(grep -c '\.csproj' Operator.sln); $(DOTNET_BUILD:quiet=minimal) | while read -r line; do case $$line in \
+		*' -> '*) echo "built $${line%% *} ($$((++built)) of $$total)" ;; Determining* | Restored* | '') ;; *) echo "$$line" ;; esac; done
 
 audit: ## Fail if a dependency has a security advisory
 	@dotnet restore Operator.sln --force --verbosity quiet -p:NuGetAudit=true -p:NuGetAuditMode=all
 
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
-	@scripts/demo $(ARGS)
+	@scripts/demo/demo $(ARGS)
 
 bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst or healthy: only that)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
@@ -158,7 +179,7 @@ soak: setup native ## Pull for 20 minutes while agents, containerds, links and t
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench soak $(ARGS)
 
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json
-	@dotnet run --project tests/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts
+	@dotnet run --project tests/support/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts
 
 fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_FETCH_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_COVERAGE_WORKLOADS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
 	@export PEILI_FUZZ_ROUNDS=$${PEILI_FUZZ_ROUNDS:-5000000} PEILI_FUZZ_SEED=$${PEILI_FUZZ_SEED:-$$RANDOM}; \

@@ -60,7 +60,7 @@ jobs:
       env:
         PEILI_CONTAINERD: /opt/containerd/bin # replaces containerd 2.1
         ONLY: pulls.tests+2.1,pulls.tests+outages,pulls.tests+rest,pulls.tests+once
-      run: .ci/run
+      run: .ci/run test-e2e
     - uses: actions/upload-artifact@v7
       if: ${{ !cancelled() }}
       with:
@@ -112,10 +112,10 @@ jobs:
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang lld zlib1g-dev
     - name: Pull the images of k3s and the registry
       shell: bash
-      run: grep --only-matching 'docker\.io/[^"]*' tests/Peili.Demo.K3s/K3sImages.cs | xargs --max-args=1 docker pull
+      run: grep --only-matching 'docker\.io/[^"]*' tests/tools/Peili.Demo.K3s/K3sImages.cs | xargs --max-args=1 docker pull
     - run: make programs
     - shell: bash
-      run: dotnet run --project tests/Peili.K3s.Tests --configuration Release -- -failSkips 2>&1 | tee artifacts/k3s.log
+      run: dotnet run --project tests/system/Peili.K3s.Tests --configuration Release -- -failSkips 2>&1 | tee artifacts/k3s.log
     - uses: actions/upload-artifact@v7
       if: ${{ !cancelled() }}
       with:

@@ -39,7 +39,6 @@ jobs:
     env:
       VERSION: ${{ needs.names.outputs.version }}
       REGISTRY: ${{ needs.names.outputs.registry }}
-      BASE_IMAGE: mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled # that of the Dockerfile, for the archives too
     permissions:
       contents: read
       packages: write
@@ -51,17 +50,20 @@ jobs:
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld skopeo zlib1g-dev
     - uses: azure/setup-kubectl@v5
     - run: make package
-    - run: scripts/check-glibc artifacts/bin/peili-agent artifacts/bin/kubectl-peili
+    - run: scripts/release/check-glibc artifacts/bin/peili-agent artifacts/bin/kubectl-peili
     - uses: docker/setup-buildx-action@v4
     - uses: docker/login-action@v4
       with:
         registry: ghcr.io
         username: ${{ github.actor }}
         password: ${{ github.token }}
+    - name: Unpack the base that the tests and the archives use
+      run: mkdir "$RUNNER_TEMP/base" && scripts/build/build-images --base | tar -xp -C "$RUNNER_TEMP/base"
     - name: Push the images of this architecture, with an SBOM
       run: |
         for program in agent operator; do
           docker buildx build --push --provenance=true --sbom=true --target "$program" \
+            --build-arg BASE_IMAGE=tested-base --build-context tested-base="$RUNNER_TEMP/base" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --tag "$REGISTRY/peili-$program:$VERSION-${{ matrix.architecture }}" .
         done
@@ -148,7 +150,7 @@ jobs:
     - name: Publish the release
       run: |
         downloads=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME
-        scripts/krew-manifest dist "$VERSION" "$downloads" >dist/krew.yaml # for all platforms
+        scripts/release/krew-manifest dist "$VERSION" "$downloads" >dist/krew.yaml # for all platforms
         rm dist/SHA256SUMS
         sums=$(cd dist && sha256sum -- *)
         echo "$sums" >dist/SHA256SUMS

@@ -14,7 +14,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
     /// <summary>All of them.</summary>
     public IReadOnlyList<ChartValue> All() =>
     [
-        Own("registryMirrors", "RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/api.md lists the fields.", Schemas.Mirrors, new JsonObject()),
+        Own("registryMirrors", "RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/reference/api.md lists the fields.", Schemas.Mirrors, new JsonObject()),
         Of("replicas", "Number of replicas of the operator. One of them is the leader.", Schemas.Whole(0)),
         Own("imageRegistry",
             "Registry of the images peili-operator and peili-agent, such as `registry.example/team`. The project runs none at peili.dev.",
@@ -68,7 +68,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("metrics.serviceMonitor.enabled", "Whether to create ServiceMonitors for the operator and for the agents of RegistryMirrors with metrics.mode Node. Requires the Prometheus Operator.", Schemas.Switch, false),
         Of("metrics.serviceMonitor.interval", "Scrape interval.", Schemas.Text("^([0-9]+(ms|s|m|h))+$")),
         Own("metrics.serviceMonitor.labels", "Labels that your Prometheus uses to select ServiceMonitors.", Schemas.Marks(OwnLabels), new JsonObject()),
-        Own("metrics.prometheusRules.enabled", "Whether to create a PrometheusRule with the alerts. docs/operations.md has a runbook for each. Requires the Prometheus Operator.", Schemas.Switch, false),
+        Own("metrics.prometheusRules.enabled", "Whether to create a PrometheusRule with the alerts. docs/reference/alerts.md has a runbook for each. Requires the Prometheus Operator.", Schemas.Switch, false),
         Own("metrics.prometheusRules.labels", "Labels that your Prometheus uses to select PrometheusRules.", Schemas.Marks(OwnLabels), new JsonObject()),
         Own("metrics.dashboards.enabled", "Whether to create a ConfigMap with the two dashboards for Grafana's sidecar.", Schemas.Switch, false),
         Own("metrics.dashboards.labels", "Labels of that ConfigMap besides grafana_dashboard.", Schemas.Marks(OwnLabels), new JsonObject()),

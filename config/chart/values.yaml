@@ -1,6 +1,6 @@
 # Made by `make chart` from the kustomizations below config; do not edit. values.schema.json has the type of each value.
 
-# RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/api.md lists the fields.
+# RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/reference/api.md lists the fields.
 registryMirrors: {}
 
 # Number of replicas of the operator. One of them is the leader.
@@ -146,7 +146,7 @@ metrics:
     # Labels that your Prometheus uses to select ServiceMonitors.
     labels: {}
   prometheusRules:
-    # Whether to create a PrometheusRule with the alerts. docs/operations.md has a runbook for each. Requires the Prometheus Operator.
+    # Whether to create a PrometheusRule with the alerts. docs/reference/alerts.md has a runbook for each. Requires the Prometheus Operator.
     enabled: false
     # Labels that your Prometheus uses to select PrometheusRules.
     labels: {}

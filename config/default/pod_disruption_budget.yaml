@@ -9,3 +9,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: peili
       app.kubernetes.io/component: operator
+    # The operator sets this label while no node can run another replica, so that the budget does not hold the last drain forever.
+    matchExpressions:
+    - key: peili.dev/evictable
+      operator: DoesNotExist

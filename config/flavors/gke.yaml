@@ -21,20 +21,17 @@ bootstrap:
   edits: None
   text: 'GKE writes registryHosts again at each boot, so the agent could not remove the address.'
 verdict: NeedsConfiguration
-why: 'config_path is not set by default. The node pool setting registryHosts sets it and configures the mirrors.'
+why: 'config_path is not set by default. Any entry in the node pool setting registryHosts sets it.'
 registryAuth: none
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
-- findings: [ConfigPathUnset, LegacyMirrors, HostsDirectoryOwned]
-  text: 'List each registry in a file, because there is no wildcard. Then run gcloud container node-pools update POOL --containerd-config-from-file=FILE, which recreates the nodes. Requires GKE 1.34.1-gke.2980000 or later. Run the agent with --registry-auth none. The loopback address matches the documented format, but was not tested on a live node.'
+- findings: [ConfigPathUnset, LegacyMirrors]
+  text: 'Save this unused entry in a file. Any entry makes GKE set config_path, and the agent then adds itself for every registry. Run gcloud container node-pools update POOL --containerd-config-from-file=FILE, which recreates the nodes. Requires GKE 1.34.1-gke.2980000 or later.'
   snippet: |
     registryHosts:
-    - server: docker.io
+    - server: unused.invalid
       hosts:
-      - host: http://127.0.0.1:29950
-        capabilities: [HOST_CAPABILITY_PULL, HOST_CAPABILITY_RESOLVE]
-        dialTimeout: 1s
-      - host: https://mirror.gcr.io
+      - host: https://unused.invalid
         capabilities: [HOST_CAPABILITY_PULL, HOST_CAPABILITY_RESOLVE]
 - finding: LayersDiscarded
   text: 'Set spec.keepLayers.mode of the RegistryMirror to Enabled. GKE has no setting for discard_unpacked_layers.'
@@ -43,4 +40,5 @@ steps:
 confidence: Documented
 sources:
 - https://cloud.google.com/kubernetes-engine/docs
+- https://github.com/spegel-org/spegel/issues/38
 - https://github.com/confidential-containers/cloud-api-adaptor/issues/2257

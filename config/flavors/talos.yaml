@@ -20,8 +20,9 @@ bootstrap:
   edits: None
   text: 'Mirrors in the machine configuration can resolve tags, and the agent could not remove the address. Put the agent''s image
     into the image cache of Talos.'
-verdict: NeedsConfiguration
-why: 'Talos deletes hosts.toml files that it did not write.'
+verdict: Compatible
+why: 'The agent writes its hosts files again whenever Talos deletes them, and keeps the layers that containerd would discard. Where
+  SELinux denies that, the machine configuration must name the agent.'
 registryAuth: none
 hostsAccess: read
 podSecurity: 'Enforces the level baseline. The namespace needs the level privileged.'
@@ -37,7 +38,7 @@ steps:
           [plugins."io.containerd.cri.v1.images"]
             discard_unpacked_layers = false
 - finding: HostsDirectoryOwned
-  text: 'Add the agent as a mirror to the machine configuration, and run the agent with --registry-auth none.'
+  text: 'If the agent cannot write the hosts directory, add it as a mirror to the machine configuration, and run it with --registry-auth none.'
   snippet: |
     machine:
       registries:

@@ -10,3 +10,6 @@ spec:
     matchLabels:
       app.kubernetes.io/name: peili
       app.kubernetes.io/component: operator
+    matchExpressions:
+    - key: peili.dev/evictable
+      operator: DoesNotExist

@@ -1,4 +1,4 @@
-# Talos generates containerd's configuration and mirrors from the machine configuration. Add the mirror to it first (talosctl patch):
+# Only for Talos nodes that report HostsDirectoryOwned. Add the mirror to their machine configuration first (talosctl patch):
 #
 #   machine:
 #     registries:

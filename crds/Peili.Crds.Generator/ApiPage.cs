@@ -8,7 +8,7 @@ using Peili.Kubernetes.Rest;
 
 namespace Peili.Crds.Generator;
 
-/// <summary>docs/api.md: every field of all kinds.</summary>
+/// <summary>docs/reference/api.md: every field of all kinds.</summary>
 internal static partial class ApiPage
 {
     private const string Head = """

@@ -10,7 +10,7 @@ public class HostRoot
 {
     private const int MaxLinks = 40;
 
-    /// <summary>An agent's pod has the node's <c>/etc</c> below this folder.</summary>
+    /// <summary>An agent's pod has parts of the node's <c>/etc</c> below this folder.</summary>
     private const string NodeRoot = "/host";
 
     private readonly string _folder;
@@ -35,7 +35,7 @@ public class HostRoot
 
         if (nodeRoot is not null && Directory.Exists($"{nodeRoot}/etc"))
         {
-            // Nodes may lack these folders, and containerd would create them for a mount. /etc/docker is mounted if hosts files go there.
+            // /etc/docker is mounted in its own place if hosts files go there.
             _node = new HostRoot(nodeRoot, null);
             _nodeFolders = Directory.Exists(Path.Join(_folder, "/etc/docker")) ? ["/etc/systemd"] : ["/etc/systemd", "/etc/docker"];
         }

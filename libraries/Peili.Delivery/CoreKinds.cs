@@ -1,6 +1,6 @@
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
-using Peili.Operator.Resources;
 
 namespace Peili.Delivery;
 

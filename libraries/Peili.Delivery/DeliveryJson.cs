@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Peili.Operator.Resources;
+using Peili.Crds.BuiltIn;
 
 namespace Peili.Delivery;
 

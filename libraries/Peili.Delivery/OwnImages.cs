@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
-using Peili.Operator.Resources;
 
 namespace Peili.Delivery;
 

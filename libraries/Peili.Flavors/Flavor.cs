@@ -36,8 +36,11 @@ public sealed record Flavor
     /// <summary>Whether the agent's secret can stand in hosts.toml; false where the platform writes these files.</summary>
     public required bool RegistryAuth { get; init; }
 
-    /// <summary>Whether the platform mounts its hosts directory read-only. The agent does not try to write there.</summary>
+    /// <summary>True if the hosts directory is a read-only mount on the host. A pod that mounts just that folder may be able to write.</summary>
     public bool HostsAreReadOnly { get; init; }
+
+    /// <summary>True if the platform replaces the hosts files, so that its own settings must name the agent.</summary>
+    public bool ManagesHosts => !RegistryAuth && Steps.Any(step => step.Finding == Finding.HostsDirectoryOwned);
 
     /// <summary>What pod security asks for.</summary>
     public required string PodSecurity { get; init; }

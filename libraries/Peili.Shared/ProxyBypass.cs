@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Peili.Containerd.Daemon;
+namespace Peili.Shared;
 
 /// <summary>The destinations that <c>NO_PROXY</c> names, as Go reads it: names with their subdomains, addresses, networks, each with a port or without, or <c>*</c>.</summary>
 internal sealed class ProxyBypass

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Peili.Containerd.Daemon;
+namespace Peili.Shared;
 
 /// <summary>
 /// The HTTP proxies that a Go program such as containerd takes from its environment. Assign it to <see cref="SocketsHttpHandler.Proxy"/> to send requests the way
@@ -56,6 +56,12 @@ public sealed class ProxySettings : IWebProxy
     /// <summary>A proxy without a scheme is an HTTP proxy. What is no URL even then is ignored, as Go does.</summary>
     private static (Uri? Address, NetworkCredential? Credentials) Parse(string? text)
     {
+        // Go ends the credentials at the last @, and .NET at the first.
+        if (text?.LastIndexOf('@') is > 0 and var end)
+        {
+            text = text[..end].Replace("@", "%40", StringComparison.Ordinal) + text[end..];
+        }
+
         if (string.IsNullOrEmpty(text)
             || (!IsProxy(text, out var address) && !IsProxy($"http://{text}", out address)))
         {
@@ -74,10 +80,13 @@ public sealed class ProxySettings : IWebProxy
     private static bool IsProxy(string text, out Uri address) =>
         Uri.TryCreate(text, UriKind.Absolute, out address!) && s_schemes.Contains(address.Scheme) && address.Host.Length > 0;
 
-    /// <summary>The credentials of each proxy.</summary>
+    /// <summary>The credentials of each proxy. Go has only Basic for HTTP, and .NET would prefer the other schemes.</summary>
     private sealed class ProxyCredentials(ProxySettings settings) : ICredentials
     {
         public NetworkCredential? GetCredential(Uri uri, string authType) =>
+            authType.ToUpperInvariant() is "NEGOTIATE" or "NTLM" or "DIGEST" ? null : Find(uri);
+
+        private NetworkCredential? Find(Uri uri) =>
             settings.Https is { } https && IsSame(uri, https) && settings.HttpsCredentials is { } credentials ? credentials
             : settings.Http is { } http && IsSame(uri, http) ? settings.HttpCredentials
             : null;

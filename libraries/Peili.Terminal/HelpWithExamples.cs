@@ -22,6 +22,11 @@ public sealed class HelpWithExamples : SynchronousCommandLineAction
     /// <inheritdoc/>
     public override int Invoke(ParseResult parseResult)
     {
+        if (parseResult.CommandResult.Command is RootCommand root)
+        {
+            KeepFirstSentences(root);
+        }
+
         var status = new HelpAction { MaxWidth = StandardOutput.Width ?? UsualWidth }.Invoke(parseResult);
         if (parseResult.CommandResult.Command is HelpfulCommand { Examples: { Length: > 0 } examples })
         {
@@ -32,5 +37,18 @@ public sealed class HelpWithExamples : SynchronousCommandLineAction
         }
 
         return status;
+    }
+
+    /// <summary>The overview has one line for each command. The command's own help has the whole description.</summary>
+    private static void KeepFirstSentences(RootCommand root)
+    {
+        foreach (var command in root.Subcommands)
+        {
+            var end = command.Description?.IndexOf(". ", StringComparison.Ordinal) ?? -1;
+            if (end > 0)
+            {
+                command.Description = command.Description![..(end + 1)];
+            }
+        }
     }
 }

@@ -13,12 +13,12 @@ public sealed class MemberCounts
         {
             if (view[member].Record is not null)
             {
-                Add(view[member].State, view[member].Flags);
+                Add(view[member]);
             }
         }
     }
 
-    /// <summary>Live ones that answer over TCP alone: a firewall stands between.</summary>
+    /// <summary>Live ones that no datagram reaches: UDP is blocked, and TCP does not carry them instead.</summary>
     public int UdpBlocked { get; private set; }
 
     /// <summary>Live ones that are not offered as holders, because a request to them failed.</summary>
@@ -28,13 +28,13 @@ public sealed class MemberCounts
     /// <param name="state">The state.</param>
     public int this[MemberState state] => states[(int)state];
 
-    private void Add(MemberState state, MemberFlags flags)
+    private void Add(in MemberEntry entry)
     {
-        states[(int)state]++;
-        if (state is MemberState.Alive or MemberState.Suspect)
+        states[(int)entry.State]++;
+        if (entry.IsLive)
         {
-            UdpBlocked += flags.HasFlag(MemberFlags.UdpBlocked) ? 1 : 0;
-            Avoided += flags.HasFlag(MemberFlags.Avoided) ? 1 : 0;
+            UdpBlocked += entry.IsCutOff ? 1 : 0;
+            Avoided += entry.Flags.HasFlag(MemberFlags.Avoided) ? 1 : 0;
         }
     }
 }

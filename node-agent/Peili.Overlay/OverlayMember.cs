@@ -23,6 +23,9 @@ public sealed record OverlayMember(
     bool UdpBlocked,
     bool Avoided)
 {
+    /// <summary>True if UDP is blocked and TCP cannot carry its datagrams either, so that it shares nothing with this node.</summary>
+    public bool IsCutOff { get; init; }
+
     /// <summary>Whether it takes part, as far as this node knows.</summary>
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
 }

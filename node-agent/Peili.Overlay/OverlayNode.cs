@@ -94,6 +94,10 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         {
             Core.Enter();
             Core.Local.Leave();
+
+            // No timer runs from here on, so nothing else would end them.
+            Core.Lookups.EndAll();
+            Core.Roles.EndAll();
         }
 
         stopping.Cancel();

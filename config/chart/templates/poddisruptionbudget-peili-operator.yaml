@@ -20,6 +20,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: peili
       app.kubernetes.io/component: operator
+    matchExpressions:
+    - key: peili.dev/evictable
+      operator: DoesNotExist
 {{- else }}
 apiVersion: policy/v1beta1
 kind: PodDisruptionBudget
@@ -40,5 +43,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: peili
       app.kubernetes.io/component: operator
+    matchExpressions:
+    - key: peili.dev/evictable
+      operator: DoesNotExist
 {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>A container that runs.</summary>
 internal sealed record ContainerRunning

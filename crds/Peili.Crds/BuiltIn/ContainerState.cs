@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>What a container is doing, as far as it counts here.</summary>
 internal sealed record ContainerState

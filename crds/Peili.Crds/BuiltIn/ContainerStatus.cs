@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>A container of a pod.</summary>
 internal sealed record ContainerStatus

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>How a container ended.</summary>
 internal sealed record ContainerTerminated

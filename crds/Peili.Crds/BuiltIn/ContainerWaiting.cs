@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>Why a container does not run.</summary>
 internal sealed record ContainerWaiting

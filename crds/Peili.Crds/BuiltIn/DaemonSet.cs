@@ -1,7 +1,7 @@
 using k8s.Models;
 using Peili.Kubernetes.Models;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>The agents of one RegistryMirror on the nodes of one flavor.</summary>
 [KubernetesEntity(Group = "apps", ApiVersion = "v1", Kind = "DaemonSet", PluralName = "daemonsets")]

@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>How far a DaemonSet is.</summary>
 internal sealed record DaemonSetStatus

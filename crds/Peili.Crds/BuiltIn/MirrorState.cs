@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
-using Peili.Crds;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>Whether a RegistryMirror may change anything.</summary>
 internal static class MirrorState

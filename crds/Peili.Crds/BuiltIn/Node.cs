@@ -5,7 +5,7 @@ using k8s.Models;
 using Peili.Flavors;
 using Peili.Kubernetes.Models;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>A node of the cluster.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Node", PluralName = "nodes")]
@@ -56,9 +56,13 @@ internal sealed record Node : ApiObject
 
     /// <summary>True if a label marks it as a host of the API server or of etcd.</summary>
     [JsonIgnore]
-    public bool IsControlPlane => Metadata.Labels?.Keys.Any(label => label
+    public bool IsControlPlane => HasApiServerRole || Metadata.Labels?.ContainsKey("node-role.kubernetes.io/etcd") == true;
+
+    /// <summary>True if a label marks it as a host of the API server.</summary>
+    [JsonIgnore]
+    public bool HasApiServerRole => Metadata.Labels?.Keys.Any(label => label
         is "node-role.kubernetes.io/control-plane" or "node-role.kubernetes.io/controlplane" or "node-role.kubernetes.io/master"
-        or "node-role.kubernetes.io/etcd" or "node.kubernetes.io/microk8s-controlplane") == true;
+        or "node.kubernetes.io/microk8s-controlplane") == true;
 
     /// <summary>The names in <c>metadata.managedFields</c>. A cache that drops those fields sets this first.</summary>
     [JsonIgnore]

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>What of a node's spec counts here.</summary>
 internal sealed record NodeSpec

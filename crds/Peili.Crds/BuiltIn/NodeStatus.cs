@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>What of a node's status counts here; not its images and volumes, which are most of it.</summary>
 internal sealed record NodeStatus

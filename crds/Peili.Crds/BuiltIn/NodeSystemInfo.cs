@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>What a node's kubelet says of it.</summary>
 internal sealed record NodeSystemInfo

@@ -1,7 +1,7 @@
 using k8s.Models;
 using Peili.Kubernetes.Models;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>A pod of an agent, or of a remediation.</summary>
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Pod", PluralName = "pods")]

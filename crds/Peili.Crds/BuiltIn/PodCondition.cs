@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Peili.Kubernetes.Serialization;
 
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>A condition of a pod; unlike those of newer kinds it may have no reason.</summary>
 internal sealed record PodCondition

@@ -1,4 +1,4 @@
-namespace Peili.Operator.Resources;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>What of a pod's status counts here.</summary>
 internal sealed record PodStatus

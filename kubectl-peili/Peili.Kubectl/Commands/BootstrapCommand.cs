@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.Crds;
 using Peili.Flavors;
-using Peili.Kubectl.Bootstrap;
-using Peili.NodeAgent.Common;
+using Peili.Kubectl.Features.Bootstrap;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -33,7 +33,8 @@ internal static class BootstrapCommand
     {
         var command = new HelpfulCommand(
             "bootstrap",
-            "Print a shell script for the user data of new nodes. With it, they pull the agent's image and the sandbox image from other "
+            "Print a shell script for the user data of new nodes. "
+            + "With it, they pull the agent's image and the sandbox image from other "
             + "nodes. Exit status 1: spec.bootstrap is not ready, or no node has all layers; 2: not possible with this flavor.",
             "kubectl peili bootstrap --flavor kubeadm > peili-bootstrap.sh")
         {

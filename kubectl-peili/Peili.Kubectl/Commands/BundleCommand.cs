@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Peili.Kubectl.Bundle;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Status.Bundle;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -35,7 +36,9 @@ internal static class BundleCommand
         });
         var command = new HelpfulCommand(
             "bundle",
-            "Write a support archive: resources, events, versions, the state of agents, and the last 5000 lines (at most 1 MiB) of each log of the operator and agents. "
+            "Write a support archive. "
+            + "It has resources, events, versions, the state of agents, and the last 5000 lines (at most 1 MiB) of each log of the "
+            + "operator and agents. "
             + $"{LeftOut} manifest.json lists the contents, and what could not be collected. Exit status 0: written; 3: failed.",
             "kubectl peili bundle --file support.tar.gz && tar -tzf support.tar.gz")
         {
@@ -56,7 +59,8 @@ internal static class BundleCommand
         var now = DateTimeOffset.UtcNow;
         var path = parsed.GetValue(s_file) ?? string.Create(CultureInfo.InvariantCulture, $"peili-bundle-{now:yyyyMMdd'T'HHmmss'Z'}.tar.gz");
         await using var archive = new BundleArchive(path, now);
-        await new BundleCollector(installation, archive, progress).CollectAsync(nodes, parsed.GetValue(s_maxAgents), cancellationToken);
+        var collector = new BundleCollector(installation, StatusFeatures.All, archive, progress);
+        await collector.CollectAsync(nodes, parsed.GetValue(s_maxAgents), cancellationToken);
         var manifest = new BundleManifest(
             now,
             PluginVersion.Current,

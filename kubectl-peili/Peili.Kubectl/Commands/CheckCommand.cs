@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.Text.Json;
+using Peili.AgentApi.Reports.Checks;
 using Peili.Crds;
-using Peili.Kubectl.Agents;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Checks;
+using Peili.Crds.BuiltIn;
+using Peili.Kubectl.Common.Agents;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Checks;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
-using Peili.NodeAgent.Checks;
-using Peili.Operator.Resources;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -23,7 +23,8 @@ internal static class CheckCommand
     {
         var command = new HelpfulCommand(
             "check",
-            "Check a node, and print the location and remedy of each problem. Combines the status that the operator reported with a live check by the node's agent, if it "
+            "Check a node, and print the location and remedy of each problem. "
+            + "Combines the status that the operator reported with a live check by the node's agent, if it "
             + "responds. Exit status 0: ready; 1: not ready; 2: unsupported; 3: unknown.",
             "kubectl peili check node-7")
         {

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using k8s.Exceptions;
 using Peili.Crds;
-using Peili.Kubectl.Api;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Common.Api;
 using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Rest;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using k8s.Exceptions;
-using Peili.Kubectl.Api;
+using Peili.Kubectl.Common.Api;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Peili.Kubectl.Coverage;
+using Peili.Kubectl.Features.Coverage;
 using Peili.Kubernetes.Rest;
 using Peili.Terminal;
 
@@ -50,7 +50,8 @@ internal static class CoverageCommand
     {
         var command = new HelpfulCommand(
             "coverage",
-            "Predict which workloads could not start on another node if the registries failed now. Sends dry runs of their pods, "
+            "List the workloads that could not start on another node in an outage. "
+            + "Sends dry runs of their pods, "
             + "and queries agents through kubectl port-forward. Exit status 0: all could start; 1: one could not; 3: unknown.",
             """
             kubectl peili coverage -A --wrong

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Peili.Kubectl.Loading;
+using Peili.Kubectl.Features.LoadedImages;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
+using Peili.AgentApi.Arguments;
 using Peili.Crds;
-using Peili.Kubectl.Install;
-using Peili.Kubectl.Nodes;
-using Peili.NodeAgent.Common;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Features.Install;
+using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -23,7 +24,8 @@ internal static partial class InstallCommand
 
     private static readonly Option<string?> s_registry = new("--registry")
     {
-        Description = "Registry and path from which the nodes pull peili-agent and peili-operator, such as registry.example/team.",
+        Description = "Registry and path from which the nodes pull peili-agent and peili-operator, such as registry.example/team "
+            + "(default: none; in an upgrade without --images, unchanged).",
         HelpName = "REGISTRY",
     };
 
@@ -70,6 +72,11 @@ internal static partial class InstallCommand
         using var installation = ClusterOptions.Connect(parsed);
         using var progress = Progress.Start();
         var steps = new Steps(progress, SetupOptions.TimeoutOf(parsed));
+        if (options.Registry is null && parsed.GetValue(s_images) is null)
+        {
+            options = options with { Registry = await InstalledRegistry.FindAsync(installation, cancellationToken) };
+        }
+
         var watch = new RolloutWatch(installation, steps);
         if (await new Installer(installation, options, steps).RunAsync(watch, cancellationToken) is not { } agentImage)
         {

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Peili.AgentApi.Arguments;
 using Peili.Crds;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Loading;
-using Peili.Kubectl.Push;
-using Peili.NodeAgent.Common;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Features.LoadedImages;
+using Peili.Kubectl.Features.LoadedImages.Push;
 using Peili.Oci;
 
 namespace Peili.Kubectl.Commands;
@@ -17,6 +17,7 @@ namespace Peili.Kubectl.Commands;
 internal sealed record ListenMode(int Port, string? Password, long BufferSize, string Prefix)
 {
     private const int DefaultPort = 5959;
+    private const int MaxPasswordLength = 256;
     private const string DefaultBufferSize = "10Gi";
 
     private static readonly Option<bool> s_listen = new("--listen")
@@ -35,13 +36,22 @@ internal sealed record ListenMode(int Port, string? Password, long BufferSize, s
         Description = "With --listen, want no password. Every user of this machine can then load images with your rights.",
     };
 
+    private static readonly Option<string?> s_passwordFile = new("--password-file")
+    {
+        Description = "With --listen, take the password from the first line of this file, and do not print it.",
+        HelpName = "FILE",
+    };
+
     private static readonly Option<string?> s_bufferSize = new("--buffer-size")
     {
         Description = $"With --listen, maximum size of the pushed layers that wait in TMPDIR (default: {DefaultBufferSize}).",
         HelpName = "SIZE",
     };
 
-    public static IReadOnlyList<Option> Options { get; } = [s_listen, s_port, s_noPassword, s_bufferSize];
+    public static IReadOnlyList<Option> Options { get; } = [s_listen, s_port, s_noPassword, s_passwordFile, s_bufferSize];
+
+    /// <summary>True if the user has chosen the password, which is then not printed.</summary>
+    private bool HasOwnPassword { get; init; }
 
     /// <summary>Returns null without <c>--listen</c>.</summary>
     /// <exception cref="UsageException">An option is wrong.</exception>
@@ -50,11 +60,12 @@ internal sealed record ListenMode(int Port, string? Password, long BufferSize, s
         var port = parsed.GetValue(s_port);
         var size = parsed.GetValue(s_bufferSize);
         var waivesPassword = parsed.GetValue(s_noPassword);
+        var passwordFile = parsed.GetValue(s_passwordFile);
         if (!parsed.GetValue(s_listen))
         {
-            return port is null && size is null && !waivesPassword
+            return port is null && size is null && !waivesPassword && passwordFile is null
                 ? null
-                : throw new UsageException("--port, --no-password and --buffer-size need --listen");
+                : throw new UsageException("--port, --password-file, --no-password and --buffer-size need --listen");
         }
 
         if (port is < 0 or > ushort.MaxValue)
@@ -73,8 +84,16 @@ internal sealed record ListenMode(int Port, string? Password, long BufferSize, s
             throw new UsageException($"with --listen, --as needs a prefix with a final slash, such as {LoadedImageNames.DefaultDomain}/");
         }
 
-        var password = waivesPassword ? null : RandomNumberGenerator.GetHexString(32, lowercase: true);
-        return new ListenMode(port ?? DefaultPort, password, (long)bytes, prefix);
+        if (waivesPassword && passwordFile is not null)
+        {
+            throw new UsageException("give either --password-file or --no-password");
+        }
+
+        var password = passwordFile is null ? RandomNumberGenerator.GetHexString(32, lowercase: true) : ReadPassword(passwordFile);
+        return new ListenMode(port ?? DefaultPort, waivesPassword ? null : password, (long)bytes, prefix)
+        {
+            HasOwnPassword = passwordFile is not null,
+        };
     }
 
     /// <summary>Serves pushes until the token fires.</summary>
@@ -86,14 +105,41 @@ internal sealed record ListenMode(int Port, string? Password, long BufferSize, s
         await using var server = await PushServer.StartAsync(Port, endpoint, cancellationToken);
 
         var address = server.Address;
-        var login = Password is null
-            ? "It wants no password, so every user of this machine can push."
-            : $"Log in first:\n  echo {Password} | docker login {address} --username {PushAccess.UserName} --password-stdin";
+        var hostPath = $"{address}/quay.io/team/app:1";
+        var hostName = new PushPath("quay.io/team/app", PushPath.Manifests, "1").ToName(Prefix, server.Port);
         Console.WriteLine($"""
             listening on {address} for pushes to {installation.Server}, until Ctrl-C
-            {login}
-            Pods run {address}/app:1 as {Prefix}app:1, and {address}/quay.io/team/app:1 as quay.io/team/app:1.
+            {DescribeLogin(address)}
+            Pods run {address}/app:1 as {Prefix}app:1, and {hostPath} as {hostName}.
             """);
         await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static string ReadPassword(string path)
+    {
+        try
+        {
+            var password = File.ReadLines(path).FirstOrDefault("").Trim();
+            return password.Length is > 0 and <= MaxPasswordLength
+                ? password
+                : throw new UsageException($"the first line of --password-file must have 1 to {MaxPasswordLength} characters");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UsageException($"cannot read --password-file: {failure.Message}");
+        }
+    }
+
+    private string DescribeLogin(string address)
+    {
+        if (Password is null)
+        {
+            return "It wants no password, so every user of this machine can push.";
+        }
+
+        var login = $"docker login {address} --username {PushAccess.UserName}";
+        return HasOwnPassword
+            ? $"Log in first, with the password of your file:\n  {login}"
+            : $"Log in first:\n  echo {Password} | {login} --password-stdin";
     }
 }

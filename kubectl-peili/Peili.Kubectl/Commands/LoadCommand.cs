@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.Crds;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Loading;
-using Peili.NodeAgent.Common;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Features.LoadedImages;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -127,12 +127,17 @@ internal static class LoadCommand
                 // Reading a large bundle takes minutes, in which the cluster may have changed.
                 var existing = await LoadedImages.ListAsync(installation, cancellationToken);
                 var limits = new LoadLimits(options, await installation.ReadMirrorsAsync(cancellationToken));
-                await limits.AdmitAsync(installation, images, existing, progress.WriteLine, cancellationToken);
+                var formers = new FormerDigests(installation, progress.WriteLine);
+                existing = await formers.AdmitAsync(limits, images, existing, cancellationToken);
 
                 await using var links = new AgentLinks(installation);
                 using var uploader = new ImageUploader(installation, links, options, progress.WriteLine);
                 using var upload = new BundleUpload(uploader, new LoadedBlobs(links, existing), report, progress);
                 await upload.RunAsync(images, cancellationToken);
+                if (!upload.HasGivenUp)
+                {
+                    await formers.PruneAsync(images, cancellationToken);
+                }
             }
         }
         finally

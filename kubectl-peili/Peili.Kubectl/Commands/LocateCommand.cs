@@ -1,7 +1,6 @@
 using System.CommandLine;
-using Peili.Kubectl.Agents;
-using Peili.NodeAgent.Commands;
-using Peili.NodeAgent.Operations;
+using Peili.AgentApi.Reports.Status;
+using Peili.Kubectl.Common.Agents;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using Peili.Crds;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Nodes;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Nodes;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
 using Peili.Terminal;
@@ -26,7 +26,8 @@ internal static class NodesCommand
     {
         var command = new HelpfulCommand(
             "nodes",
-            "List the nodes that RegistryMirrors select, with their flavor, readiness and problems. Exit status 1 if a listed node is not ready.",
+            "List the mirrored nodes, with their flavor, readiness and problems. "
+            + "Exit status 1 if a listed node is not ready.",
             """
             kubectl peili nodes --wrong          # nodes that need attention
             kubectl peili nodes -o wide --watch  # all columns, follow changes

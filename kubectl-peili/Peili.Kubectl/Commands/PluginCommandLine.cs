@@ -1,9 +1,10 @@
 using System.CommandLine;
 using k8s.Exceptions;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Loading;
+using Peili.AgentApi.Arguments;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Features.LoadedImages;
 using Peili.Kubernetes.Rest;
-using Peili.NodeAgent.Common;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -68,7 +69,7 @@ internal static class PluginCommandLine
         var version = new Command("version", "Print the version of this plugin and exit.");
         version.SetAction(_ => Console.WriteLine(PluginVersion.Current));
         var root = new RootCommand(
-            "Show the status of Peili and its nodes, and remedies for problems. "
+            "Peili lets Kubernetes nodes pull container images from each other. This plugin installs it, and shows whether it works. "
             + "Exit status 0: no problem; 1: a problem, or not found; 2: unsupported node; 3: unknown; 64: invalid option.")
         {
             InstallCommand.Create(),

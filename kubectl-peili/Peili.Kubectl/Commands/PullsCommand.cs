@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using Peili.Kubectl.Agents;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Pulls;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Operations;
-using Peili.NodeAgent.Pulls;
+using Peili.AgentApi.Arguments;
+using Peili.AgentApi.Reports.Status;
+using Peili.Kubectl.Common.Agents;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Pulls;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -32,7 +31,8 @@ internal static class PullsCommand
     {
         var command = new HelpfulCommand(
             "pulls",
-            "List recent pulls with their duration, their bytes by source, and the reasons for downloads from upstream. "
+            "List recent pulls, and where their bytes came from. "
+            + "Shows their duration, their bytes by source, and the reasons for downloads from upstream. "
             + $"Queries up to {MaxAgents} agents through kubectl port-forward. Exit status 3 if one of them does not respond.",
             """
             kubectl peili pulls --node node-7

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Peili.Kubectl.Archives;
-using Peili.Kubectl.Loading;
+using Peili.Kubectl.Common.Archives;
+using Peili.Kubectl.Features.LoadedImages;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -21,7 +21,8 @@ internal static class SaveCommand
     {
         var command = new HelpfulCommand(
             "save",
-            "Write loaded images into an OCI archive, with the same names and digests. Exit status 1 if an image is missing.",
+            "Write loaded images into an OCI archive. "
+            + "Names and digests stay the same. Exit status 1 if an image is missing.",
             "kubectl peili save --file backup.tar")
         {
             s_images, s_file,

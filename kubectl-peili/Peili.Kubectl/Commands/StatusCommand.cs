@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Peili.Kubectl.Overview;
+using Peili.Kubectl.Status.Overview;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -12,7 +12,8 @@ internal static class StatusCommand
     {
         var command = new HelpfulCommand(
             "status",
-            "Show the status of the installation: RegistryMirrors, operator, agents, nodes by flavor and verdict, traffic saved, and a remedy for each problem. "
+            "Show whether Peili works, and the remedy for each problem. "
+            + "Lists RegistryMirrors, operator, agents, nodes by flavor and verdict, and traffic saved. "
             + "Exit status 0: no problem; 1: a problem; 3: unknown.",
             "kubectl peili status --watch");
         AnswerOptions.AddTo(command);
@@ -24,7 +25,7 @@ internal static class StatusCommand
     {
         using var installation = ClusterOptions.Connect(parsed);
         progress.Say($"querying {installation.Server}");
-        var overview = await InstallationOverview.ReadAsync(installation, DateTimeOffset.UtcNow, cancellationToken);
+        var overview = await InstallationOverview.ReadAsync(installation, StatusFeatures.All, DateTimeOffset.UtcNow, cancellationToken);
         return new Answer(
             JsonSerializer.SerializeToUtf8Bytes(overview, OverviewJson.Readable().InstallationOverview),
             report => OverviewTable.Write(report, overview, DateTimeOffset.UtcNow),

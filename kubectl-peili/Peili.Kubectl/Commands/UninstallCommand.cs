@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Peili.Kubectl.Install;
+using Peili.Kubectl.Features.Install;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -16,7 +16,8 @@ internal static class UninstallCommand
     {
         var command = new HelpfulCommand(
             "uninstall",
-            "Remove Peili: its resources, loaded images, its changes on the nodes, its images, the operator and the CRDs. Run it again "
+            "Remove Peili from the cluster and its nodes. "
+            + "Removes its resources, loaded images, its changes on the nodes, its images, the operator and the CRDs. Run it again "
             + "after an interruption. Exit status 0: removed; 1: removed, but a node keeps the images; 3: failed.",
             "kubectl peili uninstall --dry-run")
         {

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Peili.AgentApi.Arguments;
 using Peili.Crds;
-using Peili.Kubectl.Api;
-using Peili.Kubectl.Loading;
-using Peili.Kubectl.Workloads;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Common.Workloads;
+using Peili.Kubectl.Features.LoadedImages;
 using Peili.Kubernetes.Rest;
-using Peili.NodeAgent.Common;
 using Peili.Oci;
 using Peili.Terminal;
 

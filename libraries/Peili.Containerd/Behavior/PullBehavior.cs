@@ -34,6 +34,10 @@ public static class PullBehavior
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/registry.go#L267"/>
     public static TimeSpan HeaderTimeout { get; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Returns true if <see cref="HeaderTimeout"/> applies.</summary>
+    /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/core/remotes/docker/registry.go#L267"/>
+    public static bool HasHeaderTimeout(ReleaseNumber release) => release >= new ReleaseNumber(2, 3, 0);
+
     /// <summary>Returns the default of <c>image_pull_progress_timeout</c>: it cancels a pull that gets no byte for this long.</summary>
     /// <remarks>1.6 has no such limit, and is treated as the newest.</remarks>
     /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.9/pkg/cri/config/config_unix.go#L112"/>

@@ -1,5 +1,5 @@
 using Peili.Containerd.Hosts;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Configuration;
 

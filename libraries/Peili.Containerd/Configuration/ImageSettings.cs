@@ -39,6 +39,12 @@ public sealed record ImageSettings
     /// <summary>The registries with a deprecated <c>registry.auths</c> table.</summary>
     public required IReadOnlyList<Setting<string>> Auths { get; init; }
 
+    /// <summary>The hosts, with their ports, for which <c>registry.configs</c> or <c>registry.auths</c> has an account.</summary>
+    public IReadOnlyList<string> AccountHosts { get; init; } = [];
+
+    /// <summary>The headers of <c>registry.headers</c>, which containerd adds to every request.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Headers { get; init; } = [];
+
     /// <summary>A setting of another type than containerd wants, for which it does not start; null if there is none.</summary>
     public required Setting<string>? WrongType { get; init; }
 
@@ -81,6 +87,13 @@ public sealed record ImageSettings
     internal static ImageSettings FromImages(SettingTable? images) =>
         From(images, images) with { SandboxImage = images?.Table("pinned_images")?.Text("sandbox").Value };
 
+    /// <summary>The keys of <c>registry.auths</c> are URLs.</summary>
+    private static string[] ReadAccountHosts(SettingTable registry)
+    {
+        var configured = registry.Names("configs").Where(host => registry.Table("configs")!.Table(host.Value)?.Table("auth") is not null);
+        return [.. configured.Concat(registry.Names("auths")).Select(host => host.Value.Split("://")[^1].Split('/')[0])];
+    }
+
     private static ImageSettings From(SettingTable? top, SettingTable? storage)
     {
         top ??= new SettingTable();
@@ -100,6 +113,10 @@ public sealed record ImageSettings
             ConfigsWithTls = [.. registry.Names("configs").Where(config => registry.Table("configs")?.Table(config.Value)?.Table("tls") is not null)
                 .Select(config => config with { Source = registry.Table("configs")!.Table(config.Value)!.SourceOf("tls") })],
             Auths = registry.Names("auths"),
+            AccountHosts = ReadAccountHosts(registry),
+            Headers = registry.Table("headers") is { } headers
+                ? [.. headers.Keys.SelectMany(name => headers.Texts(name).Select(value => KeyValuePair.Create(name, value)))]
+                : [],
             WrongType = top.Wrong<SettingTable>("registry", "a table") ?? registry.Wrong<string>("config_path", "one text, such as \"/etc/containerd/certs.d\"")
                 ?? storage.Wrong<bool>("discard_unpacked_layers", "true or false, without quotes") ?? storage.Wrong<string>("snapshotter", "a text")
                 ?? top.Wrong<long>("max_concurrent_downloads", "a number, without quotes"),

@@ -8,6 +8,9 @@ namespace Peili.Containerd.Configuration;
 /// <param name="Patch">The third.</param>
 public readonly record struct ReleaseNumber(int Major, int Minor, int Patch) : IComparable<ReleaseNumber>
 {
+    /// <summary>Stands in for a release that is not known.</summary>
+    public static ReleaseNumber Newest { get; } = new(int.MaxValue, 0, 0);
+
     /// <summary>
     /// True for the containerd of k3s and RKE2, a fork that asks the registry only if hosts.toml has <c>server</c> or no hosts.
     /// </summary>

@@ -1,4 +1,4 @@
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Configuration;
 
@@ -94,6 +94,10 @@ internal sealed class SettingTable
 
     public Setting<string?> Text(string key) =>
         Scalar<string>(key) is { } found ? new(found.Value, found.Source) : default;
+
+    /// <summary>The texts of an array; none if the entry is no array.</summary>
+    public IEnumerable<string> Texts(string key) =>
+        _entries.GetValueOrDefault(key) is TomlArray array ? array.OfType<TomlScalar>().Select(item => item.Value).OfType<string>() : [];
 
     public Setting<bool> Flag(string key, bool otherwise) =>
         Scalar<bool>(key) is { } found ? found : new(otherwise, null);

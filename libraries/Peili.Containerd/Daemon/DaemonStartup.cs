@@ -1,3 +1,5 @@
+using Peili.Shared;
+
 namespace Peili.Containerd.Daemon;
 
 /// <summary>How a host's containerd was started: its configuration file, environment and proxies, from its process or, where that cannot be seen, from its unit.</summary>

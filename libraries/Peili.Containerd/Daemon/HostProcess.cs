@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Daemon;
 

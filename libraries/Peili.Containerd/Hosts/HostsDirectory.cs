@@ -287,6 +287,29 @@ public sealed class HostsDirectory
         }
     }
 
+    /// <summary>Returns true if a hosts.toml names the agent outside of the parts that an agent has written.</summary>
+    /// <exception cref="IOException">A file cannot be read.</exception>
+    public bool IsNamedByOthers(Uri agent)
+    {
+        ArgumentNullException.ThrowIfNull(agent);
+        return _root.FoldersIn(_hostPath).Select(folder => _root.At($"{_hostPath}/{folder}/{HostsFolder.FileName}")).Where(File.Exists)
+            .Any(file => HostsFile.Without(File.ReadAllText(file)).Contains(agent.Authority, StringComparison.Ordinal));
+    }
+
+    /// <summary>Forgets the backups of files that a platform has replaced with its own entry for the agent, so that it stays.</summary>
+    /// <exception cref="IOException">A file cannot be read.</exception>
+    public void ForgetReplacedFiles(Uri agent)
+    {
+        ArgumentNullException.ThrowIfNull(agent);
+        foreach (var existing in FoldersOf(_backups).Select(Existing))
+        {
+            if (existing.Text is { } text && !HostsFile.HasSection(text) && text.Contains(agent.Authority, StringComparison.Ordinal))
+            {
+                existing.Backup.Delete();
+            }
+        }
+    }
+
     /// <summary>Replaces the agent's port in our part of every file with one that nobody can listen on.</summary>
     /// <param name="agent">The agent's registry listener.</param>
     /// <returns>The files that were changed, and as <see cref="HostsAction.Left"/> those that could not be.</returns>

@@ -1,5 +1,5 @@
 using Peili.Containerd.Configuration;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Hosts;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Peili.Containerd.Configuration;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Hosts;
 

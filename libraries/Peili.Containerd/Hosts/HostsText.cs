@@ -1,4 +1,4 @@
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Hosts;
 

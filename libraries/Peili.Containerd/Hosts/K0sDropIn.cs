@@ -1,5 +1,5 @@
 using System.Text;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Hosts;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Peili.Containerd.Daemon;
-using Peili.Toml;
+using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Hosts;
 

@@ -1,7 +1,7 @@
 using System.Collections;
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A list of values.</summary>
 public sealed class TomlArray : TomlValue, IReadOnlyList<TomlValue>

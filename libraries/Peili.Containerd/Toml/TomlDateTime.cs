@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A date or time, as it is written in the document.</summary>
 public readonly record struct TomlDateTime

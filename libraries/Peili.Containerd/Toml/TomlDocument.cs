@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using Peili.Toml.Editing;
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Editing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A TOML 1.1 document: its text and what the text says. It is not for use by several threads while it is edited.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>What a table has behind a key.</summary>
 /// <param name="Value">The value.</param>

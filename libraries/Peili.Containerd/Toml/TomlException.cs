@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A document that is not TOML, or a value that is of another type than was asked for.</summary>
 public sealed class TomlException : Exception

@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>The types of values TOML has.</summary>
 public enum TomlKind

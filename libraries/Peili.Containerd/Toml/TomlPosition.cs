@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A place in a document.</summary>
 /// <param name="Line">The line, from 1; 0 where the value was not read from a document.</param>

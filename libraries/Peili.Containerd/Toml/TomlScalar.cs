@@ -1,6 +1,6 @@
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>A value that is neither an array nor a table.</summary>
 public sealed class TomlScalar : TomlValue

@@ -1,4 +1,4 @@
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>One step of a path into a document: a key of a table or an index of an array.</summary>
 public readonly record struct TomlStep

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>Keys with values, in the order in which the document first names them.</summary>
 public sealed class TomlTable : TomlValue, IReadOnlyDictionary<string, TomlValue>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>Keys and values as TOML writes them on one line.</summary>
 internal static class TomlText

@@ -1,7 +1,7 @@
 using System.Text;
-using Peili.Toml.Editing;
+using Peili.Containerd.Toml.Editing;
 
-namespace Peili.Toml;
+namespace Peili.Containerd.Toml;
 
 /// <summary>Writes a document from top to bottom.</summary>
 public sealed class TomlWriter

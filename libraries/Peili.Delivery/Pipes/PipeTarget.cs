@@ -1,6 +1,6 @@
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 using Peili.Flavors;
-using Peili.Operator.Resources;
 
 namespace Peili.Delivery.Pipes;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace Peili.Pages;
+namespace Peili.Hosting.Pages;
 
 /// <summary>
 /// Tells open pages what has changed, by server-sent events (HTML Living Standard, section 9.2): each part at most once a second, and only when it is

@@ -1,4 +1,4 @@
-namespace Peili.Pages;
+namespace Peili.Hosting.Pages;
 
 /// <summary>A file of a page.</summary>
 /// <param name="Content">Its bytes. Not to be changed.</param>

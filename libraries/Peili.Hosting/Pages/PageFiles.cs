@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
 
-namespace Peili.Pages;
+namespace Peili.Hosting.Pages;
 
 /// <summary>
 /// The files of a page, which are part of the program: those that all pages share, and its own. <c>/</c> is its <c>index.html</c>, and every file

@@ -1,4 +1,4 @@
-namespace Peili.Pages;
+namespace Peili.Hosting.Pages;
 
 /// <summary>One part of what a page shows live.</summary>
 /// <param name="Name">The event's name, as the page's script listens for it.</param>

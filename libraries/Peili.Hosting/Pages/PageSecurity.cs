@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Peili.Pages;
+namespace Peili.Hosting.Pages;
 
 /// <summary>
 /// Keeps other web sites out of a page on loopback, which asks nobody for a password: a browser on the same machine, or one behind a port-forward,

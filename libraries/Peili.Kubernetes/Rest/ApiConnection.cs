@@ -5,8 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 using k8s.Autorest;
 using k8s.Exceptions;
 using k8s.Models;
-using Peili.Containerd.Daemon;
 using Peili.Kubernetes.Configuration;
+using Peili.Shared;
 
 namespace Peili.Kubernetes.Rest;
 

@@ -55,10 +55,10 @@ public sealed class ApiException : Exception
     /// The server does not want it: rights, admission or a rule are against it. Trying again helps once somebody has changed one of them; what is in the way says the message.
     /// </summary>
     public bool IsRefused => StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotAcceptable
-        or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity;
+        or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnprocessableEntity || LacksQuota;
 
     /// <summary>The server or the way to it is in trouble, which may pass: no connection, no answer in time, too many requests, or an error of its own.</summary>
-    public bool IsTransient => StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError
+    public bool IsTransient => (StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError && !LacksQuota)
         || (StatusCode is null && InnerException is OperationCanceledException or SocketException or IOException or HttpRequestException { HttpRequestError: not (HttpRequestError.SecureConnectionError or HttpRequestError.ProxyTunnelError) });
 
     /// <summary>The server did not process the request and asks for a later attempt, so a write can be repeated too.</summary>
@@ -69,6 +69,10 @@ public sealed class ApiException : Exception
     /// <summary>The server does not have the version to resume from, so a new list is needed.</summary>
     public bool IsExpired => StatusCode == HttpStatusCode.Gone || Status?.Reason is "Expired" or "Gone"
         || Status?.Details?.Causes?.Any(cause => cause.Reason == "ResourceVersionTooLarge") == true;
+
+    /// <summary>Admission rejects a limited resource that no quota covers with 500, not 403. GKE limits critical pods this way.</summary>
+    private bool LacksQuota =>
+        StatusCode == HttpStatusCode.InternalServerError && Message.Contains("insufficient quota to ", StringComparison.Ordinal);
 
     internal static ApiException From(HttpOperationException exception)
     {

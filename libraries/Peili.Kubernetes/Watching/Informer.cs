@@ -23,7 +23,8 @@ public sealed class Informer<T>
     private readonly Func<T, T> _trim;
     private readonly Backoff _backoff;
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _invalidated = new();
     private ImmutableArray<Action<NamespacedName>> _handlers = [];
     private volatile ImmutableDictionary<NamespacedName, T> _items = ImmutableDictionary<NamespacedName, T>.Empty;
     private string? _version;
@@ -67,14 +68,43 @@ public sealed class Informer<T>
         }
     }
 
+    /// <summary>
+    /// Makes it list again at once. <see cref="HasSynced"/> is false until then. After etcd is restored from a backup, a watch from a
+    /// later version reports neither an error nor a change.
+    /// </summary>
+    public void Invalidate()
+    {
+        var invalidated = _invalidated;
+        if (HasSynced)
+        {
+            _synced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _invalidated = new TaskCompletionSource();
+            invalidated.TrySetResult();
+        }
+    }
+
     /// <summary>Follows the objects until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            var invalidated = _invalidated.Task;
+            _version = null;
+            var following = FollowWithRetriesAsync(_synced, stop.Token);
+            await Task.WhenAny(following, invalidated);
+            await stop.CancelAsync();
+            await following;
+        }
+    }
+
+    private async Task FollowWithRetriesAsync(TaskCompletionSource synced, CancellationToken cancellationToken)
+    {
+        while (!cancellationToken.IsCancellationRequested)
+        {
             try
             {
-                await FollowAsync(cancellationToken);
+                await FollowAsync(synced, cancellationToken);
             }
             catch (Exception exception) when (exception is ApiException or KubeConfigException)
             {
@@ -94,14 +124,14 @@ public sealed class Informer<T>
         }
     }
 
-    private async Task FollowAsync(CancellationToken cancellationToken)
+    private async Task FollowAsync(TaskCompletionSource synced, CancellationToken cancellationToken)
     {
         if (_version is null)
         {
             var list = await _client.ListAsync(_kind, _options.Objects, _trim, cancellationToken);
             Replace(list.Items);
             (_version, _listed) = (list.ResourceVersion, _client.Time.GetTimestamp());
-            _synced.TrySetResult();
+            synced.TrySetResult();
         }
 
         try

@@ -16,7 +16,7 @@ public static class CompletionCommand
         shell.CompletionSources.Add(Shells);
         var command = new HelpfulCommand(
             "completion",
-            "Print a shell completion script for commands, options and their values.",
+            "Print a shell completion script.",
             $"""
              source <({program} completion bash)      # for this shell; add it to ~/.bashrc for all
              {program} completion bash >/etc/bash_completion.d/{program}

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.NodeAgent.Common;
 using Peili.Terminal;
 using Peili.Terminal.Completion;

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
 using System.Net.Sockets;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
+using Peili.AgentApi.Arguments;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
+using Peili.AgentApi.Reports.Checks;
 using Peili.Flavors;
-using Peili.NodeAgent.Checks;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -21,7 +22,9 @@ internal static class CheckCommand
     {
         var command = new HelpfulCommand(
             "check",
-            "Check that this node's containerd reads the agent's hosts.toml and that the node can share the layers that it pulls. Prints a remedy for each problem. "
+            "Check whether this node can mirror. "
+            + "Checks that containerd reads the agent's hosts.toml and that the node can share the layers that it pulls. Prints a remedy "
+            + "for each problem. "
             + "Changes nothing and runs nothing on the host. Exit status 0: compatible; 1: needs configuration; 2: unsupported; 3: unknown.",
             """
             peili-agent check                       # on the node, as root

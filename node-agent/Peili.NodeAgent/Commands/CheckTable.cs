@@ -1,5 +1,5 @@
+using Peili.AgentApi.Reports.Checks;
 using Peili.Flavors;
-using Peili.NodeAgent.Checks;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

@@ -5,9 +5,9 @@ using Peili.Containerd.Hosts;
 using Peili.Containerd.Layers;
 using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
-using Peili.NodeAgent.Grants;
-using Peili.NodeAgent.Layers;
-using Peili.NodeAgent.LoadedImages;
+using Peili.NodeAgent.Features.LoadedImages;
+using Peili.NodeAgent.Mirror.Names.Grants;
+using Peili.NodeAgent.Mirror.Node.Layers;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -19,7 +19,9 @@ internal static class CleanupCommand
     {
         var command = new HelpfulCommand(
             "cleanup",
-            "Restore containerd's certs.d and k0s' drop-in byte for byte, as they were before `configure` or `serve`, and exit. From files that were edited since, only Peili's hosts are removed. "
+            "Undo the agent's changes on this node. "
+            + "Restores containerd's certs.d and k0s' drop-in byte for byte, as they were before `configure` or `serve`. From files that "
+            + "were edited since, only Peili's hosts are removed. "
             + "Also removes the labels that keep layers, and staged images. "
             + "--hosts-dir defaults to the directory that was written last.",
             """

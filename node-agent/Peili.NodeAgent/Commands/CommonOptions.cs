@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
+using Peili.AgentApi.Arguments;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -59,8 +59,8 @@ internal static class CommonOptions
     public static Option<Word<RegistryAuthentication>> RegistryAuthentication { get; } = WordOption.Create(
         "--registry-auth",
         "Authentication of registry clients: header (a secret that only this node's containerd has) or none.",
-        Configuration.RegistryAuthentication.Header,
-        ("header", Configuration.RegistryAuthentication.Header), ("none", Configuration.RegistryAuthentication.None));
+        Common.Configuration.RegistryAuthentication.Header,
+        ("header", Common.Configuration.RegistryAuthentication.Header), ("none", Common.Configuration.RegistryAuthentication.None));
 
     /// <summary>Reads <c>IP:PORT</c>, brackets around IPv6.</summary>
     public static IPEndPoint? ParseEndPoint(ArgumentResult result)

@@ -1,11 +1,11 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Daemon;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -17,7 +17,8 @@ internal static class ConfigureCommand
     {
         var command = new HelpfulCommand(
             "configure",
-            "Add the agent and other mirrors to containerd's certs.d, in front of the existing hosts, and exit. Existing files are backed up; "
+            "Add the agent and other mirrors to containerd's certs.d, and exit. "
+            + "They go in front of the existing hosts. Existing files are backed up; "
             + "`cleanup` restores them. containerd reads these files at every pull and needs no restart. On k0s, also writes the drop-in that sets config_path, "
             + "unless --hosts-dir is set. Run it before the first start of k0s to pull k0s' own images through the mirror.",
             """

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Peili.AgentApi.Arguments;
 using Peili.Containerd;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Commands;
 

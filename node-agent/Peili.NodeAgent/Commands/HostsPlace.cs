@@ -1,8 +1,8 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
-using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Commands;
 
@@ -47,7 +47,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
             Console.WriteLine($"flavor {flavor.Name}, by this host's files");
         }
 
-        if (!flavor.RegistryAuth && flavor.StepFor(Finding.HostsDirectoryOwned) is { } owned)
+        if (flavor.ManagesHosts && flavor.StepFor(Finding.HostsDirectoryOwned) is { } owned)
         {
             var message = $"{flavor.Title} removes what others write into its hosts files. {owned.Text}\n{owned.SnippetFor(0)}".TrimEnd();
             if (folder is null)

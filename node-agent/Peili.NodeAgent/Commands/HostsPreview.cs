@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
-using Peili.NodeAgent.Configuration;
-using Peili.Toml;
+using Peili.Containerd.Toml;
+using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Operations;
+using Peili.AgentApi.Reports.Status;
+using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

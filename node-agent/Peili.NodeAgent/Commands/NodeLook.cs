@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
-using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Mirror.Node.Checks;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
+using Peili.AgentApi.Arguments;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Mirror.Node.Hosts;
 
 namespace Peili.NodeAgent.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
+using Peili.AgentApi.Arguments;
+using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Commands;
 

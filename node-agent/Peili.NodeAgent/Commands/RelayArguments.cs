@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
+using Peili.AgentApi.Reports.Checks;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
-using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Remediation;
+using Peili.NodeAgent.Features.Remediation;
+using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.Terminal;
 using Tmds.DBus.Protocol;
 
@@ -19,6 +20,11 @@ internal static class RemediateCommand
     private static readonly Option<bool> DryRun = new("--dry-run")
     {
         Description = "Print the changes as a unified diff and the units to restart, without applying them. Credentials are masked as ***.",
+    };
+
+    private static readonly Option<bool> NoRestart = new("--no-restart")
+    {
+        Description = "Edit the configuration, and leave the restart of containerd to you or to the next reboot.",
     };
 
     private static readonly Option<int?> ConcurrentUnpacks = new("--concurrent-unpacks")
@@ -41,7 +47,8 @@ internal static class RemediateCommand
     {
         var command = new HelpfulCommand(
             "remediate",
-            "Apply the remedy that `check` prints: edit containerd's configuration, restart containerd through systemd, and wait for it and its CRI plugin. "
+            "Apply the remedy that `check` prints. "
+            + "Edits containerd's configuration, restarts containerd through systemd, and waits for it and its CRI plugin. "
             + "If they do not start, all changes are reverted. Exit status 0: done, or nothing to do; 1: failed and reverted; 2: not fixable by a file "
             + "on this host, prints what to do instead; 3: containerd lost running containers in its restart, prints their names.",
             """
@@ -54,6 +61,7 @@ internal static class RemediateCommand
         };
         NodeLook.AddTo(command);
         command.Options.Add(ConcurrentUnpacks);
+        command.Options.Add(NoRestart);
         command.Options.Add(DryRun);
         command.SetAction(RunAsync);
         return command;
@@ -85,6 +93,11 @@ internal static class RemediateCommand
                 ConcurrentUnpacks = parsed.GetValue(ConcurrentUnpacks),
             };
             var plan = planner.Make();
+            if (parsed.GetValue(NoRestart) && plan.Refusal is null && (plan.Edits.Count > 0 || IsStale(report)))
+            {
+                return EditOnly(parsed, node, planner, plan, report);
+            }
+
             return plan.Refusal is { } refusal ? Refuse(report, refusal)
                 : plan.Edits.Count > 0 ? await CarryOutAsync(parsed, node, planner, plan, cancellationToken)
                 : IsStale(report) && node.Flavor.Remediation.Units.Count > 0 ? await RestartAsync(parsed, node, planner, cancellationToken)
@@ -116,6 +129,32 @@ internal static class RemediateCommand
         }
 
         return Succeed(RestartPreview(node));
+    }
+
+    private static int EditOnly(ParseResult parsed, NodeUnderCheck node, Planner planner, Plan plan, CheckReport report)
+    {
+        if (node.Flavor.Remediation.Units.Count == 0)
+        {
+            return Refuse(report, $"{RestartPreview(node)} after an edit, so --no-restart cannot be honored");
+        }
+
+        if (parsed.GetValue(DryRun))
+        {
+            foreach (var edit in plan.Edits)
+            {
+                Console.Write(RemedyPreview.Of(edit));
+            }
+
+            return Succeed("would not restart containerd");
+        }
+
+        using var progress = Progress.Start();
+        if (plan.Edits.Count > 0 && !CreateRemediator(parsed, node, planner, progress).Edit(plan))
+        {
+            return Fail("remediation failed");
+        }
+
+        return Succeed($"the files are correct. They take effect at the next reboot, or after: systemctl restart {ServiceOf(node)}");
     }
 
     /// <summary>Somebody edited the files and did not restart containerd; or an earlier run was killed in between.</summary>
@@ -157,8 +196,13 @@ internal static class RemediateCommand
         ParseResult parsed, NodeUnderCheck node, Planner planner, Func<Remediator, Task<RemediationResult>> act)
     {
         using var progress = Progress.Start();
-        return await act(new Remediator(node.Host, node.Flavor, planner, node.SocketPath, node.Startup?.Unit, parsed.GetRequiredValue(CommonOptions.StatePath), progress));
+        return await act(CreateRemediator(parsed, node, planner, progress));
     }
+
+    private static Remediator CreateRemediator(ParseResult parsed, NodeUnderCheck node, Planner planner, Progress progress) =>
+        new(
+            node.Host, node.Flavor, planner, node.SocketPath, node.Startup?.Unit, parsed.GetRequiredValue(CommonOptions.StatePath),
+            progress);
 
     /// <summary>The unit that has containerd's log: a platform's own where that starts it.</summary>
     private static string ServiceOf(NodeUnderCheck node) => node.Startup?.Unit ?? (node.Flavor.Remediation.Units is [var unit, ..] ? unit : node.Flavor.Name);

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Peili.NodeAgent.Remediation;
+using Peili.NodeAgent.Features.Remediation;
 
 namespace Peili.NodeAgent.Commands;
 

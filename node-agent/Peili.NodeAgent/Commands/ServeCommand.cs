@@ -3,9 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Peili.Hosting;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Hosting;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

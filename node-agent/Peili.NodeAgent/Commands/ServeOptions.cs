@@ -3,12 +3,12 @@ using System.CommandLine.Parsing;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Peili.AgentApi.Arguments;
 using Peili.Containerd;
 using Peili.Flavors;
 using Peili.Hosting;
-using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Protocol;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
 using Peili.Overlay;
 using Peili.Terminal;
 
@@ -127,7 +127,7 @@ internal static class ServeOptions
 
     private static readonly Option<string?> ClusterKeyFile = new("--cluster-key-file")
     {
-        Description = "File with the keys for UDP between agents: one base64-encoded 256-bit key per line. The first encrypts, all decrypt (reloaded on change).",
+        Description = "File with the keys for datagrams between agents: one base64-encoded 256-bit key per line. The first encrypts, all decrypt (reloaded on change).",
         HelpName = "FILE",
     };
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Peili.NodeAgent.Operations;
+using Peili.AgentApi.Reports.Status;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

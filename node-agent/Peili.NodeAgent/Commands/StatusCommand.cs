@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Peili.NodeAgent.Checks;
-using Peili.NodeAgent.Operations;
+using Peili.AgentApi.Reports.Status;
+using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -12,7 +12,8 @@ internal static class StatusCommand
     {
         var command = new HelpfulCommand(
             "status",
-            "Show the status of the agent on this node: containerd, other nodes, transfers, and a remedy for each problem. Exit status 1 if the agent is not ready.",
+            "Show the status of the agent on this node. "
+            + "Lists containerd, other nodes, transfers, and a remedy for each problem. Exit status 1 if the agent is not ready.",
             """
             peili-agent status
             peili-agent status --watch                # until Ctrl-C, even if the agent restarts

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Peili.NodeAgent.Operations;
+using Peili.AgentApi.Reports.Status;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;

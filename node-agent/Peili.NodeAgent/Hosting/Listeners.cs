@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.Metrics;
-using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Security;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.Peers.Security;
+using Peili.NodeAgent.Status.Metrics;
 
 namespace Peili.NodeAgent.Hosting;
 

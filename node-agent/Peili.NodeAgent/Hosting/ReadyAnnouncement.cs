@@ -1,6 +1,6 @@
 using Peili.Containerd;
-using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.NodeSetup;
+using Peili.NodeAgent.Mirror.Node.Hosts;
+using Peili.NodeAgent.Mirror.Peers.Membership;
 
 namespace Peili.NodeAgent.Hosting;
 

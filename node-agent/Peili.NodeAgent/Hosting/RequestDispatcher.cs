@@ -1,48 +1,18 @@
-using Peili.NodeAgent.Bootstrap;
-using Peili.NodeAgent.Configuration;
-using Peili.NodeAgent.Control;
-using Peili.NodeAgent.Grants;
-using Peili.NodeAgent.Loading;
-using Peili.NodeAgent.Membership;
-using Peili.NodeAgent.NodeSetup;
-using Peili.NodeAgent.Operations;
-using Peili.NodeAgent.Protocol;
-using Peili.NodeAgent.Registry;
-using Peili.NodeAgent.Resolving;
-using Peili.NodeAgent.Serving;
-using Peili.NodeAgent.Upstream;
+using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Hosting;
 
-/// <summary>Hands each request to the endpoint of the listener it came in by.</summary>
-internal sealed partial class RequestDispatcher(
-    RegistryEndpoint registry, BulkEndpoint bulk, ControlEndpoint control, OwnCopies copies, OperationsEndpoint operations,
-    MetricsEndpoint metrics,
-    GrantExchange grants, CredentialChallenge challenge, LoadEndpoint loading, PeerEndpoint peers,
-    MissProbe miss, ContainerdProbe probes, ILogger<RequestDispatcher> logger, BootstrapEndpoint? bootstrap = null)
+/// <summary>Passes each request to a <see cref="Route"/> of the listener that received it.</summary>
+internal sealed partial class RequestDispatcher(IEnumerable<Route> routes, ILogger<RequestDispatcher> logger)
 {
+    /// <summary>In the order of their registration, with the default routes last.</summary>
+    private readonly Route[] _routes = [.. routes.OrderBy(route => route.Matches is null)];
+
     public async Task HandleAsync(HttpContext http)
     {
         try
         {
-            await (Listeners.Of(http) switch
-            {
-                Listener.Operations when LoadEndpoint.Has(http.Request.Path) => loading.HandleAsync(http),
-                Listener.Operations => operations.HandleAsync(http),
-                Listener.Bootstrap => bootstrap!.HandleAsync(http),
-                Listener.Metrics => metrics.HandleAsync(http),
-                Listener.Peer when http.Request.Path == BulkEndpoint.Path => bulk.HandleAsync(http),
-                Listener.Peer when http.Request.Path.StartsWithSegments(OwnCopies.Path, StringComparison.Ordinal, out var digest) => copies.HandleAsync(http, digest.Value ?? string.Empty),
-                Listener.Peer when http.Request.Path == GrantExchange.Path => grants.HandleAsync(http),
-                Listener.Peer when ControlEndpoint.Has(http.Request.Path) => control.HandleAsync(http),
-                Listener.Registry when http.Request.Path == CredentialChallenge.Path => challenge.IssueAsync(http),
-                Listener.Registry when MissProbe.Has(http.Request.Path) => miss.HandleAsync(http),
-                Listener.Registry when ContainerdProbe.Owns(http.Request) => probes.HandleAsync(http),
-                Listener.Registry when http.Request.Path.StartsWithSegments(HostsTarget.ReferralPath, StringComparison.Ordinal) =>
-                    PassAsync(http),
-                Listener.Peer => peers.HandleAsync(http),
-                _ => registry.HandleAsync(http),
-            });
+            await FindRoute(Listeners.Of(http), http.Request).HandleAsync(http);
         }
         catch (Exception exception) when (!http.RequestAborted.IsCancellationRequested)
         {
@@ -52,12 +22,17 @@ internal sealed partial class RequestDispatcher(
         }
     }
 
-    /// <summary>Sends containerd from the first host of an old hosts file on to the second, which is the agent itself.</summary>
-    private static Task PassAsync(HttpContext http)
+    private Route FindRoute(Listener listener, HttpRequest request)
     {
-        http.Response.StatusCode = StatusCodes.Status404NotFound;
-        http.Response.ContentLength = 0;
-        return Task.CompletedTask;
+        foreach (var route in _routes)
+        {
+            if (route.Listener == listener && (route.Matches is null || route.Matches(request)))
+            {
+                return route;
+            }
+        }
+
+        throw new InvalidOperationException($"The listener {listener} has no default route.");
     }
 
     [LoggerMessage(EventId = 130, Level = LogLevel.Error, Message = "{Method} {Path} failed unexpectedly")]

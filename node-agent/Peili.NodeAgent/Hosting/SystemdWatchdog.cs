@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Peili.NodeAgent.Configuration;
+using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Hosting;
 

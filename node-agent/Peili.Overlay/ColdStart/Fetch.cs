@@ -122,6 +122,11 @@ internal sealed class Fetch
     public int ChooseSources(Participant me, int holders, Func<ulong, bool> isUsable, Span<ulong> sources)
     {
         var roots = origins.FindAll(origin => origin.Zone == me.Zone);
+        if (holders > 0 || roots.Exists(root => !root.IsDemoted && isUsable(root.Member)))
+        {
+            roots.RemoveAll(root => root.IsDemoted);
+        }
+
         var members = children.FindAll(child => child.Zone == me.Zone);
         if (roots.Count > 0 || holders > 0 || members.Find(child => child == me || isUsable(child.Member)) is not { } gateway)
         {
@@ -202,6 +207,15 @@ internal sealed class Fetch
         foreach (var origin in origins.FindAll(origin => origin.HeardAt < silentSince && hasFailed(origin.Member)))
         {
             Leave(origin.Member);
+        }
+    }
+
+    /// <summary>Plans no chain below the origins that a member has left. The new origin would have to feed that chain too.</summary>
+    public void DemoteOrigins(Func<ulong, bool> isAvoided)
+    {
+        foreach (var origin in origins)
+        {
+            origin.IsDemoted |= isAvoided(origin.Member);
         }
     }
 

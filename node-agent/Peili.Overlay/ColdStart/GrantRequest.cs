@@ -30,5 +30,8 @@ public readonly record struct GrantRequest(DirectoryKey Key, ulong Request, long
     /// </summary>
     public bool IsPatient { get; init; }
 
+    /// <summary>The factor by which a busy node waits longer for a tracker. The next one could name a second origin.</summary>
+    public double Slowdown { get; init; } = 1;
+
     internal bool IsSmall => Size is > 0 and <= SmallBlob;
 }

@@ -17,6 +17,9 @@ internal sealed class Participant(ulong member, uint ordinal)
 
     public bool IsOrigin { get; set; }
 
+    /// <summary>True for an origin that its child has left for upstream. It gets no children while there is another source.</summary>
+    public bool IsDemoted { get; set; }
+
     /// <summary>True if a zone's last origin has left since it asked to escape. Its measured rate may include a stall.</summary>
     public bool HasLostOrigin { get; set; }
 

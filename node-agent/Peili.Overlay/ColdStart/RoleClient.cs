@@ -66,6 +66,14 @@ internal sealed class RoleClient
         Ask(number, operation);
     }
 
+    /// <summary>Ends the pending requests without a grant.</summary>
+    public void EndAll()
+    {
+        var pending = operations.Values.ToList();
+        operations.Clear();
+        pending.ForEach(operation => operation.Done(Grant.None));
+    }
+
     /// <summary>Reports to the trackers how far this node, an origin, is. Its lease is renewed by that.</summary>
     public void ReportLease(DirectoryKey key, LeasePhase phase, long mark)
     {
@@ -100,7 +108,12 @@ internal sealed class RoleClient
         }
 
         var to = operation.Trackers[operation.Place];
-        var step = to == view.Self ? operation.Step : Math.Max(operation.Step, view.TimeoutOf(to, TimeSpan.Zero));
+        var step = operation.Step;
+        if (to != view.Self)
+        {
+            step = (long)(Math.Max(step, view.TimeoutOf(to, TimeSpan.Zero)) * Math.Max(1, operation.Request.Slowdown));
+        }
+
         operation.NextAt = Math.Min(timers.Now + step, operation.Deadline);
         timers.Add(operation.NextAt, TimerKind.Role, number);
         var question = operation.Request;

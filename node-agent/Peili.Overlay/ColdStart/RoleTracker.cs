@@ -72,10 +72,16 @@ internal sealed class RoleTracker
             return reply;
         }
 
-        fetch.DropFailedOrigins(name => view.FindName(name) is var member and >= 0 && avoid.Contains(view[member].Session), timers.Now);
+        bool IsAvoided(ulong name) => view.FindName(name) is var member and >= 0 && avoid.Contains(view[member].Session);
+        fetch.DropFailedOrigins(IsAvoided, timers.Now);
         var holders = new HolderCount(tracker.CountHolders(key, asker, avoid), tracker.CountHolders(key, asker, avoid, inZoneOnly: true));
         var participant = fetch.Join(view[asker].NameHash, timers.Now, view[asker].Record.ZoneHash);
         var role = fetch.Decide(participant, question, holders, timers.Now);
+        if (role == FetchRole.Origin && question.Reason == GrantReason.Escape)
+        {
+            fetch.DemoteOrigins(IsAvoided);
+        }
+
         participant.Waiting = role == FetchRole.Wait ? number : 0;
         reply.Ordinal = participant.Ordinal;
         switch (role)

@@ -5,7 +5,7 @@ using Peili.Overlay.Wire;
 namespace Peili.Overlay.Core;
 
 /// <summary>Answers bulk requests, so many at once.</summary>
-internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pushPull, SlotTransfer transfer)
+internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pushPull, SlotTransfer transfer, DatagramTunnel tunnel)
 {
     private int serving;
 
@@ -34,6 +34,9 @@ internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pu
                 return reply;
             case BulkRequest.BodyOneofCase.Probe:
                 reply.Probe = AnswerProbe(request.Probe);
+                return reply;
+            case BulkRequest.BodyOneofCase.Tunnel when request.Tunnel.Datagram.Count <= DatagramTunnel.MaxDatagrams:
+                reply.Tunnel = tunnel.Serve(request.Tunnel);
                 return reply;
             default:
                 return null;

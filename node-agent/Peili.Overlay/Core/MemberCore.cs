@@ -54,7 +54,12 @@ internal sealed class MemberCore
         Members = new MemberTable(timers, View, Placement, dissemination, confirmations, Pings, Counters);
         Tcp = new TcpProbe(View, Members, Messenger);
         Avoided = new AvoidedMembers(View, Tcp);
-        detector = new FailureDetector(timers, choice, View, Members, dissemination, Pings, Tcp, health, Messenger, Counters);
+        var fallback = new TcpFallback(choice, View, Pings, Messenger.Tunnel);
+        detector = new FailureDetector(timers, choice, View, Members, dissemination, Pings, Tcp, fallback, health, Messenger, Counters);
+        fallback.Probe = detector.ProbeOnce;
+        Messenger.Tunnel.Receive = Accept;
+        Messenger.Tunnel.RequestReceived = fallback.NoteRequest;
+        Messenger.Tunnel.ReplyReceived = fallback.NoteReply;
         Local = new LocalMember(options, random, seal, timers, View, Placement, Members, dissemination, confirmations, health, Messenger, Counters);
         handshake = new Handshake(cookies, seal, timers, View, Members, detector, dissemination, Messenger, memory);
         packets = new PacketIntake(seal, View, handshake, memory);
@@ -77,7 +82,7 @@ internal sealed class MemberCore
         Joiner = new Joiner(options, timers, choice, View, Local, pushPull, Transfer, changes, dissemination, Messenger, memory);
         messages = new MessageIntake(
             View, Local, handshake, news, detector, pushPull, Tracker, Publisher, Lookups, Renewals, roleTracker, Roles);
-        bulk = new BulkServer(View, Local, pushPull, Transfer);
+        bulk = new BulkServer(View, Local, pushPull, Transfer, Messenger.Tunnel);
 
         Members.OwnNameMet = Local.MeetOwnName;
         Local.SessionBegan = Publisher.AnnounceEverything;
@@ -204,24 +209,12 @@ internal sealed class MemberCore
         try
         {
             Enter();
-            Counters.DatagramsReceived++;
-            if (!Local.IsActive)
+            var wasActive = Local.IsActive;
+            Accept(packet, from);
+            if (wasActive)
             {
-                return;
+                Exit();
             }
-
-            var refused = packets.TryOpen(packet, from, out var sender, out var message);
-            if (message is not null && !messages.Handle(sender, message, from))
-            {
-                refused = DropReason.Invalid;
-            }
-
-            if (refused is { } reason)
-            {
-                Counters.CountDrop(reason);
-            }
-
-            Exit();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -268,6 +261,29 @@ internal sealed class MemberCore
     public void EndServing() => bulk.End();
 
     /// <summary>An error of this program in one datagram, call or timer: that one is lost, and everything else goes on.</summary>
+    /// <summary>Handles a datagram from UDP or from the tunnel. Returns false if it was dropped.</summary>
+    private bool Accept(ReadOnlySpan<byte> packet, in PeerAddress from)
+    {
+        Counters.DatagramsReceived++;
+        if (!Local.IsActive)
+        {
+            return false;
+        }
+
+        var refused = packets.TryOpen(packet, from, out var sender, out var message);
+        if (message is not null && !messages.Handle(sender, message, from))
+        {
+            refused = DropReason.Invalid;
+        }
+
+        if (refused is { } reason)
+        {
+            Counters.CountDrop(reason);
+        }
+
+        return refused is null;
+    }
+
     private void NoteFault(Exception failure)
     {
         Counters.Faults++;

@@ -10,6 +10,11 @@ internal sealed class Messenger(IOverlayTransport transport, PacketSeal seal, Sh
 {
     private readonly Dictionary<uint, Action<BulkReply?>> calls = [];
 
+    /// <summary>True if the datagram that was encoded last belongs to a probe.</summary>
+    private bool isProbe;
+
+    public DatagramTunnel Tunnel => field ??= new DatagramTunnel(this, view);
+
     /// <summary>Of bulk calls.</summary>
     public NumberSource Numbers { get; } = new();
 
@@ -32,6 +37,8 @@ internal sealed class Messenger(IOverlayTransport transport, PacketSeal seal, Sh
 
     public int Encode(Datagram datagram)
     {
+        isProbe = datagram.BodyCase is Datagram.BodyOneofCase.Ping or Datagram.BodyOneofCase.Ack
+            or Datagram.BodyOneofCase.PingRequest or Datagram.BodyOneofCase.Nack;
         var length = datagram.CalculateSize();
         datagram.WriteTo(memory.Plain.AsSpan(0, length));
         return length;
@@ -52,8 +59,11 @@ internal sealed class Messenger(IOverlayTransport transport, PacketSeal seal, Sh
         };
         var size = seal.Seal(header, self.Identity, memory.Plain.AsSpan(0, length), memory.Packet);
         counters.DatagramsSent++;
-        counters.DatagramBytesSent += size;
-        transport.Send(address, memory.Packet.AsSpan(0, size));
+        if (!Tunnel.TrySend(session, memory.Packet.AsSpan(0, size), isProbe))
+        {
+            counters.DatagramBytesSent += size;
+            transport.Send(address, memory.Packet.AsSpan(0, size));
+        }
     }
 
     public void Call(in PeerAddress address, BulkRequest request, TimeSpan timeout, Action<BulkReply?> ended)

@@ -1,7 +1,7 @@
 namespace Peili.Overlay.Core;
 
 /// <summary>
-/// The overlay's durations; docs/design/overlay.md has the figures. A wait for a member's response is a minimum, and grows with the
+/// The overlay's durations; docs/performance.md has the figures. A wait for a member's response is a minimum, and grows with the
 /// measured round trip (<see cref="Membership.MemberView.TimeoutOf"/>).
 /// </summary>
 internal static class Timing

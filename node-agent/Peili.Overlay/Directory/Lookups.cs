@@ -46,6 +46,14 @@ internal sealed class Lookups(
         AskNext(number, operation);
     }
 
+    /// <summary>Ends the pending lookups without a result.</summary>
+    public void EndAll()
+    {
+        var pending = lookups.Values.ToList();
+        lookups.Clear();
+        pending.ForEach(operation => operation.Done(LookupResult.Unsure));
+    }
+
     private ulong[] SessionsOf(IEnumerable<string>? names) => names is null ? []
         : [.. names.Select(view.FindLive).Where(member => member >= 0).Select(member => view[member].Session).Take(Limits.Avoided)];
 
@@ -262,12 +270,11 @@ internal sealed class Lookups(
     /// <summary>Ends a lookup, unless no tracker has responded and the network may merely be slower than measured.</summary>
     private void EndWithoutHolder(LookupOperation operation)
     {
-        const MemberFlags unresponsive = MemberFlags.Silent | MemberFlags.UdpBlocked;
         var remaining = operation.Start + Timing.LookupSilence.Ticks - timers.Now;
         for (var place = 0; place < operation.Trackers.Count && !operation.HasResponse; place++)
         {
             ref var entry = ref view[operation.Trackers[place]];
-            var isExpected = entry.State == MemberState.Alive && (entry.Flags & unresponsive) == MemberFlags.None;
+            var isExpected = entry.State == MemberState.Alive && !entry.Flags.HasFlag(MemberFlags.Silent) && !entry.IsCutOff;
             if (operation.Trackers[place] == view.Self || !isExpected)
             {
                 continue;

@@ -5,15 +5,15 @@ namespace Peili.Overlay.Directory;
 /// <summary>The order in which the trackers of a slot are asked.</summary>
 internal sealed class TrackerOrder(MemberView view)
 {
-    /// <summary>For lookups: this member first, then healthy trackers, then suspects, then those that only TCP reaches.</summary>
+    /// <summary>For lookups: this member first, then healthy trackers, then suspects, then those that no datagram reaches.</summary>
     public Trackers ForLookup(Trackers trackers) => Sort(trackers, tracker =>
-        tracker == view.Self ? 0 : view[tracker].Flags.HasFlag(MemberFlags.UdpBlocked) ? 3 : view[tracker].State == MemberState.Suspect ? 2 : 1);
+        tracker == view.Self ? 0 : view[tracker].IsCutOff ? 3 : view[tracker].State == MemberState.Suspect ? 2 : 1);
 
     /// <summary>For roles: every member asks the same tracker first, the best one that is not in doubt.</summary>
     public Trackers ForRoles(Trackers trackers) => Sort(trackers, tracker => IsDoubtful(tracker) ? 1 : 0);
 
     private bool IsDoubtful(int tracker) =>
-        tracker != view.Self && (view[tracker].State == MemberState.Suspect || view[tracker].Flags.HasFlag(MemberFlags.UdpBlocked));
+        tracker != view.Self && (view[tracker].State == MemberState.Suspect || view[tracker].IsCutOff);
 
     /// <summary>Sorts by rank. Trackers of one rank keep their order.</summary>
     private static Trackers Sort(Trackers trackers, Func<int, int> rankOf)

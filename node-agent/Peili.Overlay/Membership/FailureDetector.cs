@@ -14,6 +14,7 @@ internal sealed class FailureDetector(
     Dissemination dissemination,
     PingSender pings,
     TcpProbe tcp,
+    TcpFallback fallback,
     LocalHealth health,
     Messenger messenger,
     OverlayCounters counters)
@@ -73,6 +74,14 @@ internal sealed class FailureDetector(
         var number = pings.Send(target);
         probes[number] = new Probe(target, view[target].Session, timers.Now);
         timers.Add(timers.Now + StageTimeout(target, Timing.ProbeDirect, 1), TimerKind.Probe, number);
+    }
+
+    public void ProbeOnce(int member)
+    {
+        if (!probes.Values.Any(probe => probe.Member == member))
+        {
+            StartProbe(member);
+        }
     }
 
     public void ProbeAgain(int member)
@@ -168,7 +177,7 @@ internal sealed class FailureDetector(
         if (sender == probe.Member)
         {
             view.AddRoundTrip(sender, timers.Now - probe.SentAt);
-            target.Flags &= ~(MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked);
+            target.Flags &= ~(MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked | MemberFlags.Tunneled);
             return;
         }
 
@@ -179,7 +188,7 @@ internal sealed class FailureDetector(
     private void NoteIndirectAnswer(Probe probe)
     {
         ref var target = ref view[probe.Member];
-        if (target.Session != probe.Session || target.Flags.HasFlag(MemberFlags.UdpBlocked))
+        if (target.Session != probe.Session || target.Flags.HasFlag(MemberFlags.Tunneled))
         {
             return;
         }
@@ -195,7 +204,7 @@ internal sealed class FailureDetector(
         {
             if (reached && view[probe.Member].Flags.HasFlag(MemberFlags.DirectProbeFailed))
             {
-                view[probe.Member].Flags |= MemberFlags.UdpBlocked;
+                fallback.NoteUdpBlocked(probe.Member);
             }
         });
     }
@@ -234,7 +243,8 @@ internal sealed class FailureDetector(
         if (reached && probes.Remove(number, out var probe))
         {
             health.Improve();
-            view[probe.Member].Flags |= MemberFlags.UdpBlocked | MemberFlags.DirectProbeFailed;
+            view[probe.Member].Flags |= MemberFlags.DirectProbeFailed;
+            fallback.NoteUdpBlocked(probe.Member);
         }
     }
 

@@ -36,6 +36,9 @@ internal struct MemberEntry
 
     public readonly bool IsLive => Record is not null && State is MemberState.Alive or MemberState.Suspect;
 
+    /// <summary>True if no datagram reaches it, neither over UDP nor through the tunnel.</summary>
+    public readonly bool IsCutOff => (Flags & (MemberFlags.UdpBlocked | MemberFlags.Tunneled)) == MemberFlags.UdpBlocked;
+
     public readonly bool IsPlaced => IsLive && Status is MemberStatus.Ready or MemberStatus.Returning;
 
     /// <summary>What two views must agree on. Suspicion is passing and the gone are forgotten at different times, so neither counts.</summary>

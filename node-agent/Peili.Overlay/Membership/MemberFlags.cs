@@ -20,4 +20,7 @@ internal enum MemberFlags : ushort
 
     /// <summary>A lookup waited for it in vain, and it has not responded since.</summary>
     Silent = 16,
+
+    /// <summary>UDP is blocked, and it has answered a datagram over TCP. Its datagrams go that way.</summary>
+    Tunneled = 32,
 }

@@ -97,7 +97,10 @@ internal sealed class MemberView
                     entry.State,
                     entry.Status,
                     entry.Flags.HasFlag(MemberFlags.UdpBlocked),
-                    entry.Flags.HasFlag(MemberFlags.Avoided)));
+                    entry.Flags.HasFlag(MemberFlags.Avoided))
+                {
+                    IsCutOff = entry.IsCutOff,
+                });
             }
         }
 

@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
-using Peili.Operator.Resources;
+using Peili.Operator.Cluster.Resources;
 
 namespace Peili.Operator.Cluster;
 

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 using Peili.Delivery;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
+using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
-using Peili.Operator.Resources;
 
 namespace Peili.Operator.Cluster;
 
@@ -15,17 +16,22 @@ internal sealed class ClusterCache
     /// <summary>What stands on everything that is the agents'.</summary>
     public const string AgentSelector = "app.kubernetes.io/part-of=peili,app.kubernetes.io/managed-by=peili-operator";
 
+    private const string OperatorSelector = "app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
+
     private readonly ConcurrentDictionary<string, NamespacedName> _agentPods = new(StringComparer.Ordinal);
     private readonly List<(Func<CancellationToken, Task> Run, Func<CancellationToken, Task> WaitForSync, Func<bool> HasSynced)> _informers = [];
+    private readonly List<Action> _invalidations = [];
 
     public ClusterCache(ApiClient client, OperatorOptions options, FailureLog log)
     {
         var ours = new ListOptions { Namespace = options.Namespace, LabelSelector = AgentSelector };
+        var replicas = new ListOptions { Namespace = options.Namespace, LabelSelector = OperatorSelector };
         Mirrors = Add(new Informer<RegistryMirror>(client, CrdKinds.RegistryMirror, Of(new ListOptions()), Trim));
         Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), TrimNode));
         Statuses = Add(new Informer<NodeMirrorStatus>(client, CrdKinds.NodeMirrorStatus, Of(new ListOptions()), Trim));
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
         Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), Trim));
+        OperatorPods = Add(new Informer<Pod>(client, Kinds.Pod, Of(replicas), Trim));
         Secrets = Add(new Informer<Secret>(client, Kinds.Secret, Of(new ListOptions { Namespace = options.Namespace }), Trim));
         ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), TrimConfigMap));
         Services = Add(new Informer<ApiObject>(client, Kinds.Service, Of(ours), Trim));
@@ -55,6 +61,8 @@ internal sealed class ClusterCache
 
     public Informer<Pod> Pods { get; }
 
+    public Informer<Pod> OperatorPods { get; }
+
     public Informer<Secret> Secrets { get; }
 
     public Informer<ApiObject> ConfigMaps { get; }
@@ -74,6 +82,28 @@ internal sealed class ClusterCache
     /// <summary>Waits for every first list: before, what is missing may well exist.</summary>
     public Task WaitForSyncAsync(CancellationToken cancellationToken) => Task.WhenAll(_informers.Select(informer => informer.WaitForSync(cancellationToken)));
 
+    /// <summary>Lists all objects again, and waits as <see cref="WaitForSyncAsync"/> does.</summary>
+    public Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        _invalidations.ForEach(invalidate => invalidate());
+        ImageSets.Invalidate();
+        LoadedImages.Invalidate();
+        return WaitForSyncAsync(cancellationToken);
+    }
+
+    /// <summary>Returns the name of the RegistryMirror that a node is labelled for, or null.</summary>
+    public string? MirrorOf(string node) => Nodes.Items.GetValueOrDefault(new NamespacedName(null, node))?.Mirror;
+
+    /// <summary>Calls the handler when the installation's namespace, or an object that the operator keeps in it, changes.</summary>
+    public void SubscribeToInstallationObjects(Action changed)
+    {
+        Secrets.Subscribe(_ => changed());
+        ConfigMaps.Subscribe(_ => changed());
+        Services.Subscribe(_ => changed());
+        ServiceAccounts.Subscribe(_ => changed());
+        Namespaces.Subscribe(_ => changed());
+    }
+
     /// <summary>Follows everything until the token fires.</summary>
     public Task RunAsync(CancellationToken cancellationToken) =>
         Together.RunAsync(cancellationToken, [.. _informers.Select(informer => informer.Run), ImageSets.RunAsync, LoadedImages.RunAsync]);
@@ -82,6 +112,7 @@ internal sealed class ClusterCache
         where T : ApiObject
     {
         _informers.Add((informer.RunAsync, informer.WaitForSyncAsync, () => informer.HasSynced));
+        _invalidations.Add(informer.Invalidate);
         return informer;
     }
 

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Threading.RateLimiting;
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
+using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
-using Peili.Operator.Resources;
 
 namespace Peili.Operator.Cluster;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.CommandLine.Help;
 using k8s.Exceptions;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Common;
+using Peili.Terminal;
 
 namespace Peili.Operator.Commands;
 
@@ -19,7 +19,7 @@ internal static class OperatorCommandLine
     public static async Task<int> RunAsync(string[] arguments)
     {
         var parsed = Create().Parse(arguments);
-        if (parsed.Action is not HelpAction && parsed.Errors.Count > 0)
+        if (parsed.Action is not HelpWithExamples && parsed.Errors.Count > 0)
         {
             return Refuse(parsed.UnmatchedTokens is [var unknown, ..] ? $"unknown command or option {unknown}; see --help" : parsed.Errors[0].Message, Usage);
         }
@@ -42,7 +42,8 @@ internal static class OperatorCommandLine
             Console.WriteLine(OperatorVersion.Current);
             return Success;
         });
-        return new RootCommand("Peili's operator. Runs an agent on each node that a RegistryMirror selects, and reports the status of each node.")
+        var root = new RootCommand(
+            "Peili's operator. Runs an agent on each node that a RegistryMirror selects, and reports the status of each node.")
         {
             RunCommand.Create(),
             WaitCommand.Create(),
@@ -50,6 +51,8 @@ internal static class OperatorCommandLine
             SyncCommand.Create(),
             version,
         };
+        HelpWithExamples.AddTo(root);
+        return root;
     }
 
     /// <summary>Prints an error and returns the exit status.</summary>

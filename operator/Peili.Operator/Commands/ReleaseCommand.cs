@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Peili.Crds;
 using Peili.Kubernetes.Rest;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Mirror.RegistryMirrors;
 
 namespace Peili.Operator.Commands;
 
@@ -22,7 +22,8 @@ internal static class ReleaseCommand
     {
         var command = new Command(
             "release",
-            "Delete all RegistryMirrors and wait until the running operator has restored their nodes. Run this before you remove the operator; the Helm chart does it automatically.")
+            "Delete all RegistryMirrors, and wait until the operator has restored their nodes. "
+            + "Run this before you remove the operator; the Helm chart does it automatically.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_timeout, s_helmRelease,
         };

@@ -3,11 +3,11 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Peili.Crds.BuiltIn;
 using Peili.Hosting;
 using Peili.Kubernetes.LeaderElection;
 using Peili.Operator.Common;
 using Peili.Operator.Hosting;
-using Peili.Operator.Resources;
 
 namespace Peili.Operator.Commands;
 
@@ -64,8 +64,8 @@ internal static class RunCommand
 
     private static readonly Option<string?> s_startupTaint = new("--startup-taint")
     {
-        Description = $"Key of an additional startup taint, which is removed when the agent of a new node is ready, like {Node.StartupTaint} and {Node.AutoscalerStartupTaint}. "
-            + "The operator's pods must tolerate it (default: PEILI_STARTUP_TAINT).",
+        Description = "Key of an additional startup taint, which is removed when the agent of a new node is ready, "
+            + $"like {Node.StartupTaint}. The operator's pods must tolerate it (default: PEILI_STARTUP_TAINT).",
         HelpName = "KEY",
     };
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Kubernetes.Rest;
-using Peili.Operator.Mirrors;
+using Peili.Operator.Mirror.RegistryMirrors;
 
 namespace Peili.Operator.Commands;
 
@@ -57,7 +57,10 @@ internal static class SyncCommand
 
     public static Command Create()
     {
-        var command = new Command("sync", "Complete a `helm upgrade`: update and delete RegistryMirrors that were created when the chart was installed. The Helm chart does it automatically.")
+        var command = new Command(
+            "sync",
+            "Complete a `helm upgrade`. Updates and deletes RegistryMirrors that were created when the chart was installed. "
+            + "The Helm chart does it automatically.")
         {
             ApiServerOptions.KubeConfig, ApiServerOptions.Context, s_release, s_mirrors, s_rollback,
         };

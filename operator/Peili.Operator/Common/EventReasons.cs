@@ -1,6 +1,8 @@
 namespace Peili.Operator.Common;
 
-/// <summary>The reasons of events that repeat no condition. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+/// <summary>
+/// The reasons of events that repeat no condition. <c>make docs</c> writes their comments into docs/reference/reasons.md.
+/// </summary>
 internal static class EventReasons
 {
     /// <summary>On a RegistryMirror: no node reports an outage of the registry any more.</summary>
@@ -18,7 +20,7 @@ internal static class EventReasons
     public const string DeletedAtRegistry = nameof(DeletedAtRegistry);
 
     /// <summary>
-    /// On an ImageSet: a node could not <see href="images.md#staging">stage</see> an image, so kubelet pulls it directly.
+    /// On an ImageSet: a node could not <see href="../images.md#staging">stage</see> an image, so kubelet pulls it directly.
     /// </summary>
     /// <remarks>The message has the cause, such as a full disk.</remarks>
     public const string StagingSkipped = nameof(StagingSkipped);
@@ -36,25 +38,29 @@ internal static class EventReasons
     /// <remarks><c>kubectl describe nodemirrorstatus NODE</c> has the reason.</remarks>
     public const string WaitedLongEnough = nameof(WaitedLongEnough);
 
-    /// <summary>On a Node: the operator <see href="install.md#image-delivery">copied</see> Peili's images to it.</summary>
+    /// <summary>On a Node: the operator <see href="../air-gap.md#image-delivery">copied</see> Peili's images to it.</summary>
     public const string ImagesDelivered = nameof(ImagesDelivered);
 
     /// <summary>On a Node: the operator cannot copy Peili's images to it, and retries.</summary>
-    /// <remarks>The message has the cause. See <see href="install.md#limits">the limits</see>.</remarks>
+    /// <remarks>The message has the cause. See <see href="../troubleshooting.md#images-cannot-be-copied">the limits</see>.</remarks>
     public const string DeliveryFailed = nameof(DeliveryFailed);
 
-    /// <summary>On a Node: it has the last copy of a loaded image, so <see href="loaded-images.md#drains">a drain waits</see>.</summary>
+    /// <summary>On a Node: it has the last copy of a loaded image, so <see href="../air-gap.md#drains">a drain waits</see>.</summary>
     public const string DrainWaits = nameof(DrainWaits);
 
     /// <summary>On a Node: a drain no longer waits, although the node has the last copy of a loaded image.</summary>
     /// <remarks>Keep the node until <c>kubectl peili images</c> shows another copy, or save the image.</remarks>
     public const string DrainTimedOut = nameof(DrainTimedOut);
 
+    /// <summary>On a LoadedImage: for 30 seconds, no node whose agent responds has had a copy.</summary>
+    /// <remarks>Bring its nodes back, or load it again.</remarks>
+    public const string ImageLost = nameof(ImageLost);
+
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
     public const string CleanedUp = nameof(CleanedUp);
 
-    /// <summary>On a Node: a hosts file could not be restored when the node was released.</summary>
-    /// <remarks>Remove the agent's hosts from the file that the message names.</remarks>
+    /// <summary>On a Node: a hosts file still names the agent after the node was released.</summary>
+    /// <remarks>Remove the agent from the file that the message names, or from the platform settings that write it.</remarks>
     public const string HostsLeft = nameof(HostsLeft);
 
     /// <summary>On a Node: the hosts files were not restored, usually because the node is down.</summary>
@@ -62,7 +68,7 @@ internal static class EventReasons
     public const string NotReleased = nameof(NotReleased);
 
     /// <summary>
-    /// On the Secret <c>peili-ca</c>: a step of the <see href="operations.md#rotation">rotation</see> of CA and cluster key is complete.
+    /// On the Secret <c>peili-ca</c>: a step of the <see href="../security.md#rotation">rotation</see> of CA and cluster key is complete.
     /// </summary>
     public const string Rotation = nameof(Rotation);
 }

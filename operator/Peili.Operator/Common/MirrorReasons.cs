@@ -1,6 +1,8 @@
 namespace Peili.Operator.Common;
 
-/// <summary>The reasons of the conditions of a RegistryMirror. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+/// <summary>
+/// The reasons of the conditions of a RegistryMirror. <c>make docs</c> writes their comments into docs/reference/reasons.md.
+/// </summary>
 internal static class MirrorReasons
 {
     /// <summary><c>Ready</c> is true: every selected node that supports mirroring mirrors.</summary>
@@ -41,7 +43,7 @@ internal static class MirrorReasons
     public const string InvalidSpec = nameof(InvalidSpec);
 
     /// <summary><c>Progressing</c> is false: the annotation <c>peili.dev/paused</c> stops all changes.</summary>
-    /// <remarks>Remove the annotation to <see href="operations.md#pausing">resume</see>.</remarks>
+    /// <remarks>Remove the annotation to <see href="../configure.md#pause-changes">resume</see>.</remarks>
     public const string Paused = nameof(Paused);
 
     /// <summary><c>Progressing</c> is true: the RegistryMirror is being deleted, and its nodes are being restored.</summary>
@@ -81,7 +83,7 @@ internal static class MirrorReasons
     /// reason.
     /// </summary>
     /// <remarks>
-    /// The message has the refusal. Use a taint that <see href="operations.md#new-nodes">the platform lets the operator remove</see>.
+    /// The message has the refusal. Use a taint that <see href="../configure.md#startup-taint">the platform lets the operator remove</see>.
     /// </remarks>
     public const string StartupTaintStays = nameof(StartupTaintStays);
 
@@ -98,7 +100,7 @@ internal static class MirrorReasons
     /// <summary>
     /// <c>Degraded</c> is true: new agents do not become ready, so the rollout has stopped. The other nodes keep their old agents.
     /// </summary>
-    /// <remarks>Repair the pod's error in the message, or <see href="upgrade.md#commands">roll back</see>.</remarks>
+    /// <remarks>Repair the pod's error in the message, or <see href="../upgrade.md#roll-back">roll back</see>.</remarks>
     public const string RolloutStopped = nameof(RolloutStopped);
 
     /// <summary><c>Degraded</c> is true: agents do not become ready, although no rollout is running.</summary>
@@ -115,7 +117,7 @@ internal static class MirrorReasons
     public const string NeedsConfiguration = nameof(NeedsConfiguration);
 
     /// <summary><c>Degraded</c> is true: <c>spec.bootstrap</c> is set, but new nodes cannot start from their peers.</summary>
-    /// <remarks>The message names a setting or an image, and the remedy (<see href="operations.md#start-from-peers">setup</see>).</remarks>
+    /// <remarks>The message names a setting or an image, and the remedy (<see href="../outages.md#start-from-peers">setup</see>).</remarks>
     public const string BootstrapUnavailable = nameof(BootstrapUnavailable);
 
     /// <summary><c>Conflicted</c> is false: no other RegistryMirror of the same priority owns a selected node.</summary>

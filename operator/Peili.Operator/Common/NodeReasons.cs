@@ -1,6 +1,8 @@
 namespace Peili.Operator.Common;
 
-/// <summary>The reasons of the conditions of a NodeMirrorStatus. <c>make docs</c> writes their comments into docs/reasons.md.</summary>
+/// <summary>
+/// The reasons of the conditions of a NodeMirrorStatus. <c>make docs</c> writes their comments into docs/reference/reasons.md.
+/// </summary>
 internal static class NodeReasons
 {
     /// <summary><c>Ready</c> is true: the node pulls through its agent.</summary>
@@ -33,7 +35,7 @@ internal static class NodeReasons
     public const string Unreachable = nameof(Unreachable);
 
     /// <summary><c>LayersKept</c> is false: containerd discards layers, and the disk is too full to keep those in use.</summary>
-    /// <remarks>Free disk space. See the <see href="flavors/README.md#nodes-that-discard-layers">limits</see>.</remarks>
+    /// <remarks>Free disk space. See the <see href="../configure.md#kept-layers">limits</see>.</remarks>
     public const string DiskFull = nameof(DiskFull);
 
     /// <summary><c>PeersReachable</c> is true: other agents respond to this one.</summary>
@@ -43,11 +45,14 @@ internal static class NodeReasons
     public const string Alone = nameof(Alone);
 
     /// <summary><c>PeersReachable</c> is false: the agent reaches no other agent.</summary>
-    /// <remarks>Open TCP and UDP 29951 between all nodes.</remarks>
+    /// <remarks>Open TCP 29951 between all nodes.</remarks>
     public const string NoPeers = nameof(NoPeers);
 
-    /// <summary><c>PeersReachable</c> is false: UDP packets to some nodes are lost. Pulls work, but lookups are slower.</summary>
-    /// <remarks>Open UDP 29951 between all nodes.</remarks>
+    /// <summary>
+    /// <c>PeersReachable</c> is false: UDP to some nodes is blocked and TCP cannot replace it, so this node shares nothing with them.
+    /// Their agents are older than 0.6.0 or have another key, or more than 128 nodes lack UDP.
+    /// </summary>
+    /// <remarks>Open UDP 29951 between all nodes, or finish the rollout.</remarks>
     public const string UdpBlocked = nameof(UdpBlocked);
 
     /// <summary><c>PeersReachable</c> is unknown, because the agent does not respond.</summary>
@@ -56,6 +61,13 @@ internal static class NodeReasons
 
     /// <summary><c>ContainerdCompatible</c> is true: containerd's configuration allows mirroring.</summary>
     public const string Compatible = nameof(Compatible);
+
+    /// <summary>
+    /// <c>ContainerdCompatible</c> is false: remediation has edited containerd's files on the only control plane, and has not restarted
+    /// containerd. The RegistryMirror has the same reason in <c>Progressing</c>.
+    /// </summary>
+    /// <remarks>Reboot the node, or restart containerd there at a quiet time. Until then the node pulls from the registries.</remarks>
+    public const string RestartPending = nameof(RestartPending);
 
     /// <summary><c>ContainerdCompatible</c> is unknown: the agent has not checked containerd yet, or could not.</summary>
     /// <remarks>If it lasts, run <c>kubectl peili check NODE</c>.</remarks>

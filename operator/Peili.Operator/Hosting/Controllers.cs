@@ -1,33 +1,16 @@
 using System.Diagnostics;
-using Peili.Kubernetes.Models;
-using Peili.Operator.Agents;
-using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Common;
-using Peili.Operator.Delivery;
-using Peili.Operator.Drains;
-using Peili.Operator.Images;
-using Peili.Operator.Installation;
-using Peili.Operator.Loading;
-using Peili.Operator.Mirrors;
-using Peili.Operator.Nodes;
-using Peili.Operator.Workloads;
+using Peili.Operator.Mirror.Installation;
+using Peili.Operator.Mirror.Nodes;
 
 namespace Peili.Operator.Hosting;
 
-/// <summary>Runs the seven controllers and their sources of changes on the leader. <see cref="Watches"/> fills the queues.</summary>
+/// <summary>Runs all controllers, and the poller of the agents, on the leader.</summary>
 internal sealed partial class Controllers(
-    ClusterCache cache,
-    ControllerQueues queues,
-    ControllerRunner runner,
-    Watches watches,
-    InstallationController installation,
-    MirrorController mirrors,
-    NodeController nodes,
-    DeliveryController delivery,
-    ImageSetController imageSets,
-    LoadedImageController loadedImages,
-    DrainController drains,
-    WorkloadCache workloads,
+    IEnumerable<IControllerWatches> controllers,
+    ControllerQueue<NodeController> nodeQueue,
     AgentReports reports,
     AgentPoller poller,
     OperatorCredentials credentials,
@@ -38,23 +21,14 @@ internal sealed partial class Controllers(
     /// <summary>Works until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        watches.Subscribe();
-        await Together.RunAsync(
-            cancellationToken,
-            runner.LoopOf(queues.Installation, installation, cache.Namespaces, _ => new("the installation")),
-            runner.LoopOf(queues.Mirrors, mirrors, cache.Mirrors, name => new(MirrorController.SubjectOf(name), name)),
-            runner.LoopOf(queues.Nodes, nodes, cache.Nodes, name => new($"Node {name}", MirrorOf(name))),
-            runner.LoopOf(queues.Delivery, delivery, cache.Nodes, name => new($"the delivery of images to {name}", MirrorOf(name))),
-            runner.LoopOf(queues.ImageSets, imageSets, cache.ImageSets, name => new($"ImageSet {name}")),
-            runner.LoopOf(queues.LoadedImages, loadedImages, cache.LoadedImages, name => new($"LoadedImage {name}")),
-            runner.LoopOf(queues.Drains, drains, cache.Nodes, name => new($"the guard pod of {name}", MirrorOf(name))),
-            watches.EnqueueWhenSyncedAsync,
-            workloads.RunAsync,
-            PollAsync,
-            TellWhenCaughtUpAsync);
-    }
+        foreach (var controller in controllers)
+        {
+            controller.Subscribe();
+        }
 
-    private string? MirrorOf(string node) => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, node))?.Mirror;
+        var loops = controllers.Select<IControllerWatches, Func<CancellationToken, Task>>(controller => controller.RunAsync);
+        await Together.RunAsync(cancellationToken, [.. loops, PollAsync, TellWhenCaughtUpAsync]);
+    }
 
     private async Task PollAsync(CancellationToken cancellationToken)
     {
@@ -71,7 +45,7 @@ internal sealed partial class Controllers(
     {
         var start = Stopwatch.GetTimestamp();
         await poller.AskedAll.WaitAsync(cancellationToken);
-        while (queues.Nodes.Items.Count > 0)
+        while (nodeQueue.Items.Count > 0)
         {
             await Task.Delay(s_period, cancellationToken);
         }

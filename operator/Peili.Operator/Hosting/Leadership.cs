@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Peili.Kubernetes.LeaderElection;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -18,6 +19,11 @@ internal sealed partial class Leadership(
 {
     private const string Lease = "peili-operator";
 
+    /// <summary>A replica that leads right after its start has just listed everything.</summary>
+    private static readonly TimeSpan s_maxCacheAge = TimeSpan.FromSeconds(1);
+
+    private long _syncedAt;
+
     /// <summary>Whether this replica led and does no more.</summary>
     public bool IsLost { get; private set; }
 
@@ -26,6 +32,7 @@ internal sealed partial class Leadership(
     {
         // A replica that leads and knows nothing yet would keep one from leading that does.
         await cache.WaitForSyncAsync(cancellationToken);
+        _syncedAt = Stopwatch.GetTimestamp();
         var elector = new LeaderElector(client, new LeaderElectionOptions
         {
             Lease = new NamespacedName(options.Namespace, Lease),
@@ -45,6 +52,12 @@ internal sealed partial class Leadership(
 
     private async Task LeadAsync(CancellationToken cancellationToken)
     {
+        // The watches of a standby may have outlived a restore of etcd. A leader does not: it ends when it cannot renew its Lease.
+        if (Stopwatch.GetElapsedTime(_syncedAt) > s_maxCacheAge)
+        {
+            await cache.RefreshAsync(cancellationToken);
+        }
+
         LogLeading(options.Identity);
         state.IsLeading = true;
         try

@@ -4,9 +4,9 @@ using System.Security.Authentication;
 using Peili.Hosting;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
-using Peili.Operator.Installation;
-using Peili.Operator.Resources;
+using Peili.Operator.Mirror.Installation;
 
 namespace Peili.Operator.Hosting;
 

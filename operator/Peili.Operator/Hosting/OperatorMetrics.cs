@@ -5,12 +5,14 @@ using OpenTelemetry.Metrics;
 using Peili.Crds;
 using Peili.Hosting;
 using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Common;
-using Peili.Operator.Metrics;
 
 namespace Peili.Operator.Hosting;
 
-/// <summary>All metrics of the operator; docs/metrics.md says what each is for. No label is ever a node's name or an address.</summary>
+/// <summary>
+/// All metrics of the operator; docs/reference/metrics.md says what each is for. No label is ever a node's name or an address.
+/// </summary>
 internal sealed class OperatorMetrics : IDisposable
 {
     /// <summary>Per instrument; those above are added up in one.</summary>
@@ -22,9 +24,19 @@ internal sealed class OperatorMetrics : IDisposable
     private readonly MetricScrapes _scrapes;
 
     public OperatorMetrics(
-        OperatorMeter meter, ClusterCache cache, ControllerQueues queues, LeaderState leadership, IServiceProvider services)
+        OperatorMeter meter,
+        ClusterCache cache,
+        IEnumerable<ControllerQueue> queues,
+        LeaderState leadership,
+        IEnumerable<IMetricsSource> features,
+        IServiceProvider services)
     {
         Add(meter.Meter, cache, queues, leadership);
+        foreach (var feature in features)
+        {
+            feature.AddInstruments(meter.Meter);
+        }
+
         _provider = MetricScrapes.AddTo(Sdk.CreateMeterProviderBuilder()
             .AddMeter(OperatorMeter.Name)
             .AddView(instrument => meter.Has(instrument) ? new MetricStreamConfiguration { CardinalityLimit = MostSeries } : MetricStreamConfiguration.Drop)).Build();
@@ -36,7 +48,7 @@ internal sealed class OperatorMetrics : IDisposable
 
     public void Dispose() => _provider.Dispose();
 
-    private static void Add(Meter meter, ClusterCache cache, ControllerQueues queues, LeaderState leadership)
+    private static void Add(Meter meter, ClusterCache cache, IEnumerable<ControllerQueue> queues, LeaderState leadership)
     {
         var version = typeof(OperatorMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
         meter.CreateObservableGauge(
@@ -45,24 +57,23 @@ internal sealed class OperatorMetrics : IDisposable
         meter.CreateObservableGauge("peili.operator.synced", () => cache.HasSynced ? 1 : 0, description: "1 if this replica has loaded the cluster's objects.");
         meter.CreateObservableGauge(
             "peili.operator.queue.depth",
-            () => queues.All.Select(queue => new Measurement<long>(queue.Items.Count, LabelOf(queue))),
+            () => queues.Select(queue => new Measurement<long>(queue.Items.Count, LabelOf(queue))),
             "{item}",
             "Objects that are queued for a reconcile, by controller.");
         meter.CreateObservableGauge(
             "peili.operator.queue.age",
-            () => queues.All.Select(queue => new Measurement<double>(queue.Items.OldestAge.TotalSeconds, LabelOf(queue))),
+            () => queues.Select(queue => new Measurement<double>(queue.Items.OldestAge.TotalSeconds, LabelOf(queue))),
             "s",
             "Time that the oldest queued object has waited, by controller.");
         meter.CreateObservableGauge("peili.operator.nodes", () => CountNodes(cache), "{node}", "Selected nodes by flavor, by verdict, and by whether they are ready.");
         meter.CreateObservableGauge("peili.operator.mirrors", () => CountMirrors(cache), "{mirror}", "RegistryMirrors by whether they are ready.");
         meter.CreateObservableGauge(
             "peili.operator.upstream.down.nodes", () => CountOutages(cache), "{node}", "Nodes for which an upstream registry is down.");
-        meter.CreateObservableGauge("peili.operator.image.set.nodes", () => CountImageSets(cache), "{node}", "Nodes of each ImageSet: wanted, ready, pulling, failed and unavailable.");
     }
 
     private static IEnumerable<Measurement<long>> CountNodes(ClusterCache cache) => cache.Statuses.Items.Values
         .Where(node => node.Status is not null)
-        .GroupBy(node => (node.Status!.Flavor, node.Status.Verdict, Ready: IsReady(node.Status.Conditions)))
+        .GroupBy(node => (node.Status!.Flavor, node.Status.Verdict, Ready: ReadinessOf(node.Status.Conditions)))
         .Select(nodes => new Measurement<long>(
             nodes.Count(), new("flavor", nodes.Key.Flavor), new("verdict", LabelOf(nodes.Key.Verdict)), new("ready", nodes.Key.Ready)));
 
@@ -74,9 +85,9 @@ internal sealed class OperatorMetrics : IDisposable
         .Select(outages => new Measurement<long>(
             outages.Sum(outage => outage.Nodes), new KeyValuePair<string, object?>("registry", outages.Key)));
 
-    private static IEnumerable<Measurement<long>> CountImageSets(ClusterCache cache) => cache.ImageSets.Items.Values.Where(set => set.Status is not null)
-        .SelectMany(set => new[] { ("wanted", set.Status!.Nodes.Wanted), ("ready", set.Status.Nodes.Ready), ("pulling", set.Status.Nodes.Pulling), ("failed", set.Status.Nodes.Failed), ("unavailable", set.Status.Nodes.Unavailable) }
-            .Select(state => new Measurement<long>(state.Item2, new("image_set", set.Key.Name), new("state", state.Item1))));
+    /// <summary>A healthy node in Inspect mode is not ready, and must raise no alert.</summary>
+    private static string ReadinessOf(IReadOnlyList<Kubernetes.Models.Condition> conditions) =>
+        conditions.Any(condition => condition is { Type: "Ready", Reason: "HostsNotWritten" }) ? "inspecting" : IsReady(conditions);
 
     private static string IsReady(IReadOnlyList<Kubernetes.Models.Condition> conditions) =>
         conditions.Any(condition => condition is { Type: "Ready", Status: "True" }) ? "true" : "false";

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Peili.Flavors;
 
-namespace Peili.NodeAgent.Checks;
+namespace Peili.AgentApi.Reports.Checks;
 
 /// <summary>What <c>peili-agent check</c> found.</summary>
 internal sealed record CheckReport
@@ -34,6 +34,14 @@ internal sealed record CheckReport
     /// <summary>True if containerd's configuration sets <c>image_pull_with_sync_fs</c>.</summary>
     [JsonIgnore]
     public bool SyncsPulls { get; init; }
+
+    /// <summary>The hosts for which containerd's configuration has an account; null if that cannot be read.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? AccountHosts { get; init; }
+
+    /// <summary>The headers that containerd's configuration adds to its requests.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<KeyValuePair<string, string>>? RegistryHeaders { get; init; }
 
     /// <summary>What was found, the worst first.</summary>
     public required IReadOnlyList<NodeFinding> Findings { get; init; }

@@ -1,4 +1,4 @@
-namespace Peili.NodeAgent.Checks;
+namespace Peili.AgentApi.Reports.Checks;
 
 /// <summary>How much a finding matters, the worst first.</summary>
 internal enum FindingSeverity

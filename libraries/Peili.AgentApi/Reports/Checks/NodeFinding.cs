@@ -1,6 +1,6 @@
 using Peili.Flavors;
 
-namespace Peili.NodeAgent.Checks;
+namespace Peili.AgentApi.Reports.Checks;
 
 /// <summary>Something that stands between this node's containerd and the agent.</summary>
 /// <param name="Reason">What it is.</param>

@@ -1,6 +1,6 @@
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml.Editing;
+namespace Peili.Containerd.Toml.Editing;
 
 /// <summary>How a document is written, so that what is added looks like it.</summary>
 internal sealed record FileStyle

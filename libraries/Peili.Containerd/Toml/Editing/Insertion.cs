@@ -1,6 +1,6 @@
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml.Editing;
+namespace Peili.Containerd.Toml.Editing;
 
 /// <summary>Finds out how a value gets into a text.</summary>
 internal sealed class Insertion(SourceText source, TomlTable root)

@@ -1,6 +1,6 @@
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml.Editing;
+namespace Peili.Containerd.Toml.Editing;
 
 /// <summary>Where the parts of a tree stand in the text.</summary>
 internal static class Layout

@@ -1,6 +1,6 @@
-using Peili.Toml.Parsing;
+using Peili.Containerd.Toml.Parsing;
 
-namespace Peili.Toml.Editing;
+namespace Peili.Containerd.Toml.Editing;
 
 /// <summary>Finds out how a value gets out of a text.</summary>
 internal sealed class Removal(SourceText source, TomlTable root)

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Peili.Toml.Editing;
+namespace Peili.Containerd.Toml.Editing;
 
 /// <summary>Characters to be replaced.</summary>
 /// <param name="Start">The offset of the first of them.</param>

@@ -1,4 +1,4 @@
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>One part of a dotted key and the offset it stands at.</summary>
 internal readonly record struct KeyPart(string Name, int Start);

@@ -1,4 +1,4 @@
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>A header and the lines under it; the lines before the first header are a section without one.</summary>
 /// <param name="start">The offset of the header's bracket; -1 without a header.</param>

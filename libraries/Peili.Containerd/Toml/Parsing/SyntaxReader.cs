@@ -3,7 +3,7 @@ using Tomlyn;
 using Tomlyn.Parsing;
 using Tomlyn.Syntax;
 
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>Parses a document with Tomlyn, within the limits of <see cref="TomlDocument"/>.</summary>
 internal static class SyntaxReader

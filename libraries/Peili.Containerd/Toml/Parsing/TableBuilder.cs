@@ -1,4 +1,4 @@
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>Which tables headers and dotted keys make, and which they may not touch any more.</summary>
 /// <param name="source">The text.</param>

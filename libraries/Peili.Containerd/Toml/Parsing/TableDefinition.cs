@@ -1,4 +1,4 @@
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>How a table came to be, which decides what may still be added to it.</summary>
 internal enum TableDefinition

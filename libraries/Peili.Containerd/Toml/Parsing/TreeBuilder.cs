@@ -1,6 +1,6 @@
 using Tomlyn.Syntax;
 
-namespace Peili.Toml.Parsing;
+namespace Peili.Containerd.Toml.Parsing;
 
 /// <summary>Builds the tree of values from Tomlyn's syntax tree.</summary>
 internal sealed class TreeBuilder

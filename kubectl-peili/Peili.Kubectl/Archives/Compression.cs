@@ -1,9 +1,0 @@
-namespace Peili.Kubectl.Archives;
-
-/// <summary>The compression of an archive or a layer.</summary>
-internal enum Compression
-{
-    None,
-    Gzip,
-    Zstd,
-}

@@ -1,0 +1,13 @@
+namespace Peili.Kubectl.Common.Api;
+
+/// <summary>What has become of a Deployment.</summary>
+internal sealed record DeploymentStatus
+{
+    public long? ObservedGeneration { get; init; }
+
+    public int Replicas { get; init; }
+
+    public int UpdatedReplicas { get; init; }
+
+    public int ReadyReplicas { get; init; }
+}

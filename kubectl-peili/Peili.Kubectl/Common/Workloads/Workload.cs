@@ -1,0 +1,21 @@
+namespace Peili.Kubectl.Common.Workloads;
+
+/// <summary>One sort of pod of something that starts pods.</summary>
+/// <param name="Namespace">Its namespace; empty for the sandbox.</param>
+/// <param name="Kind">The kind of its top controller, or Pod.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Placement">The nodes on which its pods may run.</param>
+/// <param name="Images">The images that its pods need.</param>
+internal sealed record Workload(string Namespace, string Kind, string Name, Placement Placement, IReadOnlyList<ImageUse> Images)
+{
+    /// <summary>Where the images are from.</summary>
+    public PodEvidence Evidence { get; init; }
+
+    /// <summary>The API server's reason if it did not admit a dry run.</summary>
+    public string? Refusal { get; init; }
+
+    public bool HasPullSecrets { get; init; }
+
+    /// <summary>The UID of its newest pod, if that got its images with the same pull secrets; otherwise null.</summary>
+    public string? PulledBy { get; init; }
+}

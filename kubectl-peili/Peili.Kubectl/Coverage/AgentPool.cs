@@ -1,4 +1,0 @@
-namespace Peili.Kubectl.Coverage;
-
-/// <summary>The agents of one DaemonSet. They have the same options, so one of them answers for all.</summary>
-internal sealed record AgentPool(string Mirror, string Flavor);

@@ -1,0 +1,13 @@
+namespace Peili.Kubectl.Features.Coverage;
+
+/// <summary>The state of a node's agent. Higher values are worse.</summary>
+internal enum AgentHealth
+{
+    Serving,
+
+    /// <summary>It is starting, or the operator cannot reach it.</summary>
+    Unconfirmed,
+
+    /// <summary>It crashes, or its pod cannot start.</summary>
+    Failing,
+}

@@ -1,0 +1,110 @@
+using Peili.AgentApi.Reports.Coverage;
+using Peili.Crds;
+using Peili.Oci;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Features.Coverage;
+
+/// <summary>A verdict with its cause and its remedy.</summary>
+internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason = null, string? Remedy = null)
+{
+    private const string KeepCopies = "List the image in an ImageSet with copies: 2.";
+    private const string LoadIt = "Load it with kubectl peili load. No registry can have this name.";
+    private const string Retry = "Run the command again. If it persists, run kubectl peili nodes --wrong.";
+
+    /// <summary>For a container that the kubelet never pulls for.</summary>
+    public static CoverageFinding NeverPulled { get; } = new(
+        CoverageVerdict.RefusedByPolicy, "its pull policy is Never",
+        "Set the pull policy to IfNotPresent. This check assumes a node without the image.");
+
+    /// <summary>For nodes that do not pull from their peers.</summary>
+    public static CoverageFinding OfNodes(NodeGroup group) => new(
+        CoverageVerdict.NotMirrored,
+        group.Nodes switch
+        {
+            [] => group.WhyNot,
+            [var only] => $"it may run on {only.Name}, which does not mirror ({group.WhyNot})",
+            var nodes => $"it may run on {nodes[0].Name} and {nodes.Count - 1} more nodes that do not mirror ({group.WhyNot})",
+        },
+        "Make these nodes mirror (kubectl peili nodes --wrong), or keep the workload off them.");
+
+    /// <summary>For nodes whose agents are not ready, or do not answer the operator.</summary>
+    public static CoverageFinding OfUnconfirmedAgents(NodeGroup group) => new(
+        CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, whose agent is not ready or not reachable", Retry);
+
+    /// <summary>For a sandbox image that lacks a platform. It belongs to no workload.</summary>
+    public static CoverageFinding OfForeignSandbox(string platform) => new(
+        CoverageVerdict.Incomplete, $"it is not built for {platform}",
+        "Give such nodes another sandbox image: sandbox_image or pinned_images.sandbox in containerd's configuration.");
+
+    /// <summary>For nodes whose agents gave no answer.</summary>
+    public static CoverageFinding OfSilentPool(AgentPool pool) =>
+        new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {pool.Mirror} answered", "See the errors below.");
+
+    /// <summary>For an agent's result.</summary>
+    public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)
+    {
+        var finding = OfObstacle(copies, mirror, nodes.Platform);
+        if (!ImageReference.TryParse(copies.Image, out var name) || !LoadedImageNames.NeedsLoading(name))
+        {
+            var isDiscarded = copies.Obstacle == PullObstacle.MissingBlobs && nodes.FullDisks.Count > 0;
+            return isDiscarded ? WithFullDisks(finding, nodes.FullDisks, mirror) : finding;
+        }
+
+        // No registry has this name, so neither an ImageSet nor another policy would help.
+        return copies.Obstacle switch
+        {
+            PullObstacle.None when copies.OnlyOn is not null => finding with { Remedy = "Load it again: kubectl peili load --copies 2." },
+            PullObstacle.MissingBlobs or PullObstacle.PlatformNotHeld => finding with { Remedy = LoadIt },
+            PullObstacle.NoHolder or PullObstacle.TagNotResolved or PullObstacle.NotPublic or PullObstacle.RegistryNotProbed =>
+                new(CoverageVerdict.Incomplete, "no node has it as a loaded image", LoadIt),
+            _ => finding,
+        };
+    }
+
+    private static CoverageFinding WithFullDisks(CoverageFinding finding, IReadOnlyList<string> nodes, string mirror)
+    {
+        return finding with
+        {
+            Reason = $"{finding.Reason}, and the disk is too full to keep layers on {NameList.Join(nodes, maxNames: 1)}",
+            Remedy = $"Free disk space, or raise spec.keepLayers.releasePercent of RegistryMirror {mirror}. {finding.Remedy}",
+        };
+    }
+
+    private static CoverageFinding OfObstacle(ImageCopies copies, string mirror, string platform) => copies.Obstacle switch
+    {
+        PullObstacle.None when copies.OnlyOn is null => new(CoverageVerdict.Safe),
+        PullObstacle.None => new(CoverageVerdict.OneCopy, $"it depends on {copies.OnlyOn}{Silent(copies)}", KeepCopies),
+        PullObstacle.InvalidName => new(
+            CoverageVerdict.NotMirrored, "its name is invalid, or its digest is not SHA-256", "Correct the image's name."),
+        PullObstacle.RegistryNotMirrored => new(
+            CoverageVerdict.NotMirrored, "its registry is not mirrored",
+            $"Add the registry to spec.registries of RegistryMirror {mirror}."),
+        PullObstacle.Filtered => new(
+            CoverageVerdict.NotMirrored, "a filter excludes it", $"Change spec.filters of RegistryMirror {mirror}."),
+        PullObstacle.TagNotResolved => new(
+            CoverageVerdict.RefusedByPolicy, "only the registry may resolve its tag",
+            $"Name the image by digest, or set spec.resolveTags of RegistryMirror {mirror} to WhenUpstreamDown."),
+        PullObstacle.NotPublic => new(
+            CoverageVerdict.RefusedByPolicy, "privateImages is Refuse, and it is not listed as public",
+            $"If every pod may use the image, add it to spec.publicImages of RegistryMirror {mirror}."),
+        PullObstacle.RegistryNotProbed => new(
+            CoverageVerdict.Unknown, "on this platform, a pull by digest needs another image of its registry on the node",
+            "Name the image by tag, or bring an image of that registry to every node with an ImageSet."),
+        PullObstacle.NoHolder => new(CoverageVerdict.Incomplete, "no node has it", KeepCopies),
+        PullObstacle.PlatformNotBuilt => new(
+            CoverageVerdict.Incomplete, $"it is not built for {platform}",
+            "Build the image for that platform, or restrict the workload with a node selector for kubernetes.io/arch."),
+        PullObstacle.PlatformNotHeld => new(
+            CoverageVerdict.Incomplete, $"no node has it for {platform}",
+            "List the image in an ImageSet that selects nodes of that platform."),
+        PullObstacle.MissingBlobs => new(
+            CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs",
+            "While the registry is up, pull the image on a new node: containerd does not fetch layers that it has unpacked before. "
+            + "Then keep it with an ImageSet, and check spec.keepLayers."),
+        _ => new(CoverageVerdict.Unknown, $"it was not found, but not every possible holder was asked{Silent(copies)}", Retry),
+    };
+
+    private static string Silent(ImageCopies copies) =>
+        copies.Silent.Count == 0 ? "" : $" (no response from {string.Join(", ", copies.Silent.Take(3))})";
+}

@@ -1,0 +1,159 @@
+using Peili.AgentApi.Reports.Coverage;
+using Peili.Crds;
+using Peili.Crds.BuiltIn;
+using Peili.Delivery;
+using Peili.Kubectl.Common.Agents;
+using Peili.Kubectl.Common.Workloads;
+using Peili.Kubectl.Status.Overview;
+using Peili.Oci;
+
+namespace Peili.Kubectl.Features.Coverage;
+
+/// <summary>Predicts whether a new node like those of a group would get its agent from the other nodes.</summary>
+/// <param name="group">Nodes that mirror.</param>
+/// <param name="mirror">Their RegistryMirror.</param>
+/// <param name="agentImages">The images of a new agent pod, as admission leaves them.</param>
+/// <param name="needsSandbox">False if new nodes come with the sandbox image.</param>
+internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadOnlyList<ImageUse> agentImages, bool needsSandbox)
+{
+    private const string Setup = "See Start from peers in docs/outages.md.";
+
+    private readonly (RegistryMirrorSpec Spec, string AgentImage) _resolved =
+        BootstrapImages.Resolve(mirror.Spec, mirror.Status?.AgentImage ?? "", mirror.Status?.Bootstrap);
+
+    public AgentPool Pool => group.Pool!;
+
+    /// <summary>All nodes that remain.</summary>
+    public IReadOnlyList<Node> Nodes { get; init; } = [];
+
+    public bool IsOperatorDown { get; init; }
+
+    private string AgentImage => mirror.Status?.AgentImage ?? "";
+
+    /// <summary>True if the operator copies the agent's image to new nodes.</summary>
+    private bool IsDelivered => !HasBootstrap && OwnImages.IsOwn(AgentImage);
+
+    private bool HasBootstrap => mirror.Spec.Bootstrap.Address.Length > 0;
+
+    private IReadOnlyList<ImageReference> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
+
+    public IEnumerable<ImageQuestion> ListQuestions() => IsDelivered
+        ? [new ImageQuestion(group.Architecture, AgentImage)]
+        : Served.Where((_, index) => index == 0 || needsSandbox).Select(image => new ImageQuestion(group.Architecture, image.ToString()));
+
+    /// <param name="answer">The pool's answer; null if it was not asked.</param>
+    public NewNodeCoverage Evaluate(PoolAnswer? answer)
+    {
+        var finding = FindObstacle(answer) ?? ListQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
+        if (finding.Verdict <= CoverageVerdict.Unknown)
+        {
+            finding = FindIdleOperator() ?? finding;
+        }
+
+        return new NewNodeCoverage(Pool.Mirror, Pool.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
+    }
+
+    /// <summary>The bootstrap listener serves its images whatever the policies for pods say, so only their parts count.</summary>
+    private static PullObstacle WithoutPolicies(ImageCopies copies) => copies switch
+    {
+        { Obstacle: PullObstacle.None or PullObstacle.RegistryNotProbed } or { Copies.Count: > 0 } => PullObstacle.None,
+        { MissingBlobs: > 0 } => PullObstacle.MissingBlobs,
+        { Obstacle: PullObstacle.NotPublic, Digest: null, Silent.Count: 0 } => PullObstacle.NoHolder,
+        { Obstacle: PullObstacle.NotPublic } => PullObstacle.Unsure,
+        _ => copies.Obstacle,
+    };
+
+    private CoverageFinding? FindObstacle(PoolAnswer? answer)
+    {
+        if (IsDelivered)
+        {
+            return needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
+                ? NotServed("the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.")
+                : JudgeDelivery(answer);
+        }
+
+        if (!HasBootstrap)
+        {
+            return NotServed("spec.bootstrap.address is not set, so it needs the agent's image from its machine image", Setup);
+        }
+
+        if (BootstrapImages.FindObstacle(_resolved.Spec, _resolved.AgentImage) is { } obstacle)
+        {
+            return NotServed("the agents serve no images to new nodes", obstacle);
+        }
+
+        if (agentImages.FirstOrDefault(use => !IsServed(use.Image)) is { } other)
+        {
+            return NotServed(
+                $"the agent's pod needs {other.Image}, which the agents do not serve",
+                "Exempt the agents from admission webhooks. If one only renames their image, delete one agent pod: the operator follows.");
+        }
+
+        // A sandbox image of localhost is part of the machine image.
+        return needsSandbox && _resolved.Spec.Bootstrap.SandboxImage.Length == 0
+            && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
+            ? NotServed("the agents serve no sandbox image", "Set spec.bootstrap.sandboxImage, or use --skip-sandbox if nodes have it.")
+            : null;
+
+        static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);
+    }
+
+    /// <summary>A node gets an agent only after the operator has labelled it.</summary>
+    private CoverageFinding? FindIdleOperator()
+    {
+        var isPaused = mirror.Metadata.Annotations?.GetValueOrDefault(ProblemFinder.PausedAnnotation) is not (null or "false");
+        var cause = isPaused ? "the RegistryMirror is paused" : "the operator has no leader";
+        return isPaused || IsOperatorDown
+            ? new CoverageFinding(CoverageVerdict.NotMirrored, $"{cause}, so it gets no agent", "See kubectl peili status.")
+            : null;
+    }
+
+    /// <summary>The operator copies from labelled nodes. A label can outlast its image, so the agents' answer counts too.</summary>
+    private CoverageFinding JudgeDelivery(PoolAnswer? answer)
+    {
+        if (agentImages.FirstOrDefault(use => !OwnImages.IsOwn(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)
+        {
+            return new(
+                CoverageVerdict.NotMirrored, $"admission makes the agent's pod pull {pulled.Image}", "Exempt the agents from that policy.");
+        }
+
+        if (answer?.Images.GetValueOrDefault(ListQuestions().Single()) is not { } copies)
+        {
+            return CoverageFinding.OfSilentPool(Pool);
+        }
+
+        // Agents do not search for an image that the RegistryMirror excludes.
+        var isCounted = copies is { Digest: not null, IsSample: false } || WithoutPolicies(copies) == PullObstacle.NoHolder;
+        var tag = ImageReference.ParseOrNull(AgentImage)?.Tag ?? "";
+        var sources = Nodes.Where(node => node.Architecture == group.Architecture && !node.IsUnreachable && OwnImages.TagOn(node) == tag)
+            .Where(node => !isCounted || copies.Copies.Any(copy => copy.Node == node.Name)).ToList();
+        return sources switch
+        {
+            [] => new(
+                CoverageVerdict.Incomplete, $"no reachable {group.Architecture} node has {AgentImage}", "Run kubectl peili install again."),
+            [var only] => new(
+                CoverageVerdict.OneCopy, $"only {only.Name} has the agent's image", "If it is lost, run kubectl peili install again."),
+            _ => new(CoverageVerdict.Safe),
+        };
+    }
+
+    private bool IsServed(string image) => ImageReference.TryParse(image, out var reference) && Served.Contains(reference);
+
+    private CoverageFinding Judge(ImageQuestion question, PoolAnswer? answer)
+    {
+        if (answer?.Images.GetValueOrDefault(question) is not { } copies)
+        {
+            return CoverageFinding.OfSilentPool(Pool);
+        }
+
+        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, Pool.Mirror, group);
+        return finding.Verdict switch
+        {
+            CoverageVerdict.Safe => finding,
+            CoverageVerdict.Incomplete => new CoverageFinding(
+                finding.Verdict, $"{question.Image}: {finding.Reason}",
+                mirror.Status?.Bootstrap?.Message is { Length: > 0 } message ? message : "The agents fetch it. See kubectl peili status."),
+            _ => finding with { Reason = $"{question.Image}: {finding.Reason}" },
+        };
+    }
+}

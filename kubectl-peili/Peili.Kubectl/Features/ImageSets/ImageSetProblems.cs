@@ -1,0 +1,56 @@
+using Peili.Crds;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Status.Overview;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Features.ImageSets;
+
+/// <summary>The part of ImageSets in <c>kubectl peili status</c>.</summary>
+internal static class ImageSetProblems
+{
+    public static Task<FeatureStatus> ReadStatusAsync(StatusInputs inputs, CancellationToken _) => Task.FromResult(Find(inputs.ImageSets));
+
+    public static FeatureStatus Find(IReadOnlyList<ImageSet> sets) => new([.. OfConditions(sets), .. sets.SelectMany(FindGaps)]);
+
+    private static IEnumerable<Problem> OfConditions(IReadOnlyList<ImageSet> sets)
+    {
+        foreach (var set in sets)
+        {
+            var conditions = set.Status?.Conditions ?? [];
+            var degraded = conditions.Where(condition => condition is { Type: "Degraded", Status: "True" });
+            var notReady = conditions.Where(condition => condition is { Type: "Ready", Status: "False" });
+            foreach (var condition in degraded.Concat(notReady).DistinctBy(condition => condition.Reason, StringComparer.Ordinal))
+            {
+                yield return new(
+                    condition.Reason != "Pulling",
+                    $"ImageSet {set.Metadata.Name}, {condition.Reason}: {condition.Message}",
+                    $"kubectl describe imageset {set.Metadata.Name}");
+            }
+        }
+    }
+
+    /// <summary>Notes the images and nodes that an ImageSet does not cover, although no condition of it fails.</summary>
+    private static IEnumerable<Problem> FindGaps(ImageSet set)
+    {
+        var name = $"ImageSet {set.Metadata.Name}";
+        var describe = $"kubectl describe imageset {set.Metadata.Name}";
+        if ((set.Status?.ObservedGeneration ?? 0) < set.Metadata.Generation)
+        {
+            yield return new(false, $"{name}: its spec is not applied yet.", "Try again in a minute, then see the operator's log.");
+            yield break;
+        }
+
+        var conditions = set.Status?.Conditions ?? [];
+        var isDegraded = conditions.Any(condition => condition is { Type: "Degraded", Status: "True" });
+        if (!isDegraded && conditions.FirstOrDefault(condition => condition is { Type: "Ready", Reason: "RolledOut" }) is { } ready)
+        {
+            yield return new(false, $"{name} is incomplete: {ready.Message}", describe);
+        }
+
+        var awaited = (set.Status?.Images ?? []).Where(image => image.Reason == "AwaitingPod").Select(image => image.Name);
+        foreach (var note in NameList.Note($"{name} makes no copies of these images, because no pod has run them", awaited))
+        {
+            yield return new(false, note, "To copy them now, list them in spec.images.");
+        }
+    }
+}

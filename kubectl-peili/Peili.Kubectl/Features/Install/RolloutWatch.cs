@@ -1,0 +1,105 @@
+using System.Text.Json;
+using Peili.Delivery;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubernetes.Rest;
+using Peili.Kubernetes.Serialization;
+
+namespace Peili.Kubectl.Features.Install;
+
+/// <summary>Follows an installation until the nodes have their verdicts, and passes on the warnings that explain a delay.</summary>
+internal sealed class RolloutWatch(Installation installation, Steps steps)
+{
+    private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
+
+    /// <summary>The state at the last poll; null before the operator runs.</summary>
+    public Rollout? Last { get; private set; }
+
+    /// <exception cref="TimeoutException">The rollout has stopped.</exception>
+    /// <exception cref="IOException">The operator's image cannot be pulled.</exception>
+    public async Task WaitForOperatorAsync(string agentImage, CancellationToken cancellationToken)
+    {
+        await steps.WaitAsync(token => FindPendingOperatorAsync(agentImage, token), cancellationToken);
+        steps.Report("the operator runs");
+    }
+
+    /// <exception cref="TimeoutException">The rollout has stopped.</exception>
+    public async Task WaitForAgentsAsync(string agentImage, string version, CancellationToken cancellationToken)
+    {
+        await steps.WaitAsync(
+            async token =>
+            {
+                Last = await ReadAsync(token);
+                await ReportFailedCopiesAsync(agentImage, token);
+                if (!OwnImages.IsOwn(agentImage) && Last.AgentPods.FirstOrDefault(pod => pod.LacksImage) is { } stuck)
+                {
+                    Warn($"{stuck.Spec?.NodeName} cannot pull its agent: {stuck.Trouble}");
+                }
+
+                foreach (var condition in Last.Mirrors.SelectMany(mirror => mirror.Status?.Conditions ?? []))
+                {
+                    var isBlocking = condition is { Type: "Degraded", Status: "True", Reason: "Refused" or "ReferenceMissing" };
+                    Warn(isBlocking ? condition.Message : null);
+                }
+
+                return Last.FindPending(agentImage, version);
+            },
+            cancellationToken,
+            onStalled: () => Warn(Last?.FindIsolatedAgent()));
+    }
+
+    private async Task<string?> FindPendingOperatorAsync(string agentImage, CancellationToken cancellationToken)
+    {
+        var deployment = await installation.ReadDeploymentAsync(cancellationToken);
+        if (deployment is { Status: { } status, Spec.Replicas: var wanted } && status.ObservedGeneration >= deployment.Metadata.Generation
+            && status.Replicas == wanted && status.UpdatedReplicas == wanted && status.ReadyReplicas == wanted)
+        {
+            return null;
+        }
+
+        // Pods of an earlier attempt may still be there.
+        var image = agentImage.Replace($"/{OwnImages.Agent}:", $"/{OwnImages.Operator}:", StringComparison.Ordinal);
+        var pods = await installation.ReadOperatorPodsAsync(cancellationToken);
+        foreach (var pod in pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(Manifests.ImageAnnotation) == image))
+        {
+            if (!OwnImages.IsOwn(image) && pod.Trouble?.StartsWith("ImagePullBackOff", StringComparison.Ordinal) == true)
+            {
+                throw new IOException(
+                    $"{pod.Spec!.NodeName} cannot pull {image} ({pod.Trouble}). Push the images there, "
+                    + $"or copy them to the nodes with --images {ReleaseImages.DefaultFolder} instead of --registry");
+            }
+
+            Warn(pod.Trouble is { } trouble ? $"the pod {pod.Key.Name} does not run: {trouble}" : null);
+        }
+
+        return $"the operator ({deployment?.Status?.ReadyReplicas ?? 0} of {deployment?.Status?.Replicas ?? 0} pods are ready)";
+    }
+
+    private async Task<Rollout> ReadAsync(CancellationToken cancellationToken)
+    {
+        var mirrors = await installation.ReadMirrorsAsync(cancellationToken);
+        var pods = await installation.ReadAgentPodsAsync(cancellationToken);
+        var nodes = await installation.Client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
+        var unreachable = nodes.Items.Where(node => node.IsUnreachable).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
+        return new Rollout(mirrors, await installation.ReadNodesAsync(cancellationToken), pods, unreachable);
+    }
+
+    private async Task ReportFailedCopiesAsync(string agentImage, CancellationToken cancellationToken)
+    {
+        var failures = new ListOptions { FieldSelector = "involvedObject.kind=Node,reason=DeliveryFailed" };
+        foreach (var failure in (await installation.Client.ListAsync(CoreKinds.Event, failures, cancellationToken)).Items)
+        {
+            var node = failure.Field("involvedObject").Text("name");
+            var isStuck = Last!.AgentPods.Any(pod => pod.Spec?.NodeName == node && pod.LacksImage);
+            var message = failure.Field("message") is { ValueKind: JsonValueKind.String } text ? text.GetString()! : "";
+            Warn(isStuck && message.Contains(agentImage, StringComparison.Ordinal) ? $"{node}: {message}" : null);
+        }
+    }
+
+    private void Warn(string? warning)
+    {
+        if (warning is not null && _warnings.Add(warning))
+        {
+            steps.Report($"warning: {warning}");
+        }
+    }
+}

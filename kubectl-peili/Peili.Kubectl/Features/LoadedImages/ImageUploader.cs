@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Peili.Crds;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Common.Archives;
+using Peili.Kubernetes.Rest;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Features.LoadedImages;
+
+/// <summary>Uploads images, from archives or pushed, to the agents that the operator chooses. Thread-safe.</summary>
+internal sealed class ImageUploader(Installation installation, AgentLinks links, LoadOptions options, Action<string> writeLine)
+    : IDisposable
+{
+    /// <summary>A small image mostly waits for the operator, which plans all waiting uploads in one pass.</summary>
+    public const int MaxConcurrentUploads = 8;
+
+    /// <summary>After so many failures without progress, the node itself may be gone.</summary>
+    private const int FailuresPerNode = 4;
+
+    /// <summary>Covers the failover of the operator.</summary>
+    private static readonly TimeSpan s_operatorTimeout = TimeSpan.FromSeconds(45);
+
+    /// <summary>After Ctrl-C the process has five seconds.</summary>
+    private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan s_outageTimeout = TimeSpan.FromMinutes(3);
+
+    /// <summary>A way to the agents that has never worked is more likely blocked than interrupted.</summary>
+    private static readonly TimeSpan s_firstContactTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly DiffIdCheck _diffIds = new();
+    private readonly ConcurrentDictionary<string, bool> _checkedRegistries = new(StringComparer.Ordinal);
+    private volatile bool _hasReachedAgent;
+    private bool _hasWarnedOfSingleNode;
+
+    /// <summary>Returns when one node has pinned the image, and the name means it. After a failure the name is as it was.</summary>
+    /// <param name="image">An image with a name that <see cref="LoadLimits"/> has admitted.</param>
+    /// <param name="loaded">What the cluster has.</param>
+    /// <param name="progress">Shows the steps of this image.</param>
+    /// <param name="cancellationToken">Withdraws the upload.</param>
+    public async Task<LoadedImage> UploadAsync(
+        ArchiveImage image, LoadedBlobs loaded, Progress progress, CancellationToken cancellationToken)
+    {
+        var content = loaded.Widen(ImageSelection.ContentOf(image));
+        var retry = CreateRetry(image.Name!.ToString());
+        var known = loaded.Find(image.Name);
+        if (known is not null && IsCurrent(known, content) && !FormerDigests.IsFormer(known))
+        {
+            var stamped = await retry.RunAsync(
+                () => LoadedImages.StampAsync(installation.Client, known, cancellationToken), cancellationToken);
+            if (stamped is not null && IsCurrent(stamped, content))
+            {
+                writeLine($"{image.Name}: sent 0 of {image.Layers.Count()} layers; it is already loaded");
+                return stamped;
+            }
+        }
+
+        var request = new UploadRequest(installation.Client, image.Name.ToString(), content, known);
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var heartbeat = request.KeepAliveAsync(running.Token);
+        var verification = _diffIds.VerifyAsync(image, loaded, running.Token);
+        var transfer = new BlobTransfer(image, verification, progress)
+        {
+            OnResponse = () => _hasReachedAgent = true,
+            OnProgress = retry.RecordProgress,
+        };
+        try
+        {
+            return await retry.RunAsync(AttemptAsync, cancellationToken);
+        }
+        catch
+        {
+            await WithdrawAsync(request);
+            throw;
+        }
+        finally
+        {
+            await running.CancelAsync();
+            await Task.WhenAll(heartbeat, verification).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task<LoadedImage> AttemptAsync()
+        {
+            progress.Say($"requesting the upload of {image.Name}");
+            var wantsNewNode = retry.Failures > 0 && retry.Failures % FailuresPerNode == 0;
+            var begun = await request.BeginAsync(wantsNewNode, cancellationToken);
+            var accepted = await LoadedImages.WaitAsync(
+                installation, begun, LoadedImageStatus.Uploading, Stopwatch.GetTimestamp(), s_operatorTimeout, cancellationToken);
+            var node = accepted.Status!.UploadNode;
+            await links.UseAsync(node, agent => transfer.RunAsync(agent, request.Token, cancellationToken), cancellationToken);
+
+            progress.Say($"verifying the layers of {image.Name}");
+            await verification;
+            await FormerDigests.KeepAsync(installation.Client, accepted, content, writeLine, cancellationToken);
+            var committed = await request.CommitAsync(options.Copies, cancellationToken);
+            writeLine($"{image.Name}: sent {image.Layers.Count(transfer.Sent.Contains)} of {image.Layers.Count()} layers "
+                + $"({ByteCount.Format(transfer.SentBytes)} of {ByteCount.Format(content.Size)}) to {node}");
+            return committed;
+        }
+    }
+
+    /// <summary>Returns when the image has the copies that the nodes can keep, and prints what stands in the way of its pods.</summary>
+    /// <param name="image">What <see cref="UploadAsync"/> has returned.</param>
+    /// <param name="start">The timestamp from which the user's timeout counts.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task WaitForCopiesAsync(LoadedImage image, long start, CancellationToken cancellationToken)
+    {
+        // Policies treat the names of a registry alike.
+        var name = LoadedImageNames.Parse(image.Spec.Image);
+        if (_checkedRegistries.TryAdd(name.Registry, true)
+            && await NameAdmission.CheckAsync(installation, name, cancellationToken) is { } warning)
+        {
+            writeLine($"warning: {warning}");
+        }
+
+        var retry = CreateRetry(image.Spec.Image);
+        var status = (await retry.RunAsync(WaitAsync, cancellationToken)).Status!;
+        writeLine($"{name}: loaded on {string.Join(", ", status.Nodes)}: {status.Find(LoadedImageStatus.Ready)!.Message}");
+        if (status.Find(LoadedImageStatus.Degraded) is { Status: "True" } degraded && !IsRepetition(degraded.Reason))
+        {
+            writeLine($"warning: {degraded.Message}");
+        }
+
+        async Task<LoadedImage> WaitAsync()
+        {
+            // The wait has a deadline of its own, so a link that works again counts as progress.
+            if (retry.Failures > 0)
+            {
+                await installation.Client.GetAsync(CrdKinds.LoadedImage, image.Key, cancellationToken);
+                retry.RecordProgress();
+            }
+
+            return await LoadedImages.WaitAsync(installation, image, LoadedImageStatus.Ready, start, options.Timeout, cancellationToken);
+        }
+    }
+
+    public void Dispose() => _diffIds.Dispose();
+
+    private static async Task WithdrawAsync(UploadRequest request)
+    {
+        try
+        {
+            using var deadline = new CancellationTokenSource(s_cleanupTimeout);
+            await request.WithdrawAsync(deadline.Token);
+        }
+        catch (Exception failure) when (failure is ApiException or OperationCanceledException)
+        {
+            await Console.Error.WriteLineAsync(
+                $"kubectl peili: cannot withdraw the upload; the operator does so in a minute: {failure.Message}");
+        }
+    }
+
+    /// <summary>A single node is the same news for every image.</summary>
+    private bool IsRepetition(string? reason) => reason == "SingleNode" && Interlocked.Exchange(ref _hasWarnedOfSingleNode, true);
+
+    private LinkRetry CreateRetry(string name) => new(
+        () => _hasReachedAgent ? s_outageTimeout : s_firstContactTimeout,
+        reason => writeLine($"{name}: resuming after a failure: {reason}"),
+        TimeProvider.System);
+
+    /// <summary>Returns true if an upload would change nothing.</summary>
+    private bool IsCurrent(LoadedImage image, LoadedContent content) =>
+        image.Spec is { Upload: null, Content: { } current }
+        && current.Digest == content.Digest && current.Manifests.ToHashSet(StringComparer.Ordinal).SetEquals(content.Manifests)
+        && (options.Copies is null || options.Copies == image.Spec.Copies)
+        && LoadedImages.IsReady(image);
+}

@@ -1,0 +1,178 @@
+using System.Text.Json.Nodes;
+using Peili.Crds;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Common.Archives;
+using Peili.Kubernetes.Rest;
+using Peili.Oci;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Features.LoadedImages;
+
+/// <summary>Checks names, their number and the budget against the RegistryMirrors, before anything is sent.</summary>
+internal sealed class LoadLimits
+{
+    private const int MaxNamesInMessage = 5;
+    private const int MaxPatchAttempts = 5;
+
+    private readonly LoadOptions _options;
+    private readonly List<RegistryMirror> _mirrors;
+    private readonly List<string> _prefixes;
+
+    /// <exception cref="LoadException">No RegistryMirror mirrors.</exception>
+    public LoadLimits(LoadOptions options, IEnumerable<RegistryMirror> mirrors)
+    {
+        _options = options;
+        _mirrors = [.. mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Mirror)];
+        _prefixes = [.. _mirrors.SelectMany(mirror => mirror.Spec.LoadedImages.Prefixes)];
+        if (_mirrors.Count == 0)
+        {
+            throw new LoadException("no RegistryMirror has spec.mode Mirror, so no node can store an image");
+        }
+    }
+
+    public string SuggestedPrefix => _prefixes.FirstOrDefault(LoadedImageNames.DefaultDomain);
+
+    /// <summary>Checks the names alone.</summary>
+    /// <exception cref="LoadException">One is not allowed, and the user has not asked to allow it.</exception>
+    public void CheckNames(IReadOnlyList<ImageReference> names)
+    {
+        if (ExplainNames(names) is { } message)
+        {
+            throw new LoadException(message);
+        }
+    }
+
+    /// <summary>Returns false if the images exceed the budget or the number of names.</summary>
+    public bool HasRoomFor(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var forecast = Forecast(images, existing);
+        return forecast.Names <= LoadedImageNames.MaxNames && forecast.TooSmall.Count == 0;
+    }
+
+    /// <summary>Checks everything. Then it adds the missing prefixes, if the user has asked for that.</summary>
+    /// <exception cref="LoadException">The images do not fit, and nothing was changed. The message has all remedies.</exception>
+    /// <exception cref="ApiException">The user may not change a RegistryMirror.</exception>
+    public async Task AdmitAsync(
+        Installation installation,
+        IReadOnlyList<ArchiveImage> images,
+        IReadOnlyList<LoadedImage> existing,
+        Action<string> writeLine,
+        CancellationToken cancellationToken)
+    {
+        Check(images, existing);
+        var refused = FindRefused(images.Select(image => image.Name!));
+        foreach (var mirror in refused.Count > 0 ? _mirrors : [])
+        {
+            foreach (var prefix in await AddPrefixesAsync(installation.Client, mirror, refused, cancellationToken))
+            {
+                writeLine($"RegistryMirror {mirror.Key.Name}: allowed {prefix}");
+            }
+        }
+    }
+
+    /// <exception cref="LoadException">The images do not fit. The message has all remedies.</exception>
+    public void Check(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var names = images.Select(image => image.Name!).ToList();
+        var forecast = Forecast(images, existing);
+        string?[] problems = [ExplainNames(names), ExplainCount(forecast), ExplainBudget(forecast)];
+        if (problems.Any(problem => problem is not null))
+        {
+            throw new LoadException(string.Join('\n', problems.OfType<string>()));
+        }
+    }
+
+    /// <summary>Returns the prefixes that it has added.</summary>
+    private static async Task<IReadOnlyList<string>> AddPrefixesAsync(
+        ApiClient client, RegistryMirror mirror, List<ImageReference> refused, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var lacking = refused.FindAll(name => !LoadedImageNames.IsAllowed(mirror.Spec.LoadedImages.Prefixes, name.ToString()));
+            var added = FindPrefixes(mirror, lacking);
+            var patch = PatchOf("prefixes", ListOf(mirror, added));
+
+            // The patch replaces the list, and must not undo another change. Each status of the operator is a conflict too.
+            patch["metadata"] = new JsonObject { ["resourceVersion"] = mirror.Metadata.ResourceVersion };
+            try
+            {
+                await client.PatchAsync(CrdKinds.RegistryMirror, mirror.Key, Patch.Merge(patch), cancellationToken);
+                return added;
+            }
+            catch (ApiException changed) when (changed.IsConflict && attempt < MaxPatchAttempts)
+            {
+                mirror = await client.GetAsync(CrdKinds.RegistryMirror, mirror.Key, cancellationToken)
+                    ?? throw new LoadException($"the RegistryMirror {mirror.Key.Name} was deleted meanwhile");
+            }
+        }
+    }
+
+    private static IReadOnlyList<string> FindPrefixes(RegistryMirror mirror, List<ImageReference> refused)
+    {
+        var room = LoadedImagesSpec.MaxPrefixes - mirror.Spec.LoadedImages.Prefixes.Count;
+        return NarrowPrefixes.Find(refused.Select(name => name.QualifiedRepository), room) ?? throw new LoadException(
+            $"the RegistryMirror {mirror.Key.Name} has no room for the prefixes of these names: spec.loadedImages.prefixes takes "
+            + $"{LoadedImagesSpec.MaxPrefixes}. Replace some of them by their registry");
+    }
+
+    private static RegistryMirror WithPrefixes(RegistryMirror mirror, IEnumerable<string> added)
+    {
+        var limits = mirror.Spec.LoadedImages;
+        return mirror with { Spec = mirror.Spec with { LoadedImages = limits with { Prefixes = [.. limits.Prefixes, .. added] } } };
+    }
+
+    private static JsonArray ListOf(RegistryMirror mirror, IEnumerable<string> added) =>
+        [.. mirror.Spec.LoadedImages.Prefixes.Concat(added).Select(prefix => (JsonNode)prefix)];
+
+    private static JsonObject PatchOf(string field, JsonNode value) =>
+        new() { ["spec"] = new JsonObject { ["loadedImages"] = new JsonObject { [field] = value } } };
+
+    private static string? ExplainCount(LoadForecast forecast) => forecast.Names > LoadedImageNames.MaxNames
+        ? $"the cluster would have {forecast.Names} loaded names, and can have {LoadedImageNames.MaxNames}. Unload others, or load fewer"
+        : null;
+
+    private LoadForecast Forecast(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var refused = FindRefused(images.Select(image => image.Name!));
+        var loading = images.ToDictionary(image => image.Name!.ToString(), ImageSelection.ContentOf, StringComparer.Ordinal);
+        return LoadForecast.Of(existing, loading, _mirrors.Select(mirror => WithPrefixes(mirror, FindPrefixes(mirror, refused))));
+    }
+
+    private List<ImageReference> FindRefused(IEnumerable<ImageReference> names) =>
+        [.. names.Where(name => !LoadedImageNames.IsAllowed(_prefixes, name.ToString()))];
+
+    private string CommandFor(RegistryMirror mirror, JsonObject patch) =>
+        $"\n  {_options.Kubectl} patch registrymirror {mirror.Key.Name} --type=merge -p '{patch.ToJsonString()}'";
+
+    private string? ExplainNames(IReadOnlyList<ImageReference> names)
+    {
+        var refused = FindRefused(names);
+        if (refused.Count == 0 || _options.AllowsNames)
+        {
+            return null;
+        }
+
+        var message = $"no RegistryMirror allows loading {NameList.Join(refused, MaxNamesInMessage)}.";
+        if (_prefixes.Count > 0 && _options.Command is { } command)
+        {
+            var newName = $"{SuggestedPrefix}/{(names.Count == 1 ? ImageSelection.ShortNameOf(refused[0]) : "")}";
+            message += $"\nLoad it under another name, and use that name in your pods:\n  {command} --as {newName}";
+        }
+
+        message += "\nTo keep the name, add --allow-names, or allow it as follows. Whoever may load can then replace it on every node:";
+        var patches = _mirrors.Select(mirror => CommandFor(mirror, PatchOf("prefixes", ListOf(mirror, FindPrefixes(mirror, refused)))));
+        return message + string.Concat(patches);
+    }
+
+    private string? ExplainBudget(LoadForecast forecast)
+    {
+        if (forecast.TooSmall is not [var first, ..])
+        {
+            return null;
+        }
+
+        var patches = forecast.TooSmall.Select(mirror => CommandFor(mirror, PatchOf("maxSize", forecast.SuggestedMaxSize)));
+        return $"the loaded images would need {ByteCount.Format(forecast.Bytes)}, but spec.loadedImages.maxSize is "
+            + $"{first.Spec.LoadedImages.MaxSize} (OverBudget). Unload images, or raise it:{string.Concat(patches)}";
+    }
+}

@@ -1,0 +1,73 @@
+using Peili.Crds;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Overview;
+using Peili.Kubernetes.Rest;
+
+namespace Peili.Kubectl.Features.LoadedImages;
+
+/// <summary>Finds the loaded images whose spec is not met.</summary>
+internal static class LoadedImageProblems
+{
+    private const int MaxListed = 5;
+
+    public static async Task<FeatureStatus> ReadStatusAsync(StatusInputs inputs, CancellationToken cancellationToken)
+    {
+        var loaded = await Allowed.OrNullAsync(ListAsync(inputs.Installation, cancellationToken), "the LoadedImages", inputs.Unread);
+        if (loaded is null)
+        {
+            return new FeatureStatus([]);
+        }
+
+        var down = inputs.Mirrors.SelectMany(mirror => mirror.Status?.Outages ?? []).Select(outage => outage.Host).ToList();
+        var supply = await ImageSupply.ReadAsync(inputs.Installation, loaded, down.Count > 0, cancellationToken);
+        return new FeatureStatus([.. Find(loaded), .. supply.FindMissing(inputs.ImageSets, down)]) { ReplacesRegistry = supply.Replaces };
+    }
+
+    /// <summary>Lists the problems. One cause, such as a lost node, affects hundreds of images, so a few stand for each reason.</summary>
+    public static IEnumerable<Problem> Find(IEnumerable<LoadedImage> images)
+    {
+        var affected = images.Where(image => ImagesTable.ShortfallOf(image) is not null)
+            .OrderBy(image => image.Spec.Image, StringComparer.Ordinal);
+        foreach (var same in affected.GroupBy(image => ImagesTable.ShortfallOf(image)!.Reason, StringComparer.Ordinal))
+        {
+            var problems = same.Select(image => Of(image)!).ToList();
+            foreach (var problem in problems.Take(MaxListed))
+            {
+                yield return problem;
+            }
+
+            if (problems.Count > MaxListed)
+            {
+                var others = $"{problems.Count - MaxListed} more loaded images, {same.Key}: kubectl peili images lists them";
+                yield return new Problem(problems.Exists(problem => problem.IsWrong), others, problems[0].Next);
+            }
+        }
+    }
+
+    /// <summary>Returns null for an image whose spec is met.</summary>
+    public static Problem? Of(LoadedImage image)
+    {
+        if (ImagesTable.ShortfallOf(image) is not { } degraded)
+        {
+            return null;
+        }
+
+        var parts = degraded.Message.Split(LoadedImageStatus.RemedySeparator, 2);
+        var remedy = parts.ElementAtOrDefault(1) ?? "";
+        return new Problem(ImagesTable.HasProblem(image), $"Loaded image {image.Spec.Image}, {degraded.Reason}: {parts[0]}", remedy);
+    }
+
+    private static async Task<IReadOnlyList<LoadedImage>> ListAsync(Installation installation, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken)).Items;
+        }
+        catch (ApiException unknown) when (unknown.IsNotFound)
+        {
+            // The definitions are older than 0.4.0.
+            return [];
+        }
+    }
+}

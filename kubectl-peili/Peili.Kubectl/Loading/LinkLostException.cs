@@ -1,4 +1,0 @@
-namespace Peili.Kubectl.Loading;
-
-/// <summary>The way to the cluster has failed for so long that the command gives up.</summary>
-internal sealed class LinkLostException(string message, Exception innerException) : IOException(message, innerException);

@@ -1,9 +1,0 @@
-using Peili.NodeAgent.Pulls;
-
-namespace Peili.Kubectl.Pulls;
-
-/// <summary>The recent pulls of one node.</summary>
-/// <param name="Node">The node's name.</param>
-/// <param name="Pulls">Its pulls, the newest first.</param>
-/// <param name="Error">The reason why its agent returned none; null if it responded.</param>
-internal sealed record NodePulls(string Node, IReadOnlyList<PullReport> Pulls, string? Error);

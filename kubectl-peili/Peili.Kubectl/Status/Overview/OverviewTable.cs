@@ -1,0 +1,124 @@
+using System.Globalization;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Nodes;
+using Peili.Kubernetes.Models;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Status.Overview;
+
+/// <summary>An installation at a glance, for people.</summary>
+internal static class OverviewTable
+{
+    public static void Write(TextReport report, InstallationOverview overview, DateTimeOffset now)
+    {
+        report.Facts(
+        [
+            ("cluster", $"{overview.Server}, namespace {overview.Namespace}"),
+            ("operator", OperatorOf(overview.Operator, now)),
+            ("agents", overview.Agents is { } agents
+                ? new Cell($"{agents.Ready} of {agents.Pods} pods ready", agents.Ready == agents.Pods ? Tint.None : Tint.Yellow)
+                : "no permission"),
+            ("saved", $"{ByteCount.Format(overview.Saved.FromPeers)} from other nodes instead of upstream since the start of the agents; {ByteCount.Format(overview.Saved.FromLocal)} from the nodes' own stores"),
+        ]);
+        if (overview.Mirrors.Count > 0)
+        {
+            report.Line();
+            report.Table(
+            [
+                ["MIRROR", "READY", "NODES", "COMPATIBLE", "NEEDS CONFIG", "AGE", "CONDITIONS", .. report.IsWide ? new Cell[] { "UNSUPPORTED", "UNKNOWN", "MESSAGE" } : []],
+                .. overview.Mirrors.Select(mirror => Row(mirror, report.IsWide, now)),
+            ]);
+        }
+
+        if (overview.ImageSets.Count > 0)
+        {
+            report.Line();
+            report.Table(
+            [
+                ["IMAGE SET", "READY", "IMAGES", "SIZE", "NODES", "COMPLETE", "PULLING", "FAILED", "AGE"],
+                .. overview.ImageSets.Select(set => new Cell[]
+                {
+                    set.Name, NodeRow.StatusOf(set.Condition("Ready")), Number(set.Images), set.Size.Length > 0 ? set.Size : "-", Number(set.Nodes.Wanted), Number(set.Nodes.Ready),
+                    Number(set.Nodes.Pulling), new(Number(set.Nodes.Failed), set.Nodes.Failed > 0 ? Tint.Yellow : Tint.None), Age.Of(set.Created, now),
+                }),
+            ]);
+        }
+
+        if (overview.Nodes.Count > 0)
+        {
+            report.Line();
+            report.Table(
+            [
+                ["FLAVOR", "VERDICT", "NODES", "MIRRORING"],
+                .. overview.Nodes.Select(group => new Cell[]
+                {
+                    group.Flavor.Length > 0 ? group.Flavor : "-", NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
+                    new(Number(group.Mirroring), group.Mirroring == group.Nodes ? Tint.Green : Tint.Yellow),
+                }),
+            ]);
+        }
+
+        report.Line();
+        WriteProblems(report, overview.Problems, isPartial: overview.Unread.Count > 0);
+        foreach (var unread in overview.Unread)
+        {
+            report.Paragraph(new Cell($"could not be read: {unread}", Tint.Yellow));
+        }
+    }
+
+    private static Cell[] Row(MirrorOverview mirror, bool isWide, DateTimeOffset now)
+    {
+        var (nodes, ready) = (mirror.Nodes, mirror.Condition("Ready"));
+        return
+        [
+            mirror.Name, NodeRow.StatusOf(ready), Number(nodes.Selected), Number(nodes.Compatible), Number(nodes.NeedsConfiguration), Age.Of(mirror.Created, now),
+            string.Join(' ', mirror.Conditions.Where(IsTold).Select(condition => condition.Type)),
+            .. isWide ? new Cell[] { Number(nodes.Unsupported), Number(nodes.Unknown), ready?.Message.ReplaceLineEndings(" ") ?? "" } : [],
+        ];
+    }
+
+    public static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems, bool isPartial = false)
+    {
+        if (!problems.Any(problem => problem.IsWrong))
+        {
+            report.Line(isPartial
+                ? new Cell("No problem was found, but the status is incomplete and may be outdated.", Tint.Yellow)
+                : new Cell("Nothing is wrong.", Tint.Green));
+        }
+
+        // Problems with the same remedy, such as the outages of several registries, share one.
+        foreach (var group in problems.GroupBy(problem => (problem.IsWrong, problem.Next)))
+        {
+            report.Line(group.Key.IsWrong ? new Cell("wrong", Tint.Red) : "note");
+            foreach (var problem in group)
+            {
+                report.Paragraph(problem.What, 2);
+            }
+
+            if (group.Key.Next.Length > 0)
+            {
+                report.Line("  What to do: ", new Cell(group.Key.Next, Tint.Bold));
+            }
+        }
+    }
+
+    private static Cell OperatorOf(OperatorOverview @operator, DateTimeOffset now)
+    {
+        if (@operator.Replicas is not { } wanted)
+        {
+            return new Cell("not found, or no permission", Tint.Red);
+        }
+
+        var leader = @operator.Leader is { } name
+            ? $"{name} has led for {Age.Of(@operator.LeadsSince, now)}, renewed {Age.Of(@operator.Renewed, now)} ago"
+            : "leader unknown";
+        return new Cell($"{@operator.Ready} of {wanted} replicas ready; {leader}", @operator.Ready < wanted || (@operator.Leader is not null && !@operator.Leads(now)) ? Tint.Red : Tint.None);
+    }
+
+    /// <summary>Those that say more than Ready does.</summary>
+    private static bool IsTold(Condition condition) =>
+        condition is { Type: "Degraded" or "Conflicted" or "Progressing", Status: "True" } or { Type: "PodSecurityReady", Status: "False" };
+
+    private static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
+}

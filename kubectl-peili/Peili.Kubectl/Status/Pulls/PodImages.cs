@@ -1,0 +1,46 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Peili.AgentApi.Arguments;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+using Peili.Oci;
+
+namespace Peili.Kubectl.Status.Pulls;
+
+/// <summary>The node and the images of a pod.</summary>
+/// <param name="Node">The node that it is scheduled to.</param>
+/// <param name="Images">The images of its containers and volumes, without those whose name is not valid.</param>
+internal sealed record PodImages(string Node, IReadOnlyList<ImageReference> Images)
+{
+    private static readonly string[] s_containerFields = ["initContainers", "containers", "ephemeralContainers"];
+
+    /// <summary>Reads a pod, given as <c>NAME</c> or <c>NAMESPACE/NAME</c>.</summary>
+    /// <exception cref="IOException">The pod does not exist, or has no node yet.</exception>
+    public static async Task<PodImages> ReadAsync(Installation installation, string name, CancellationToken cancellationToken)
+    {
+        var key = name.Split('/') switch
+        {
+            [{ Length: > 0 } only] => new NamespacedName("default", only),
+            [{ Length: > 0 } first, { Length: > 0 } second] => new NamespacedName(first, second),
+            _ => throw new UsageException($"--pod must be NAME or NAMESPACE/NAME, not \"{name}\""),
+        };
+        var pod = await installation.Client.GetAsync(ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true), key, cancellationToken)
+            ?? throw new IOException($"pod {key} not found: name it as NAMESPACE/NAME");
+        var spec = JsonSerializer.SerializeToNode(pod, PluginJson.Default.ApiObject)?["spec"];
+        var images = s_containerFields.SelectMany(field => Items(spec, field)).Select(container => container?["image"])
+            .Concat(Items(spec, "volumes").Select(volume => volume?["image"]?["reference"]));
+        return new PodImages(
+            (string?)spec?["nodeName"] ?? throw new IOException($"pod {key} is not scheduled to a node yet"),
+            [.. images.Select(image => ImageReference.ParseOrNull((string?)image)).OfType<ImageReference>()]);
+    }
+
+    /// <summary>Returns true if a pull's image is one of the pod's.</summary>
+    public bool Contains(string image) => ImageReference.TryParse(image, out var pulled) && Images.Any(own => IsSame(own, pulled));
+
+    /// <summary>An agent may report a host in another case than the pod has it.</summary>
+    private static bool IsSame(ImageReference own, ImageReference pulled) =>
+        own.HasSameRepository(pulled) && own.Digest == pulled.Digest && (own.Digest is not null || own.Tag == pulled.Tag);
+
+    private static JsonArray Items(JsonNode? spec, string field) => spec?[field] as JsonArray ?? [];
+}

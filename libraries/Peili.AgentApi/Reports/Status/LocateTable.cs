@@ -1,0 +1,53 @@
+using Peili.Terminal;
+
+namespace Peili.AgentApi.Reports.Status;
+
+/// <summary>The report of <c>locate</c> for people.</summary>
+internal static class LocateTable
+{
+    /// <summary>The algorithm and twelve digits.</summary>
+    private const int ShortDigest = 19;
+
+    public static void Write(LocateReport report, TextReport page)
+    {
+        if (report.Holders.Count == 0)
+        {
+            page.Paragraph($"no node holds {report.Reference}");
+            page.Paragraph("What to do: compare the name, including registry and tag, with the images of a node (crictl images). An image that no node has is pulled from its registry, and shared afterwards.");
+            return;
+        }
+
+        if (page.IsWide)
+        {
+            page.Line($"{report.Reference}");
+        }
+
+        page.Table(
+        [
+            ["NODE", "ADDRESS", "ZONE", "DIGEST", "HOLDS IT"],
+            .. report.Holders.Select(holder => (Cell[])[holder.Node, holder.Address, holder.Zone, DigestOf(holder, page), Holding(holder)]),
+        ]);
+        if (report.Holders.All(holder => holder.Holds != true) && report.Holders.Any(holder => holder.Lacks == "layers"))
+        {
+            page.Paragraph("What to do: another pull fetches no layer that is already unpacked. On one of these nodes, run:");
+            page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
+        }
+
+        if (!report.Complete)
+        {
+            page.Paragraph("(in large clusters, more than ten holders are only sampled)");
+        }
+    }
+
+    private static string DigestOf(HolderReport holder, TextReport page) =>
+        holder.Digest is not { } digest ? "-" : page.IsWide ? digest : string.Concat(digest.Take(ShortDigest));
+
+    private static Cell Holding(HolderReport holder) => holder switch
+    {
+        { Holds: true, Announced: true } => new Cell("yes", Tint.Green),
+        { Holds: true } => new Cell("yes, not announced yet", Tint.Green),
+        { Lacks: { } part } => new Cell($"no, lacks {part}", Tint.Yellow),
+        { Holds: false } => "no more",
+        _ => new Cell("does not answer", Tint.Yellow),
+    };
+}

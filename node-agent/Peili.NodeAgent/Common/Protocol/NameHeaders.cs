@@ -1,0 +1,13 @@
+namespace Peili.NodeAgent.Common.Protocol;
+
+/// <summary>The headers by which agents tell each other about the names of manifests. Agents before 0.4.0 send neither.</summary>
+internal static class NameHeaders
+{
+    /// <summary>In a request for a manifest: the sender checks who may have an image.</summary>
+    public const string ChecksGrants = "Peili-Checks-Grants";
+
+    /// <summary>
+    /// In the response: <c>true</c> if the holder has the manifest from the repository of the request, else <c>false</c>.
+    /// </summary>
+    public const string HasName = "Peili-Has-Name";
+}

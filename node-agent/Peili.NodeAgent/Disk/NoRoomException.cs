@@ -1,8 +1,0 @@
-namespace Peili.NodeAgent.Disk;
-
-/// <summary>The limits of <see cref="NodeDisk"/> do not allow a write.</summary>
-internal sealed class NoRoomException(string message) : IOException(message)
-{
-    /// <summary>The bytes that were to be written; null if they are unknown.</summary>
-    public long? NeededBytes { get; init; }
-}

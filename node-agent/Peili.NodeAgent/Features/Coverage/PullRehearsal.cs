@@ -1,0 +1,222 @@
+using System.Security.Cryptography;
+using Peili.AgentApi.Reports.Coverage;
+using Peili.Containerd;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+
+namespace Peili.NodeAgent.Features.Coverage;
+
+/// <summary>
+/// Goes through one pull as an empty node would in an outage, but downloads no layer. Like a pull, it resolves the name by
+/// <see cref="TagVersion.Choose"/> and takes each blob from any node, so an image needs no complete copy.
+/// </summary>
+internal sealed class PullRehearsal(string image, ContentRequest request, string architecture, QuerySources search, ISourceClient client)
+{
+    /// <summary>In a large cluster so many holders are asked at a time, until two are complete.</summary>
+    private const int SampleSize = 6;
+
+    /// <summary>The budget for the manifests and configs of one image. A usual image has three, of a few kilobytes.</summary>
+    private const int MaxDocuments = 32;
+    private const int MaxDocumentBytes = 2 * 1024 * 1024;
+
+    private readonly SortedSet<string> _silent = new(StringComparer.Ordinal);
+    private int _remainingBytes = MaxDocumentBytes;
+
+    /// <summary>True for an image volume. containerd selects the platform in an index, but takes a single manifest of any.</summary>
+    public bool IsVolume { get; init; }
+
+    /// <summary>Returns the result. The policies are not applied.</summary>
+    public async Task<ImageCopies> RunAsync(CancellationToken cancellationToken)
+    {
+        var (versions, isExhaustive) = await FindVersionsAsync(cancellationToken);
+        if (TagVersion.Choose(versions.Select(entry => entry.Version)) is not { Digest: var digest })
+        {
+            return ImageCopies.Of(image, isExhaustive ? PullObstacle.NoHolder : PullObstacle.Unsure) with { Silent = [.. _silent] };
+        }
+
+        var holders = versions.Where(entry => entry.Version.Digest == digest)
+            .OrderByDescending(entry => entry.Version.Completeness).ToList();
+        List<Source> complete = [.. holders.Where(IsComplete).Select(entry => entry.Source)];
+        var result = ImageCopies.Of(image, PullObstacle.None) with
+        {
+            Digest = digest.ToString(),
+            Copies = CopiesOf(complete),
+            IsSample = !isExhaustive || holders.Exists(entry => entry.Version.Completeness == ImageCompleteness.Unknown),
+            OnlyOn = holders is [var only] ? only.Source.Node : null,
+        };
+        if (complete.Count < Math.Min(2, holders.Count))
+        {
+            result = await CheckBlobsAsync(result, digest, [.. holders.Select(entry => entry.Source)], complete, cancellationToken);
+            result = result with { IsSample = !isExhaustive || (result.IsSample && result.Copies.Count < holders.Count) };
+        }
+
+        return result with { Silent = [.. _silent] };
+    }
+
+    private static bool IsComplete((Source Source, TagVersion Version) entry) => entry.Version.Completeness == ImageCompleteness.Complete;
+
+    private static bool IsSingleManifest(byte[] document)
+    {
+        var children = new List<Descriptor>();
+        return Manifest.TryReadChildren(document, children) && !children.Exists(child => MediaTypes.IsManifest(child.MediaType));
+    }
+
+    private static ImageCopy[] CopiesOf(IEnumerable<Source> sources) =>
+        [.. sources.Select(source => new ImageCopy(source.Node, source.Zone)).OrderBy(copy => copy.Node, StringComparer.Ordinal)];
+
+    private async Task<(List<(Source Source, TagVersion Version)> Versions, bool IsExhaustive)> FindVersionsAsync(
+        CancellationToken cancellationToken)
+    {
+        var (sources, isExhaustive) = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
+        var versions = new List<(Source Source, TagVersion Version)>();
+        foreach (var sample in sources.Chunk(search.IsSmallCluster ? Math.Max(sources.Count, 1) : SampleSize))
+        {
+            if (versions.Count(IsComplete) >= 2)
+            {
+                return (versions, false);
+            }
+
+            var answers = await Task.WhenAll(
+                sample.Select(source => TryAsync(source, client.DescribeAsync(source, request, cancellationToken))));
+            versions.AddRange(sample.Zip(answers).Where(entry => entry.Second is not null).Select(entry => (entry.First, entry.Second!)));
+        }
+
+        return (versions, isExhaustive && _silent.Count == 0);
+    }
+
+    /// <summary>Finds two sources of every blob. This also finds the complete copies of agents that do not report their layers.</summary>
+    private async Task<ImageCopies> CheckBlobsAsync(
+        ImageCopies result, Digest root, List<Source> holders, List<Source> complete, CancellationToken cancellationToken)
+    {
+        var (platform, documents, isExhaustive) = await ReadPlatformAsync(root, holders, cancellationToken);
+        var children = new List<Descriptor>();
+        if (platform == PlatformImage.None || !Manifest.TryReadChildren(documents[platform.Manifest], children))
+        {
+            return Fail(documents.ContainsValue(null) ? PullObstacle.PlatformNotHeld : PullObstacle.PlatformNotBuilt);
+        }
+
+        var (missing, onlyOn, withAll) = (0, result.OnlyOn, holders.ToHashSet());
+        foreach (var blob in children.Select(child => child.Digest).Append(platform.Manifest).Distinct())
+        {
+            var (found, isAll) = await FindAsync(blob, holders, 2, HasAsync, cancellationToken);
+            withAll.RemoveWhere(holder => !found.Contains(holder));
+            missing += found.Count == 0 ? 1 : 0;
+            isExhaustive &= isAll || found.Count > 0;
+            onlyOn ??= found is [var only] ? only.Node : null;
+        }
+
+        // A layer whose digest is not SHA-256 is not among the children, and no node serves it.
+        return missing > 0 || platform.Completeness != ImageCompleteness.Complete
+            ? Fail(PullObstacle.MissingBlobs) with { MissingBlobs = Math.Max(missing, 1) }
+            : result with { Copies = CopiesOf(withAll.Union(complete)), OnlyOn = onlyOn };
+
+        ImageCopies Fail(PullObstacle obstacle) => result with { Obstacle = isExhaustive ? obstacle : PullObstacle.Unsure, OnlyOn = null };
+
+        async Task<bool> HasAsync(Source source, ContentRequest blob) =>
+            complete.Contains(source) || await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
+    }
+
+    /// <summary>Repeats the platform's selection, and fetches the documents that it lacked, until it needs no more.</summary>
+    private async Task<(PlatformImage Platform, Dictionary<Digest, byte[]?> Documents, bool IsExhaustive)> ReadPlatformAsync(
+        Digest root, List<Source> holders, CancellationToken cancellationToken)
+    {
+        var documents = new Dictionary<Digest, byte[]?>();
+        var wanted = new HashSet<Digest>();
+        var isExhaustive = true;
+        while (true)
+        {
+            var takesAnyPlatform = IsVolume && Read(root) is { } document && IsSingleManifest(document);
+            var platform = new PlatformContent(Read, _ => true, takesAnyPlatform ? null : Platform.Linux(architecture)).Find(root);
+            if (wanted.Count == 0 || documents.Count + wanted.Count > MaxDocuments)
+            {
+                return (platform, documents, isExhaustive && wanted.Count == 0);
+            }
+
+            foreach (var digest in wanted)
+            {
+                documents[digest] = null;
+                var (found, isAll) = await FindAsync(digest, holders, 1, FetchAsync, cancellationToken);
+                isExhaustive &= (isAll || found.Count > 0) && _remainingBytes > 0;
+            }
+
+            wanted.Clear();
+        }
+
+        byte[]? Read(Digest digest)
+        {
+            if (!documents.TryGetValue(digest, out var document))
+            {
+                wanted.Add(digest);
+            }
+
+            return document;
+        }
+
+        async Task<bool> FetchAsync(Source source, ContentRequest blob) =>
+            (documents[blob.Digest!.Value] = await ReadDocumentAsync(source, blob, cancellationToken)) is not null;
+    }
+
+    private async Task<byte[]?> ReadDocumentAsync(Source source, ContentRequest blob, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var bytes = await TryAsync(source, client.ReadAsync(source, blob, _remainingBytes, cancellationToken));
+            _remainingBytes -= bytes?.Length ?? 0;
+            return bytes is not null && Digest.Of(SHA256.HashData(bytes)) == blob.Digest ? bytes : null;
+        }
+        catch (InvalidDataException)
+        {
+            // The budget is used up, which makes the result unsure.
+            _remainingBytes = 0;
+            return null;
+        }
+    }
+
+    /// <summary>Finds a number of nodes that have a blob: among the image's holders, and then in the directory.</summary>
+    private async Task<(List<Source> Found, bool IsExhaustive)> FindAsync(
+        Digest digest, List<Source> holders, int count, Func<Source, ContentRequest, Task<bool>> has, CancellationToken cancellationToken)
+    {
+        var blob = (request with { Path = request.Path with { Kind = ContentKind.Blob } }).At(digest);
+        var found = new List<Source>();
+        var first = holders.Take(2).ToList();
+        if (await AddAsync(first))
+        {
+            return (found, false);
+        }
+
+        var (sources, isExhaustive) = await search.FindAsync(AnnouncedKeys.Of(digest), cancellationToken);
+        await AddAsync(sources.ExceptBy(first.Select(source => source.Node), source => source.Node));
+        return (found, isExhaustive && !sources.Any(source => _silent.Contains(source.Node)));
+
+        async Task<bool> AddAsync(IEnumerable<Source> candidates)
+        {
+            foreach (var source in candidates.TakeWhile(_ => found.Count < count))
+            {
+                if (await has(source, blob))
+                {
+                    found.Add(source);
+                }
+            }
+
+            return found.Count == count;
+        }
+    }
+
+    private async Task<T?> TryAsync<T>(Source source, Task<T?> answer)
+        where T : class
+    {
+        try
+        {
+            return await answer;
+        }
+        catch (IOException)
+        {
+            lock (_silent)
+            {
+                _silent.Add(source.Node);
+            }
+
+            return null;
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using Peili.AgentApi.Reports.Coverage;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.Overlay;
+
+namespace Peili.NodeAgent.Features.Coverage;
+
+/// <summary>Lists the nodes that may hold a key, without those that a query excludes.</summary>
+/// <param name="search">Finds the holders.</param>
+/// <param name="self">This node.</param>
+/// <param name="query">The exclusions.</param>
+internal sealed class QuerySources(HolderSearch search, Source self, CopiesQuery query)
+{
+    /// <summary>Two holders show that an image does not depend on one node.</summary>
+    private const int EnoughHolders = 2;
+
+    /// <inheritdoc cref="HolderSearch.IsSmallCluster"/>
+    public bool IsSmallCluster => search.IsSmallCluster;
+
+    /// <summary>Returns the nodes, this one first and then one of each zone in turn, and true if no other node holds the key.</summary>
+    public async Task<(IReadOnlyList<Source> Sources, bool IsExhaustive)> FindAsync(DirectoryKey key, CancellationToken cancellationToken)
+    {
+        var holders = await search.FindAsync(key, cancellationToken, found => found.Select(ToSource).Count(Counts) >= EnoughHolders);
+        var spread = holders.Announced.GroupBy(holder => holder.Zone).SelectMany(zone => zone.Index()).OrderBy(entry => entry.Index);
+        var peers = spread.Select(entry => entry.Item).Concat(holders.IsExhaustive ? [] : holders.Others);
+        var sources = peers.Select(ToSource).Prepend(self).DistinctBy(source => source.Node);
+        return ([.. sources.Where(Counts)], holders.IsExhaustive || IsSmallCluster);
+    }
+
+    private static Source ToSource(LookupCandidate member) => new(member.Name, member.Zone, member.Address.ToEndPoint());
+
+    private bool Counts(Source source) => !query.Excludes(source.Node, source.Zone);
+}

@@ -1,0 +1,24 @@
+using Peili.AgentApi;
+
+namespace Peili.NodeAgent.Features.LoadedImages;
+
+/// <summary>One parsed list of the operator.</summary>
+internal sealed class LoadList
+{
+    /// <exception cref="ArgumentException">An entry is malformed.</exception>
+    public LoadList(LoadRequest request)
+    {
+        Request = request;
+        Images = [.. request.Images.Select(LoadedImage.Parse)];
+    }
+
+    public LoadRequest Request { get; }
+
+    public IReadOnlyList<LoadedImage> Images { get; }
+
+    /// <summary>The images that may be pinned here.</summary>
+    public IEnumerable<LoadedImage> Stored => Images.Where(image => image.Entry.Keep || image.Entry.TokenDigest.Length > 0);
+
+    /// <summary>Returns an entry for each of containerd's names that the list decides about.</summary>
+    public IEnumerable<LoadEntry> ListRecords() => Images.Where(image => image.Entry.Resolves).SelectMany(image => image.ListRecords());
+}

@@ -1,0 +1,66 @@
+using System.Security.Cryptography;
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Transfers;
+using Peili.NodeAgent.Mirror.Peers.Client;
+
+namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
+
+/// <summary>Relays manifests and small blobs through memory, so that a corrupt copy can be replaced before the client sees it.</summary>
+internal sealed partial class BufferedRelay(FetchServices services, WrongContent wrong, ILogger<BufferedRelay> logger)
+{
+    /// <summary>Sends the content and disposes <paramref name="body"/>. After WrongDigest no byte has been sent.</summary>
+    /// <returns>Null if the content has to be streamed instead.</returns>
+    public async Task<TransferOutcome?> TrySendAsync(MirrorRequest request, SourceFinder finder, Digest digest, BodyStream body)
+    {
+        var length = body.Answer.TotalLength;
+        if (request.Kind != RequestKind.Blob && length > TransferLimits.MaxBuffered)
+        {
+            LogTooLarge(digest, length, body.Peer);
+            services.Health.ReportWrongBlob(body.Peer, digest);
+            body.Dispose();
+            return TransferOutcome.WrongDigest;
+        }
+
+        var mustStream = length > TransferLimits.MaxBuffered
+            || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
+        using var buffer = mustStream ? null : services.Memory.TryRent((int)length);
+        return buffer is null ? null : await SendAsync(request, finder, digest, body, buffer.Memory[..(int)length]);
+    }
+
+    private async Task<TransferOutcome> SendAsync(
+        MirrorRequest request, SourceFinder finder, Digest digest, BodyStream body, Memory<byte> bytes)
+    {
+        using var watch = new StallWatch(services.Time);
+        using var fetch = new BlobFetch(finder, body, bytes.Length, watch);
+        if (await fetch.FillAsync(bytes) < bytes.Length)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        if (Digest.Of(SHA256.HashData(bytes.Span)) != digest)
+        {
+            wrong.Report(fetch.Contributors.Count > 0 ? fetch.Contributors : [body.Peer], digest);
+            return TransferOutcome.WrongDigest;
+        }
+
+        if (ContentTypes.Of(request.Content.Path.Kind, bytes.Span) is not { } contentType)
+        {
+            return TransferOutcome.NotFound;
+        }
+
+        if (RegistryResponses.Begin(request, digest, contentType, bytes.Length) is not { } slice)
+        {
+            return TransferOutcome.Complete;
+        }
+
+        using var transfer = services.Statistics.Begin(request, digest);
+        var sink = new ClientSink(request, watch);
+        transfer.Add((int)slice.Length, fetch.Source);
+        return await sink.SendAsync(bytes[(int)slice.Offset..(int)slice.End]) ? TransferOutcome.Complete : TransferOutcome.ClientGone;
+    }
+
+    [LoggerMessage(EventId = 411, Level = LogLevel.Warning, Message =
+        "Manifest {Digest} of {Length} bytes at {Peer} exceeds the limit of 4 MiB")]
+    private partial void LogTooLarge(Digest digest, long length, Peer peer);
+}

@@ -1,0 +1,92 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
+using Peili.NodeAgent.Mirror.Peers.Client;
+
+namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
+
+/// <summary>One fetch of content from other nodes. <see cref="RelayContext"/> adds a client that is waiting for the response.</summary>
+/// <param name="services">The services.</param>
+/// <param name="content">The blob, manifest or tag.</param>
+/// <param name="pull">The pull that it belongs to.</param>
+/// <param name="aborted">Fires when nobody wants the content any more.</param>
+internal class FetchContext(FetchServices services, ContentRequest content, Pull pull, CancellationToken aborted)
+{
+    public FetchServices Services => services;
+
+    public virtual ContentRequest Content => content;
+
+    public Pull Pull => pull;
+
+    public TimeAccount Account { get; } = new(services, pull);
+
+    public CancellationToken Aborted => aborted;
+
+    public bool IsAbandoned => aborted.IsCancellationRequested;
+
+    /// <summary>The content's length, if it is known. A peer that reports another one has a damaged copy.</summary>
+    public long? ExpectedLength { get; init; }
+
+    /// <summary>The session of the ingest that the bytes go into; null if other nodes cannot stream them from here.</summary>
+    public BlobSession? Session { get; init; }
+
+    /// <summary>True if its caller keeps asking for absent content. A lookup that asks members directly is too dear for that.</summary>
+    public bool IsPolled { get; init; }
+
+    /// <summary>The metrics of cold starts; null for a background fetch, which is no part of one.</summary>
+    public RelayCounters? Counters => pull.IsBackground ? null : services.Counters;
+
+    /// <summary>True for a later piece of a layer that containerd fetches in parallel.</summary>
+    public virtual bool IsPiece => false;
+
+    /// <summary>The reason why no node continues, once the fetch has given up.</summary>
+    public UpstreamReason Reason { get; set; }
+
+    /// <summary>The longest wait for another node's download without a byte. No containerd waits for a background fetch.</summary>
+    public TimeSpan MaxSilence { get; } = pull.IsBackground ? TransferTiming.MaxSilence : services.Sessions.MaxSilence;
+
+    public PullState State => services.Pulls.StateOf(pull);
+
+    public long Now => services.Time.GetTimestamp();
+
+    protected virtual HttpMethod Method => HttpMethod.Get;
+
+    public TimeSpan Since(long timestamp) => services.Time.GetElapsedTime(timestamp);
+
+    public bool IsInOtherZone(Peer peer) => services.Locator.IsInOtherZone(peer);
+
+    /// <summary>Returns true for a peer in another zone, while the link there is slower than upstream.</summary>
+    public bool IsBehindSlowLink(Peer peer) => services.Pulls.OtherZones.IsSlow && State.StaysInZone && IsInOtherZone(peer);
+
+    /// <summary>Returns false for a peer behind a slow link, unless there is no upstream and the source is behind it too.</summary>
+    public bool MayReplace(Peer source, Peer peer) =>
+        !services.Pulls.OtherZones.IsSlow || !IsInOtherZone(peer) || (!State.StaysInZone && IsInOtherZone(source));
+
+    /// <summary>
+    /// Returns the holders that this pull has left for upstream, and that still count as slow. Otherwise each of many small blobs would try
+    /// them again, and leave them again.
+    /// </summary>
+    public List<Peer> FindTooSlow() =>
+        pull.LeftHolders.Count > 0 && State.Upstream == UpstreamCondition.Up ? [.. pull.LeftHolders.Where(services.Health.IsSlow)] : [];
+
+    /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
+    public virtual bool IsNeeded(long offset) => true;
+
+    /// <summary>Returns true if the fetch has to end without a byte instead of waiting for another node's download.</summary>
+    public virtual bool MustYield() => false;
+
+    /// <summary>Called each heartbeat of a wait for another node's download.</summary>
+    public virtual ValueTask KeepClientWaitingAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Returns the header of a request to a parent.</summary>
+    public RelayQuestion CreateQuestion(uint ordinal, TimeSpan wait) =>
+        new(services.Options.NodeName, ordinal, wait) { IsBackground = pull.IsBackground };
+
+    /// <summary>Returns a request to a peer for a part of the content.</summary>
+    public PeerRequest CreateRequest(ByteRange? range, bool isRelay = false)
+    {
+        var state = State;
+        var timeout = services.Policy.ResponseTimeout(state, isRelay);
+        return new PeerRequest(Method, Content, timeout) { Range = range, Total = ExpectedLength, Slowdown = state.Slowdown };
+    }
+}

@@ -1,0 +1,236 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
+using Peili.NodeAgent.Mirror.Peers.Client;
+using Peili.Overlay;
+using Peili.Overlay.ColdStart;
+
+namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
+
+/// <summary>
+/// Asks the nodes that are downloading a blob too. A tracker assigns this node its role, and names parents. A parent that has no byte yet
+/// holds each request for a moment and then refuses it. That is its sign of life, and this node stays with it.
+/// </summary>
+internal sealed class ParentSearch(FetchContext context, BlobSession session, OverlayNode overlay)
+{
+    /// <summary>A pull must get past silent trackers long before containerd gives up.</summary>
+    private const double MaxTrackerSlowdown = 3;
+
+    /// <summary>After this time a waiting child asks a tracker for its parents again.</summary>
+    private static readonly TimeSpan s_planLifetime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Enough for all three trackers of a blob, if the first two are silent.</summary>
+    private static readonly TimeSpan s_trackerTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly FetchServices _services = context.Services;
+    private readonly ulong _number = (ulong)Random.Shared.NextInt64();
+    private readonly Dictionary<string, Peer> _named = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _absences = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _left = new(StringComparer.Ordinal);
+    private string? _awaited;
+    private long _plannedAt = context.Now;
+    private bool _hasAsked;
+
+    /// <summary>The parent that has kept the last request waiting; null if there is none.</summary>
+    public Peer? Awaited => _awaited is null ? null : Find(_awaited);
+
+    /// <summary>True if upstream works, and this node avoids nodes that a tracker still takes for good origins.</summary>
+    private bool HasPoorParents =>
+        context.State.Upstream == UpstreamCondition.Up && (_left.Count > 0 || _services.PoorLinks.List().Count > 0);
+
+    /// <summary>Returns null if the request does not take part in cold starts.</summary>
+    public static ParentSearch? Create(FetchContext context) =>
+        context is { Session: { } session, Content.Registry: not null, Services: { Options.Relay.IsOn: true, Overlay.Node: { } overlay } }
+            ? new ParentSearch(context, session, overlay)
+            : null;
+
+    /// <summary>Asks once: the known parents, and then those that a tracker names.</summary>
+    /// <param name="range">The part that is wanted; null for all.</param>
+    /// <param name="wait">The time to wait for a byte.</param>
+    /// <param name="isNeeded">False for a piece that is not due yet. This node must not become an origin for it.</param>
+    /// <returns>A body or a pending result, if any. IsOrigin is true if no other node is downloading the blob.</returns>
+    public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
+    {
+        // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
+        var isPlanned = !session.IsSmall && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
+        var role = session.Role;
+        IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. role.Path.TakeLast(1), .. role.Candidates];
+        var opening = isPlanned ? await PollAsync([.. known, .. role.Path.Reverse()], range, wait, isNeeded) : default;
+        if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
+        {
+            return (opening, false);
+        }
+
+        // Otherwise two gateways that have lost their holder would wait for each other.
+        if (session.Role.State == BlobState.Gateway)
+        {
+            Leave();
+        }
+
+        var start = context.Now;
+        var reason = !_hasAsked && session.Role.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
+        var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsSmall ? wait : null);
+        if (grant is { Kind: GrantKind.Child, Candidates.Count: 0 } && HasPoorParents
+            && await AskToLeaveAsync(range?.First ?? 0) == GrantKind.Origin)
+        {
+            context.Reason = UpstreamReason.OriginTooSlow;
+            return (default, true);
+        }
+
+        var isChild = grant.Kind == GrantKind.Child || grant.IsPending;
+        context.Account.AddTrackerRequest(start, isChild);
+        if (!isChild)
+        {
+            return (default, true);
+        }
+
+        if (!context.Pull.IsBackground)
+        {
+            _services.Sessions.MarkShared();
+        }
+
+        if (grant.IsPending)
+        {
+            return (new Opening(null) { IsPending = true }, false);
+        }
+
+        List<Peer> parents = [.. grant.Candidates.Select(Remember)];
+        List<string> names = [.. parents.Select(parent => parent.Name)];
+        session.SetCandidates(names);
+        _plannedAt = context.Now;
+        return (session.IsSmall ? await OpenSmallAsync(parents, range) : await PollAsync(names, range, wait, isNeeded), false);
+    }
+
+    /// <summary>Gives up this node's place. Its children move up, and it gets a new place behind them when it asks again.</summary>
+    public void Leave()
+    {
+        session.Leave();
+        overlay.ReportLease(session.Key, LeasePhase.Released, 0);
+    }
+
+    /// <summary>Takes no more bytes of this blob from a parent while it is downloading.</summary>
+    public void Avoid(Peer parent) => _left.Add(parent.Name);
+
+    /// <summary>Asks to become one more origin. A tracker lets one node go at a time, and denies it to the others.</summary>
+    public async ValueTask<GrantKind> AskToLeaveAsync(long offset) => (await AskTrackerAsync(offset, GrantReason.Escape, null)).Kind;
+
+    private async ValueTask<Grant> AskTrackerAsync(long offset, GrantReason reason, TimeSpan? maxPending)
+    {
+        // A node that has just committed the blob can lack it for a moment, so only a second 404 counts.
+        var unusable = _named.Values.Where(peer => !IsUsable(peer) || _absences.GetValueOrDefault(peer.Name) > 1).Select(peer => peer.Name);
+
+        // A containerd that requeues claims all blobs of an image at once, and cannot wait for other origins to be found.
+        var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
+        var state = context.State;
+        var request = new GrantRequest(
+            session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
+        {
+            MaxPending = maxPending ?? TransferTiming.Heartbeat,
+            InZoneOnly = state.StaysInZone,
+            IsPatient = state.Upstream == UpstreamCondition.Down,
+            Slowdown = state.Slowdown,
+        };
+        var timeout = s_trackerTimeout * Math.Min(state.Slowdown, MaxTrackerSlowdown);
+        var grant = await overlay.AskRoleAsync(request, timeout, CancellationToken.None);
+        if (!grant.IsPending)
+        {
+            context.Counters?.CountGrant(grant.Kind);
+            _hasAsked = true;
+        }
+
+        if (grant.Ordinal > 0)
+        {
+            session.SetOrdinal(grant.Ordinal);
+            context.Pull.HasCompany |= grant.Ordinal > 1;
+        }
+
+        return grant;
+    }
+
+    private async ValueTask<Opening> OpenSmallAsync(List<Peer> parents, ByteRange? range)
+    {
+        var start = context.Now;
+        var usable = parents.Where(peer => IsUsable(peer) && !context.IsBehindSlowLink(peer));
+        var holders = _services.Opener.Rank(usable, context.Content);
+        if (holders.Count > 0 && context.IsInOtherZone(holders[0]))
+        {
+            session.ClaimGateway();
+        }
+        else
+        {
+            session.ReleaseGateway();
+        }
+
+        var opening = await _services.Opener.OpenAsync(context.CreateRequest(range), holders, context.Aborted);
+        context.Account.AddHolderRequest(start);
+        context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;
+        foreach (var holder in opening.Body is null ? holders : [])
+        {
+            CountAbsence(holder);
+        }
+
+        return opening;
+    }
+
+    /// <summary>Asks parents in turn, because each takes few children. One that is full names its children instead.</summary>
+    private async ValueTask<Opening> PollAsync(IEnumerable<string> names, ByteRange? range, TimeSpan wait, bool isNeeded)
+    {
+        var avoided = FindAvoided();
+        var awaited = _awaited;
+        var search = new SourceSearch(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
+        _awaited = null;
+        while (search.Next() is { } name && !context.IsAbandoned)
+        {
+            if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name) || context.IsBehindSlowLink(peer))
+            {
+                continue;
+            }
+
+            // A parent that waits is as silent as one that hangs, so its first poll is short.
+            var hold = name == awaited || wait < TransferTiming.RetryDelay ? wait : TransferTiming.RetryDelay;
+            var question = context.CreateQuestion(session.Role.Ordinal, hold);
+            var start = context.Now;
+            var request = context.CreateRequest(range, isRelay: true) with { Relay = question };
+            var isDownloading = name == awaited || context.Pull.IsBackground;
+            var answer = isDownloading
+                ? await _services.Opener.AskAsync(request, peer, context.Aborted)
+                : await new HolderHedge(_services, request, holder => IsUsable(holder) && !avoided.Contains(holder.Name))
+                    .AskAsync(peer, context.Aborted);
+            var isPending = answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 } && context.Since(start) >= 0.9 * hold;
+            if (isNeeded)
+            {
+                context.Account.AddParentRequest(start, isDownloading: isPending || answer.Path.Count > 0);
+            }
+
+            if (answer.Outcome == PeerOutcome.Found || isPending)
+            {
+                _awaited = isPending ? name : null;
+                return isPending ? new Opening(null) { IsPending = true } : new Opening(new BodyStream(answer));
+            }
+
+            search.Prefer(answer.Instead);
+            context.Reason = answer.Outcome == PeerOutcome.Failed ? UpstreamReason.PeerFailed : context.Reason;
+            if (answer.Outcome == PeerOutcome.Absent)
+            {
+                CountAbsence(peer);
+            }
+        }
+
+        return default;
+    }
+
+    private void CountAbsence(Peer peer) => _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
+
+    /// <summary>Peers that are too slow, or failed and have not answered a probe since. Without upstream only those left.</summary>
+    private IReadOnlyList<string> FindAvoided() => context.State.Upstream == UpstreamCondition.Down
+        ? [.. _left]
+        : [.. _left, .. _services.PoorLinks.List(), .. context.FindTooSlow().Select(peer => peer.Name), .. overlay.GetAvoided()];
+
+    private bool IsUsable(Peer peer) =>
+        !_services.Health.SentWrong(peer, session.Digest) && !_services.Health.IsOnProbation(peer, session.Digest);
+
+    private Peer? Find(string name) =>
+        overlay.FindMember(name) is { } member ? Remember(member) : _named.TryGetValue(name, out var peer) ? peer : null;
+
+    private Peer Remember(LookupCandidate member) => _named[member.Name] = Peer.Of(member);
+}

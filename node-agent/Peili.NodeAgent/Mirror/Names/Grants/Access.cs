@@ -1,0 +1,17 @@
+namespace Peili.NodeAgent.Mirror.Names.Grants;
+
+/// <summary>What the grants of a repository say of certain credentials.</summary>
+internal enum Access
+{
+    /// <summary>The repository has no grants.</summary>
+    Unknown,
+
+    /// <summary>The repository has grants, but only for other credentials.</summary>
+    Denied,
+
+    /// <summary>The registry has accepted these credentials, or the node's credentials count for all of its pods.</summary>
+    Granted,
+
+    /// <summary>The registry has accepted a pull without any credentials.</summary>
+    Public,
+}

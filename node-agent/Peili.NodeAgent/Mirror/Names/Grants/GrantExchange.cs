@@ -1,0 +1,99 @@
+using System.Net;
+using Google.Protobuf;
+using Peili.AgentApi;
+using Peili.AgentApi.Security;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Fetching;
+using Peili.NodeAgent.Mirror.Peers.Client;
+
+namespace Peili.NodeAgent.Mirror.Names.Grants;
+
+/// <summary>
+/// <c>POST /peili/v1/Grants</c> on the peer listener, and its client. Both sides send their list of one repository, and merge the other's.
+/// A holder that learns something new passes it on, so a change also reaches holders that its author did not find.
+/// </summary>
+internal sealed partial class GrantExchange(
+    GrantStore store, PeerOpener peers, AllHolders all, PeerClient client, TimeProvider time, ILogger<GrantExchange> logger)
+    : IGrantExchange
+{
+    public const string Path = "/peili/v1/Grants";
+
+    /// <summary>Of a list, in bytes. A full one has about 14,000.</summary>
+    public const int MaxLength = 16 * 1024;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the name under which the directory has the holders of a repository. No image has such a name.</summary>
+    public static ContentRequest KeyOf(string repository) =>
+        new(new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, string.Empty)), Registry: null);
+
+    /// <summary>Exchanges a list with other holders, and returns what all of them know together.</summary>
+    /// <param name="list">This node's list.</param>
+    /// <param name="reach">The holders to ask.</param>
+    /// <param name="cancellationToken">Ends the exchange.</param>
+    public async Task<GrantList> ExchangeAsync(GrantList list, Reach reach, CancellationToken cancellationToken)
+    {
+        var key = KeyOf(list.Repository);
+        var holders = reach == Reach.Few
+            ? await peers.LocateAsync(key, cancellationToken)
+            : await all.FindAsync(key, cancellationToken, isThorough: true);
+        using var deadline = new CancellationTokenSource(s_timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var body = list.ToByteArray();
+        var replies = holders.Select(peer => client.PostAsync(peer.Address, Path, body, MaxLength, either.Token));
+        foreach (var reply in await Task.WhenAll(replies))
+        {
+            if (Parse(reply) is { } theirs && theirs.Repository == list.Repository)
+            {
+                list = list.Merge(theirs, time.GetUtcNow());
+            }
+        }
+
+        store.Merge(list);
+        return list;
+    }
+
+    /// <summary>Answers another agent.</summary>
+    public async Task HandleAsync(HttpContext http)
+    {
+        if (!ProtobufBody.IsPost(http, 1, MaxLength, out var length))
+        {
+            return;
+        }
+
+        if (http.Connection.ClientCertificate is { } certificate && PeerIdentity.RoleOf(certificate) != PeerRole.Agent)
+        {
+            http.Response.StatusCode = (int)HttpStatusCode.Forbidden;
+            return;
+        }
+
+        if (Parse(await ProtobufBody.ReadAsync(http, length, time)) is not { } theirs)
+        {
+            http.Response.StatusCode = (int)HttpStatusCode.BadRequest;
+            return;
+        }
+
+        if (store.Merge(theirs))
+        {
+            _ = ExchangeAsync(store.Get(theirs.Repository), Reach.Few, CancellationToken.None);
+        }
+
+        await ProtobufBody.WriteAsync(http, store.Get(theirs.Repository).ToByteArray(), time);
+    }
+
+    private GrantList? Parse(byte[]? body)
+    {
+        try
+        {
+            return body is null ? null : GrantList.Parser.ParseFrom(body);
+        }
+        catch (InvalidProtocolBufferException exception)
+        {
+            LogInvalid(exception.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(EventId = 521, Level = LogLevel.Warning, Message = "A peer sent grants that cannot be read: {Reason}")]
+    private partial void LogInvalid(string reason);
+}

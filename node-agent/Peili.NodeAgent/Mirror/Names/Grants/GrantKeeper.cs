@@ -1,0 +1,146 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
+
+namespace Peili.NodeAgent.Mirror.Names.Grants;
+
+/// <summary>
+/// Keeps the grants of the repositories that this node holds current without any pull: it announces the repositories, fetches their
+/// lists, and has each checked once a day. So a public image gets its grant also if it was here before the agent.
+/// </summary>
+internal sealed partial class GrantKeeper(
+    AgentOptions options,
+    ImageStoreWatcher watcher,
+    RegistryPolicy policy,
+    NamesWithoutRegistry loaded,
+    ClusterOverlay overlay,
+    GrantStore store,
+    GrantExchange exchange,
+    GrantRecorder recorder,
+    GrantStatistics statistics,
+    TimeProvider time,
+    ILogger<GrantKeeper> logger)
+{
+    /// <summary>
+    /// The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.
+    /// </summary>
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(20);
+
+    /// <summary>The interval at which a list is compared with those of other holders, in case a change has missed this node.</summary>
+    private static readonly TimeSpan s_syncInterval = TimeSpan.FromHours(1);
+
+    /// <summary>A check that meets an outage is repeated with backoff. Imported images may name a registry that never answers.</summary>
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromHours(6);
+
+    private static readonly TimeSpan s_probePause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Follows containerd's images until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task FollowAsync(CancellationToken cancellationToken)
+    {
+        var node = await overlay.WaitForStartAsync(cancellationToken);
+        ImageStoreSnapshot? last = null;
+        await foreach (var snapshot in watcher.WatchAsync(cancellationToken))
+        {
+            if (last is null || snapshot.FindChangedImages(last).Count > 0)
+            {
+                var held = ImagesOf(snapshot).Select(image => image.QualifiedRepository).ToHashSet(StringComparer.Ordinal);
+                var (added, removed) = store.SetHeld(held);
+                node.Withdraw([.. removed.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
+                node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
+                foreach (var repository in last is null ? [] : added)
+                {
+                    _ = exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+                }
+            }
+
+            last = snapshot;
+        }
+    }
+
+    /// <summary>Checks the repositories that are due until <paramref name="cancellationToken"/> fires.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        var schedule = new Dictionary<string, Due>(StringComparer.Ordinal);
+        while (true)
+        {
+            await Task.Delay(s_interval, time, cancellationToken);
+            var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+            var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
+            schedule = schedule.Where(entry => held.Contains(entry.Key)).ToDictionary(StringComparer.Ordinal);
+            foreach (var repository in held.Where(repository => !(schedule.GetValueOrDefault(repository)?.At > time.GetUtcNow())))
+            {
+                var retry = schedule.GetValueOrDefault(repository)?.Retry ?? s_firstRetry;
+                schedule[repository] = await TryCheckAsync(repository, failing, cancellationToken)
+                    ? new Due(time.GetUtcNow() + s_syncInterval, s_firstRetry)
+                    : new Due(time.GetUtcNow() + retry, 2 * retry < s_maxRetry ? 2 * retry : s_maxRetry);
+            }
+
+            statistics.MarkAllChecked();
+        }
+    }
+
+    /// <summary>A defect in one check must not stop the agent, which mirrors without grants too.</summary>
+    private async Task<bool> TryCheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await CheckAsync(repository, failing, cancellationToken);
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            LogUnexpected(exception, repository);
+            return false;
+        }
+    }
+
+    /// <summary>Returns false if the registry is needed, but has an outage. That is added to <paramref name="failing"/>.</summary>
+    private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    {
+        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        if (!list.NeedsCheck(time.GetUtcNow()) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
+        {
+            return true;
+        }
+
+        // The registry may have deleted some of the images, so each check takes another one.
+        var images = ImagesOf(watcher.Current ?? ImageStoreSnapshot.Empty).Where(image => image.QualifiedRepository == repository);
+        if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image || failing.Contains(registry))
+        {
+            return false;
+        }
+
+        var answer = await recorder.CheckPublicAsync(new ProbeRequest(registry, image.Path), cancellationToken);
+        await Task.Delay(s_probePause, time, cancellationToken);
+
+        // A status may concern one repository alone, such as a proxy project.
+        if (answer is { IsOutage: true, Status: null })
+        {
+            failing.Add(registry);
+        }
+
+        return !answer.IsOutage;
+    }
+
+    /// <summary>Returns the mirrored images by digest: tags move, and some hosts serve digests only.</summary>
+    private IEnumerable<ContentRequest> ImagesOf(ImageStoreSnapshot snapshot)
+    {
+        foreach (var (name, target) in snapshot.Targets)
+        {
+            if (ContentRequest.Parse(name) is { Registry: not null } image && policy.Allows(name, target) && !loaded.HasNoRegistry(image))
+            {
+                yield return image.At(target);
+            }
+        }
+    }
+
+    [LoggerMessage(EventId = 525, Level = LogLevel.Error, Message = "The check of {Repository} failed unexpectedly")]
+    private partial void LogUnexpected(Exception exception, string repository);
+
+    /// <summary>The next check of a repository.</summary>
+    /// <param name="At">Its time.</param>
+    /// <param name="Retry">The wait after it, if it meets an outage.</param>
+    private sealed record Due(DateTimeOffset At, TimeSpan Retry);
+}

@@ -1,0 +1,174 @@
+using Google.Protobuf;
+using Peili.AgentApi;
+using Peili.NodeAgent.Mirror.Upstream.Health;
+
+namespace Peili.NodeAgent.Mirror.Names.Grants;
+
+/// <summary>The rules for the grants of one repository. No method changes a list, so threads can share them.</summary>
+internal static class GrantLists
+{
+    /// <summary>Beyond this number of valid grants, some go: see <see cref="SelectValid"/>. As many invalid ones are remembered.</summary>
+    public const int MaxGrants = 64;
+
+    /// <summary>A grant expires after this many days on which the registry answered and it was not used.</summary>
+    public const int MaxUnusedDays = 7;
+
+    /// <summary>An invalid grant is remembered this long, so that a node that was away cannot bring it back.</summary>
+    private const int RememberedDays = 30;
+
+    private const int MaxHosts = 8;
+    private const int MaxUrlLength = 200;
+
+    /// <summary>A change goes to all holders, so a grant is renewed only when its age has doubled, and within these bounds.</summary>
+    private static readonly long s_minRenewal = (long)TimeSpan.FromSeconds(10).TotalMilliseconds;
+    private static readonly long s_maxRenewal = (long)WorkingHosts.Renewal.TotalMilliseconds;
+
+    private static readonly long s_refusalRenewal = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
+
+    private static readonly long s_day = (long)TimeSpan.FromDays(1).TotalMilliseconds;
+
+    /// <summary>The ID of the grant that says that a repository is public.</summary>
+    public static ByteString PublicId => ByteString.Empty;
+
+    public static bool IsValid(this Grant grant) => grant is { Revoked: false, UnusedDays: < MaxUnusedDays };
+
+    /// <summary>Returns the valid grant with this ID; null if there is none.</summary>
+    public static Grant? FindValid(this GrantList list, ByteString id) =>
+        list.Grants.FirstOrDefault(grant => grant.Id == id && grant.IsValid());
+
+    public static bool IsPublic(this GrantList list) => list.FindValid(PublicId) is not null;
+
+    public static bool HasCredentials(this GrantList list) => list.Grants.Any(grant => grant.Id != PublicId && grant.IsValid());
+
+    /// <summary>Returns true if the daily check is due.</summary>
+    public static bool NeedsCheck(this GrantList list, DateTimeOffset now) => now.ToUnixTimeMilliseconds() - list.CheckedAt >= s_day;
+
+    /// <summary>Returns the list with a grant made, renewed or revoked. The change wins also if this node's clock is behind.</summary>
+    public static GrantList With(this GrantList list, ByteString id, bool isRevoked, DateTimeOffset now)
+    {
+        var alias = list.Grants.FirstOrDefault(grant => grant.Id == id)?.Alias ?? ByteString.Empty;
+        return list.With(new Grant { Id = id, Alias = alias, Revoked = isRevoked }, now);
+    }
+
+    /// <summary>Returns true if a grant is missing or old, so that it is worth a request to the registry.</summary>
+    public static bool NeedsProof(this GrantList list, GrantKey key, DateTimeOffset now) =>
+        list.FindValid(key.Id) is not { } grant || now.ToUnixTimeMilliseconds() - grant.ChangedAt >= s_maxRenewal;
+
+    /// <summary>Returns the list after the registry has accepted certain credentials.</summary>
+    public static GrantList WithUse(this GrantList list, GrantKey key, DateTimeOffset now)
+    {
+        var previous = list.FindValid(key.Id);
+        var usedAt = now.ToUnixTimeMilliseconds();
+        if (previous is not null && previous.Alias == key.Alias)
+        {
+            var renewal = key.Id == PublicId ? s_maxRenewal : Math.Clamp(SpanOf(previous), s_minRenewal, s_maxRenewal);
+            if (usedAt - previous.ChangedAt < renewal)
+            {
+                return list;
+            }
+        }
+
+        var createdAt = previous is null ? usedAt : previous.ChangedAt - SpanOf(previous);
+        return list.With(new Grant { Id = key.Id, Alias = key.Alias, Account = key.Account, CreatedAt = createdAt }, now);
+    }
+
+    /// <summary>Returns the list after a host has confirmed a manifest; the same list for no host.</summary>
+    public static GrantList WithHost(this GrantList list, string? url, DateTimeOffset now)
+    {
+        var servedAt = now.ToUnixTimeMilliseconds();
+        return url is null || list.Hosts.Any(host => host.Url == url && servedAt - host.ServedAt < s_maxRenewal)
+            ? list
+            : list.Merge(new GrantList { Hosts = { new ServingHost { Url = url, ServedAt = servedAt } } }, now);
+    }
+
+    /// <summary>Returns the URLs of the hosts that count as working.</summary>
+    public static HashSet<string> FindHosts(this GrantList list, DateTimeOffset now) => list.Hosts
+        .Where(host => now.ToUnixTimeMilliseconds() - host.ServedAt < WorkingHosts.Lifetime.TotalMilliseconds)
+        .Select(host => host.Url).ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Returns the list after the registry has refused a password.</summary>
+    public static GrantList WithRefusal(this GrantList list, DateTimeOffset now) =>
+        now.ToUnixTimeMilliseconds() - list.RefusedAt < s_refusalRenewal
+            ? list
+            : list.Merge(new GrantList { RefusedAt = now.ToUnixTimeMilliseconds() }, now);
+
+    /// <summary>Returns the list after the registry has answered. That counts once a day.</summary>
+    public static GrantList Checked(this GrantList list, DateTimeOffset now)
+    {
+        if (!list.NeedsCheck(now))
+        {
+            return list;
+        }
+
+        var aged = list.Clone();
+        aged.CheckedAt = now.ToUnixTimeMilliseconds();
+        foreach (var grant in aged.Grants.Where(grant => aged.CheckedAt - grant.ChangedAt >= s_day))
+        {
+            grant.UnusedDays++;
+        }
+
+        return aged.Merge(list, now);
+    }
+
+    /// <summary>Returns what two lists say together. The order of merges does not matter, so all holders arrive at the same list.</summary>
+    public static GrantList Merge(this GrantList list, GrantList other, DateTimeOffset now)
+    {
+        var latest = list.Grants.Concat(other.Grants)
+            .Where(grant => grant.Id.Length is 0 or CredentialHashes.Length)
+            .OrderByDescending(grant => grant.ChangedAt)
+            .ThenByDescending(grant => grant.Revoked)
+            .ThenByDescending(grant => grant.UnusedDays)
+            .ThenBy(grant => grant.Id.ToBase64(), StringComparer.Ordinal)
+            .DistinctBy(grant => grant.Id)
+            .Where(grant => grant.UnusedDays < RememberedDays)
+            .ToList();
+
+        // A node with a wrong clock must not stop the daily checks.
+        var limit = now.ToUnixTimeMilliseconds() + s_day;
+        long[] checks = [0, list.CheckedAt, other.CheckedAt];
+        long[] refusals = [0, list.RefusedAt, other.RefusedAt];
+        var hosts = list.Hosts.Concat(other.Hosts)
+            .Where(host => host.Url.Length <= MaxUrlLength && host.ServedAt <= limit)
+            .OrderByDescending(host => host.ServedAt)
+            .ThenBy(host => host.Url, StringComparer.Ordinal)
+            .DistinctBy(host => host.Url, StringComparer.Ordinal);
+        return new GrantList
+        {
+            Repository = list.Repository,
+            CheckedAt = checks.Where(at => at <= limit).Max(),
+            RefusedAt = refusals.Where(at => at <= limit).Max(),
+            Hosts = { hosts.Take(MaxHosts) },
+            Grants =
+            {
+                latest.Where(grant => grant.Id == PublicId),
+                SelectValid(latest.FindAll(grant => grant.Id != PublicId && grant.IsValid())),
+                latest.Where(grant => grant.Id != PublicId && !grant.IsValid()).Take(MaxGrants),
+            },
+        };
+    }
+
+    private static GrantList With(this GrantList list, Grant grant, DateTimeOffset now)
+    {
+        var previous = list.Grants.FirstOrDefault(other => other.Id == grant.Id)?.ChangedAt ?? 0;
+        grant.ChangedAt = Math.Max(now.ToUnixTimeMilliseconds(), previous + 1);
+        return list.Merge(new GrantList { Grants = { grant } }, now);
+    }
+
+    /// <summary>The time from the first use to the last, in milliseconds.</summary>
+    private static long SpanOf(Grant grant) => grant.CreatedAt > 0 ? Math.Max(0, grant.ChangedAt - grant.CreatedAt) : 0;
+
+    /// <summary>
+    /// Half of the places go to the newest grants. The accounts share the rest, each for the grants that it has used longest. So the
+    /// passwords of CI jobs, which are used once, push out only each other.
+    /// </summary>
+    /// <param name="grants">The valid grants, the newest first. The result has the same order.</param>
+    private static IEnumerable<Grant> SelectValid(List<Grant> grants)
+    {
+        const int Newest = MaxGrants / 2;
+        var older = grants.Skip(Newest).OrderByDescending(SpanOf)
+            .GroupBy(grant => grant.Account).SelectMany(account => account.Index())
+            .OrderBy(ranked => ranked.Index).Take(MaxGrants - Newest)
+            .Select(ranked => ranked.Item.Id).ToHashSet();
+        return grants.Where((grant, index) => index < Newest || older.Contains(grant.Id));
+    }
+}

@@ -1,0 +1,31 @@
+using Peili.NodeAgent.Common.Protocol;
+
+namespace Peili.NodeAgent.Mirror.Names.Resolving;
+
+/// <summary>
+/// Images that an ImageSet keeps although their registry has deleted them; the operator names them. The cluster serves them as in an
+/// outage, as long as the registry answers 404. Every other answer counts.
+/// </summary>
+internal sealed class KeptImages
+{
+    private volatile HashSet<string> _names = [];
+    private volatile HashSet<string> _watched = [];
+
+    /// <summary>Called with an image that the registry did not have for a pull, and with whether it is watched.</summary>
+    public Action<string, bool>? NotFound { get; set; }
+
+    /// <summary>Replaces the images. Names are containerd's.</summary>
+    /// <param name="names">The images that are kept.</param>
+    /// <param name="watched">The images of ImageSets that the operator has named to this node.</param>
+    public void Set(IEnumerable<string> names, IEnumerable<string> watched) =>
+        (_names, _watched) = (names.ToHashSet(StringComparer.Ordinal), watched.ToHashSet(StringComparer.Ordinal));
+
+    /// <summary>Returns true if the operator takes "not found" for this image to mean that the registry has deleted it.</summary>
+    public bool IsWatched(ContentRequest question) => _watched.Contains(question.QualifiedName);
+
+    /// <summary>Returns true if an image is kept.</summary>
+    public bool Contains(ContentRequest question) => _names.Contains(question.QualifiedName);
+
+    /// <summary>Records that the registry did not have an image for a pull.</summary>
+    public void ReportNotFound(ContentRequest question) => NotFound?.Invoke(question.QualifiedName, IsWatched(question));
+}

@@ -1,0 +1,449 @@
+using System.Threading.Channels;
+using Peili.Containerd;
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Daemon;
+using Peili.Containerd.Hosts;
+using Peili.Flavors;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Names.Grants;
+
+namespace Peili.NodeAgent.Mirror.Node.Hosts;
+
+/// <summary>Keeps our host in certs.d while the agent runs: some systems wipe the folder, and new registries get folders of their own.</summary>
+internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess access, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
+{
+    /// <summary>Cheap when nothing changed: the times of a few files are compared.</summary>
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    /// <summary>A file can change and keep its time and length.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+
+    /// <summary>The maximum time that the first write waits for containerd's version, which determines the form of the files.</summary>
+    private static readonly TimeSpan VersionTimeout = TimeSpan.FromSeconds(15);
+
+    private static readonly HostsState s_inspected = new(
+        HostsStep.NotWritten, "The agent only inspects the node. To mirror, set spec.mode of the RegistryMirror to Mirror.");
+
+    private readonly long _started = time.GetTimestamp();
+    private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
+    private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
+    private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
+
+    private readonly RevertedHosts _reverted = new(options.StatePath);
+    private readonly Channel<HostsRevision> _revisions =
+        Channel.CreateBounded<HostsRevision>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
+
+    private readonly HashSet<string> _warned = new(StringComparer.Ordinal);
+    private readonly Lock _writing = new();
+    private long _written;
+    private volatile HostsState _state = new(HostsStep.Pending, null);
+
+    /// <summary>What the last look was at, if all was as it should be.</summary>
+    private ObservedHost? _settled;
+    private ReleaseNumber? _release;
+    private long _lookedAt;
+    private HostsRevision? _revision;
+    private bool _isSuspended;
+    private bool _isWithdrawn;
+    private bool _ownsBackups;
+
+    /// <summary>How containerd's hosts stand.</summary>
+    public HostsState State => _state;
+
+    /// <summary>Files of certs.d written since start.</summary>
+    public long Written => Interlocked.Read(ref _written);
+
+    /// <summary>The revision on disk, each time that the files were read or written.</summary>
+    public ChannelReader<HostsRevision> Revisions => _revisions.Reader;
+
+    /// <summary>True if only the platform writes the files. That depends on the release of Bottlerocket or Talos.</summary>
+    private bool IsReadOnly => _flavor is { ManagesHosts: true } && (WriteAccess.IsDenied(options.HostsDirectory!) || IsNamedByPlatform);
+
+    /// <summary>True if Talos' machine configuration has the agent. Its entry must outlast this agent, as for a rollback.</summary>
+    private bool IsNamedByPlatform =>
+        _flavor is { HostsAreReadOnly: true } && _hosts.IsNamedByOthers(HostsTarget.AgentUrl(options.RegistryAddress));
+
+    /// <summary>Completes after the first write, also if it failed or the node is released.</summary>
+    public Task WaitForFirstWriteAsync(CancellationToken cancellationToken) => _firstWrite.Task.WaitAsync(cancellationToken);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await _listening.Task.WaitAsync(cancellationToken);
+        var periodic = KeepPeriodicallyAsync(cancellationToken);
+        await await Task.WhenAny(KeepWhenVersionIsKnownAsync(cancellationToken), periodic);
+        await periodic;
+    }
+
+    /// <summary>Allows the first write. Before it, another process may own the registry port.</summary>
+    public void SetListening() => _listening.TrySetResult();
+
+    /// <summary>Removes the registry port from the hosts files until the next start, so that its next owner receives no pull.</summary>
+    public void Withdraw()
+    {
+        lock (_writing)
+        {
+            _isWithdrawn = true;
+            try
+            {
+                if (IsReadOnly || (options.Inspect && HostsDirectory.Recorded(options.StatePath) is null))
+                {
+                    return;
+                }
+
+                foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress)))
+                {
+                    LogWithdrawal(change);
+                }
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                LogNotWithdrawn(options.HostsDirectory!, exception.Message);
+            }
+        }
+    }
+
+    /// <summary>The node is to be mirrored: containerd's hosts are written now, and kept.</summary>
+    /// <exception cref="IOException">The state path takes nothing.</exception>
+    public void Acquire()
+    {
+        lock (_writing)
+        {
+            HostsTarget.SetReleased(options.StatePath, released: false);
+            _settled = null;
+            Keep();
+        }
+    }
+
+    /// <summary>The node is to be left: containerd's hosts are put back now, and left alone until <see cref="Acquire"/>, also by the next start.</summary>
+    /// <returns>Files that could not be put back, each with the reason.</returns>
+    /// <exception cref="IOException">The state path takes nothing, or a file cannot be written.</exception>
+    public IReadOnlyList<string> Release()
+    {
+        lock (_writing)
+        {
+            // First the mark: whatever ends this process now, nobody writes the hosts again.
+            HostsTarget.SetReleased(options.StatePath, released: true);
+            GrantFiles.DeleteAll(options.StatePath);
+            _reverted.Clear();
+            var changes = Restore();
+            _state = new HostsState(HostsStep.Released, null);
+            LogReleased(options.HostsDirectory!);
+            var left = changes.Where(change => change.Action == HostsAction.Left).Select(change => $"{change.Path}: {change.Remark}");
+            return [.. left, .. FindPlatformEntries()];
+        }
+    }
+
+    /// <summary>
+    /// Restores the original files and runs the control. If it reaches the registry they stay, otherwise ours are written again.
+    /// </summary>
+    /// <param name="revision">The revision with which a miss did not reach the registry.</param>
+    /// <param name="control">Runs the same pull again.</param>
+    /// <returns>The result of the control; unknown if the files have changed meanwhile.</returns>
+    /// <exception cref="IOException">A file cannot be written.</exception>
+    public async Task<MissResult> RevertIfAsync(HostsRevision revision, Func<Task<MissResult>> control)
+    {
+        try
+        {
+            lock (_writing)
+            {
+                if (revision != _revision)
+                {
+                    return MissResult.Unknown;
+                }
+
+                _isSuspended = true;
+                Restore();
+            }
+
+            var result = await control();
+            if (result == MissResult.Reached)
+            {
+                _reverted.Save(revision);
+            }
+
+            return result;
+        }
+        finally
+        {
+            lock (_writing)
+            {
+                (_isSuspended, _settled) = (false, null);
+                Keep();
+
+                // The guard has just tested this revision. An immediate repeat would be a busy loop.
+                if (_revision == revision)
+                {
+                    _revisions.Reader.TryRead(out _);
+                }
+            }
+        }
+    }
+
+    /// <summary>Describes the restored files that still name the agent. Only the platform's settings can change them for good.</summary>
+    private IEnumerable<string> FindPlatformEntries()
+    {
+        if (_flavor is not { RegistryAuth: false })
+        {
+            return [];
+        }
+
+        var agent = HostsTarget.AgentUrl(options.RegistryAddress);
+        var release = _release ?? ReleaseNumber.Newest;
+        return RegistryHosts.ReadAll(HostRoot.Own, [options.HostsDirectory!], release).Where(registry => registry.Names(agent))
+            .Select(registry => $"{registry.File}: containerd still asks {agent.Authority}. "
+                + $"Remove that mirror from the settings of {_flavor.Title}");
+    }
+
+    private void LogWithdrawal(HostsChange change)
+    {
+        if (change.Action == HostsAction.Left)
+        {
+            LogNotWithdrawn(change.Path, change.Remark);
+            return;
+        }
+
+        LogWithdrawn(change.Path);
+        if (change.Remark is not null)
+        {
+            LogWarning($"{change.Path}: {change.Remark}");
+        }
+    }
+
+    private IReadOnlyList<HostsChange> Restore()
+    {
+        _revision = null;
+        OwnBackups();
+        if (_flavor is { HostsAreReadOnly: true })
+        {
+            _hosts.ForgetReplacedFiles(HostsTarget.AgentUrl(options.RegistryAddress));
+        }
+
+        return _hosts.Cleanup(Read(HostRoot.Own, _release).Folders);
+    }
+
+    /// <summary>An earlier agent may have had another <c>--hosts-dir</c>. Only once, so that two agents never take turns.</summary>
+    private void OwnBackups()
+    {
+        if (!_ownsBackups && HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath) is { } earlier)
+        {
+            LogSwitched(earlier.Directory, earlier.StatePath);
+        }
+
+        _ownsBackups = true;
+    }
+
+    private void RemoveBootstrapEntries()
+    {
+        foreach (var (file, failure) in BootstrapEntries.Remove(options.HostsDirectory!))
+        {
+            if (failure is null)
+            {
+                LogBootstrapRemoved(file);
+            }
+            else if (_warned.Add(file))
+            {
+                LogBootstrapStays(file, failure);
+            }
+        }
+    }
+
+    private HostsState KeepReverted()
+    {
+        // `configure` may have written them again.
+        if (HostsDirectory.Recorded(options.StatePath) is not null)
+        {
+            Restore();
+        }
+
+        if (_state.Step != HostsStep.Reverted)
+        {
+            LogReverted(_reverted.Reason);
+        }
+
+        return new HostsState(HostsStep.Reverted, _reverted.Reason);
+    }
+
+    private async Task KeepWhenVersionIsKnownAsync(CancellationToken cancellationToken)
+    {
+        await watcher.WaitForVersionAsync(cancellationToken);
+        Keep();
+    }
+
+    private async Task KeepPeriodicallyAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(Period, time);
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            Keep();
+        }
+    }
+
+    private void Keep()
+    {
+        lock (_writing)
+        {
+            _state = TryKeep();
+        }
+
+        if (_state.Step != HostsStep.Pending)
+        {
+            _firstWrite.TrySetResult();
+        }
+    }
+
+    /// <summary>
+    /// Whether to wait for containerd's version. Without it, files would get a form for all releases, which agents of 0.1.0 cannot read. Nothing is pulled meanwhile, and
+    /// files that this agent wrote earlier are kept.
+    /// </summary>
+    private bool IsWaitingForVersion => watcher.State.Version is null
+        && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null
+        || _reverted.Exists);
+
+    private static string ConfigOf(string? flavor, FlavorCatalog flavors) => (flavor is null ? null : flavors.Get(flavor).Paths.Config) ?? flavors.Unknown.Paths.Config!;
+
+    private HostsReading Read(HostRoot host, ReleaseNumber? release) => HostsReading.Find(
+        host, options.ContainerdConfig ?? DaemonStartup.Find(HostRoot.Own, options.ContainerdSocket)?.ConfigFile ?? _usualConfigFile, options.HostsDirectory!, release);
+
+    /// <summary>The platform writes the files, and <c>check</c> reports whether they name the agent.</summary>
+    private HostsState ReadOnlyState() => options.Hosts is { Mirrors.Count: 0, Upstream: true, ReplaceExisting: false, Registries: null }
+        ? new HostsState(HostsStep.Mirrored, null)
+        : new HostsState(
+            HostsStep.Failed,
+            $"{options.HostsDirectory} is read-only on {options.Flavor}: set mirrors and fallback in the node's own settings");
+
+    private HostsState TryKeep()
+    {
+        try
+        {
+            if (HostsTarget.IsReleased(options.StatePath))
+            {
+                return new HostsState(HostsStep.Released, null);
+            }
+
+            if (IsReadOnly)
+            {
+                if (_revision is not null)
+                {
+                    // The platform's settings have got the agent while it ran.
+                    Restore();
+                }
+
+                return options.Inspect ? s_inspected : ReadOnlyState();
+            }
+
+            if (IsWaitingForVersion || _isSuspended || _isWithdrawn)
+            {
+                return _state.Step == HostsStep.Released ? new HostsState(HostsStep.Pending, null) : _state;
+            }
+
+            // A containerd that restarts is still of the last known release.
+            var release = ReleaseNumber.TryParse(watcher.State.Version?.Version, out var number) ? number : _release;
+            if (_settled?.HasChanged() == false && release == _release && time.GetElapsedTime(_lookedAt) < Longest)
+            {
+                return _state;
+            }
+
+            _settled = null;
+            _release = release;
+            _lookedAt = time.GetTimestamp();
+            OwnBackups();
+            if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
+            {
+                Restore();
+            }
+
+            if (!options.Inspect)
+            {
+                RemoveBootstrapEntries();
+            }
+
+            var host = new ObservedHost();
+            var reading = Read(host, release).On(options.Flavor);
+            var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
+            var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
+            if (options.Inspect)
+            {
+                _settled = host;
+                var link = edits.Link is null ? [] : new[] { $"link {edits.Link.Location}" };
+                return s_inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link] };
+            }
+
+            var revision = HostsRevision.Of(options.HostsDirectory!, settings, edits, HostsTarget.AgentUrl(options.RegistryAddress));
+            if (revision is not null && _reverted.Contains(revision))
+            {
+                return KeepReverted();
+            }
+
+            _reverted.Clear();
+            foreach (var warning in edits.Warnings.Where(_warned.Add))
+            {
+                LogWarning(warning);
+            }
+
+            foreach (var change in _hosts.Apply(edits))
+            {
+                Interlocked.Increment(ref _written);
+                LogWritten(change.Path);
+            }
+
+            foreach (var reason in edits.Skipped.Where(_warned.Add))
+            {
+                LogSkipped(reason);
+            }
+
+            _revision = revision;
+            if (revision is not null)
+            {
+                _revisions.Writer.TryWrite(revision);
+            }
+
+            _settled = edits.IsEmpty ? host : null;
+            return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped))
+            {
+                IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,
+            };
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            LogFailed(options.HostsDirectory!, exception.Message);
+            return new HostsState(HostsStep.Failed, exception.Message);
+        }
+    }
+
+    [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
+    private partial void LogWritten(string path);
+
+    [LoggerMessage(EventId = 1304, Level = LogLevel.Information, Message = "Removed the registry port from {Path}")]
+    private partial void LogWithdrawn(string path);
+
+    [LoggerMessage(EventId = 1305, Level = LogLevel.Error, Message = "Cannot remove the registry port from {Path}: {Reason}")]
+    private partial void LogNotWithdrawn(string path, string? reason);
+
+    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Removed the bootstrap address from {Path}")]
+    private partial void LogBootstrapRemoved(string path);
+
+    [LoggerMessage(EventId = 1303, Level = LogLevel.Error, Message = "Cannot remove the bootstrap address from {Path}: {Reason}")]
+    private partial void LogBootstrapStays(string path, string reason);
+
+    [LoggerMessage(EventId = 121, Level = LogLevel.Error, Message = "Cannot update containerd's hosts files in {Directory}: {Reason}")]
+    private partial void LogFailed(string directory, string reason);
+
+    [LoggerMessage(EventId = 124, Level = LogLevel.Error, Message = "{Reason}")]
+    private partial void LogSkipped(string reason);
+
+    [LoggerMessage(EventId = 125, Level = LogLevel.Error, Message = "{Reason}")]
+    private partial void LogReverted(string reason);
+
+    [LoggerMessage(EventId = 128, Level = LogLevel.Warning, Message = "The hosts directory has changed. "
+        + "To restore {Directory}, run peili-agent cleanup on the node with it as --hosts-dir and {StatePath} as --state-path")]
+    private partial void LogSwitched(string directory, string statePath);
+
+    [LoggerMessage(EventId = 123, Level = LogLevel.Information, Message = "Released the node and restored {Directory}")]
+    private partial void LogReleased(string directory);
+
+    [LoggerMessage(EventId = 122, Level = LogLevel.Warning, Message = "{Warning}")]
+    private partial void LogWarning(string warning);
+}

@@ -1,0 +1,31 @@
+using Peili.Containerd;
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Hosts;
+
+namespace Peili.NodeAgent.Mirror.Node.Hosts;
+
+/// <summary>What containerd reads for a registry that has a folder, or for all others.</summary>
+/// <param name="Registry">The registry, or <c>_default</c>.</param>
+/// <param name="File">The host's path of the hosts.toml that counts, which may not exist.</param>
+/// <param name="InForce">The hosts that containerd asks.</param>
+internal sealed record RegistryHosts(string Registry, string File, HostsInForce InForce)
+{
+    private const int MaxFolders = 10_000;
+
+    /// <summary>Reads every registry that has a folder, in alphabetical order.</summary>
+    /// <param name="host">The host.</param>
+    /// <param name="directories">The folders that <c>config_path</c> names.</param>
+    /// <param name="release">The containerd release.</param>
+    public static IReadOnlyList<RegistryHosts> ReadAll(HostRoot host, IReadOnlyList<string> directories, ReleaseNumber release) =>
+    [
+        .. directories.SelectMany(host.FoldersIn)
+            .Where(folder => !folder.StartsWith('.')).Select(HostsDirectory.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(MaxFolders)
+            .Select(registry => Read(registry, HostsInForce.Find(directories, registry, release, path => HostsFolder.Read(host, path)))),
+    ];
+
+    /// <summary>Whether one of its hosts is the agent.</summary>
+    public bool Names(Uri agent) => InForce.Hosts.Any(host =>
+        Uri.TryCreate(host.Endpoint(Registry), UriKind.Absolute, out var url) && url.GetLeftPart(UriPartial.Authority) == agent.GetLeftPart(UriPartial.Authority));
+
+    private static RegistryHosts Read(string registry, HostsInForce found) => new(registry, $"{found.Folder?.Path}/{HostsFolder.FileName}", found);
+}

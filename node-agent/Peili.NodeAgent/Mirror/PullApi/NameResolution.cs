@@ -1,0 +1,140 @@
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Upstream.Health;
+
+namespace Peili.NodeAgent.Mirror.PullApi;
+
+/// <summary>
+/// The HTTP side of the <see cref="Resolver"/> and the <see cref="ManifestCheck"/>: it recognizes their requests, obtains the pull's
+/// credentials, and writes their decisions. containerd resolves a name by HEAD, or by GET where a tag's HEAD says too little.
+/// </summary>
+internal sealed class NameResolution(
+    ResolutionPolicy policy,
+    CredentialChallenge challenge,
+    Resolver resolver,
+    ManifestCheck manifests,
+    ContainerdAnswers containerd,
+    NamesWithoutRegistry loaded,
+    RegistryHealth health,
+    RecentResolutions recent,
+    AdoptedTags adopted)
+{
+    /// <summary>Returns a request as it is meant: among the blobs, containerd looks for a manifest that no host gave it.</summary>
+    public MirrorRequest Read(MirrorRequest request) => IsSecondQuestion(request)
+        ? request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } }
+        : request;
+
+    /// <summary>Decides whether the nodes serve a request.</summary>
+    /// <param name="request">A request of a client that has a next host, after <see cref="Read"/>.</param>
+    public async Task<NameDecision> DecideAsync(MirrorRequest request)
+    {
+        var content = request.Content;
+        var isManifest = content.Path.Kind == ContentKind.Manifest;
+        if (content.Digest is null || (isManifest && request.IsHead))
+        {
+            return await ResolveAsync(request);
+        }
+
+        recent.OnDownload(content);
+        var isChecked = policy.IsShared && isManifest && content.Registry is not null
+            && RegistryAccess.IsContainerd(request.Http.Request) && !loaded.HasNoRegistry(content);
+        return new NameDecision(request, isChecked ? await CheckDownloadAsync(request) : null);
+    }
+
+    /// <inheritdoc cref="RecentResolutions.OnMiss"/>
+    public void OnMiss(MirrorRequest request) => recent.OnMiss(request.Content);
+
+    /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
+    public bool IsTagInOutage(MirrorRequest request) =>
+        request.Content is { Digest: null, Registry: { } registry } && (policy.IsShared || health.Read(registry).IsDown);
+
+    private static Answer Left(ContentRequest content, string reason) =>
+        new(RequestOutcome.LeftToUpstream, RegistryError.Unknown(content.Path, reason));
+
+    /// <summary>containerd names the media type that it expects first. The resolution has already asked for the index.</summary>
+    private static bool IsForIndex(HttpRequest request) =>
+        request.Headers.Accept.ToString().Split(',')[0].Trim() is MediaTypes.OciIndex or MediaTypes.DockerManifestList;
+
+    private async Task<NameDecision> ResolveAsync(MirrorRequest request)
+    {
+        var http = request.Http;
+        var hasRegistry = request.Content.Registry is not null && !loaded.HasNoRegistry(request.Content);
+        var credentials = hasRegistry ? challenge.ReadOrChallenge(http) : PullCredentials.None;
+        if (credentials is null)
+        {
+            return new NameDecision(request, Answer.Challenge);
+        }
+
+        // Without the pull's credentials, the agent's request is not the one that the registry has to allow.
+        var resolution = new Resolution(request.Content, credentials)
+        {
+            TakesAnswer = request.IsHead && challenge.CanChallenge(http),
+            NeedsReason = hasRegistry && containerd.NotFoundHidesErrors(http.Request),
+            ReceivedAt = hasRegistry && containerd.HasDeadline(http.Request) ? request.Asked : null,
+        };
+        await resolver.ResolveAsync(resolution, http.RequestAborted);
+        return new NameDecision(request with { Content = resolution.Content }, Respond(request, resolution));
+    }
+
+    private Answer? Respond(MirrorRequest request, Resolution resolution)
+    {
+        var content = request.Content;
+        switch (resolution.Outcome)
+        {
+            case ResolutionOutcome.Nodes:
+                return null;
+            case ResolutionOutcome.NotLoaded:
+                return Answer.Missing(content.Path, "no image of this name is loaded");
+        }
+
+        if (resolution.Answer is not { IsOutage: true })
+        {
+            adopted.Release(content.QualifiedName);
+        }
+
+        if (resolution.Answer?.Descriptor is { } manifest)
+        {
+            RegistryResponses.Begin(request, manifest.Digest, manifest.MediaType, manifest.Size);
+            return new Answer(RequestOutcome.LeftToUpstream);
+        }
+
+        if (resolution.NeedsReason && request.IsHead && resolution.Answer != HostSequence.NoUpstream)
+        {
+            ContainerdAnswers.Leave(request.Http, resolution, mayDeny: resolution.TakesAnswer && !IsSecondQuestion(request));
+            return new Answer(RequestOutcome.LeftToUpstream);
+        }
+
+        return resolution.Outcome == ResolutionOutcome.NotHeld
+            ? Left(content, "no node of this cluster holds it")
+            : Left(content, $"what it means, and who may have it, is left to {content.Registry} (--resolve-tags, --private-images)");
+    }
+
+    private async Task<Answer?> CheckDownloadAsync(MirrorRequest request)
+    {
+        var content = request.Content;
+        var http = request.Http;
+        manifests.OnDownload(content);
+        var isReported = manifests.IsReported(content);
+        var needsCheck = !isReported && !IsForIndex(http.Request) && await manifests.IsNeededAsync(content, http.RequestAborted);
+        if (needsCheck || manifests.FollowsRefusal(content))
+        {
+            if (challenge.ReadOrChallenge(http) is not { } credentials)
+            {
+                return Answer.Challenge;
+            }
+
+            manifests.OnAccepted(content, credentials);
+            if (needsCheck && await manifests.FindRefusalAsync(content, credentials, http.RequestAborted) is { } refusal)
+            {
+                ContainerdAnswers.Fail(http, StatusCodes.Status403Forbidden, $"{content.Registry} refuses it: {refusal.Message}");
+                return new Answer(RequestOutcome.LeftToUpstream);
+            }
+        }
+
+        return isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null;
+    }
+
+    private bool IsSecondQuestion(MirrorRequest request) => policy.IsShared && request.IsHead
+        && request.Http.Request.Path.Value!.Contains("/blobs/", StringComparison.Ordinal) && RegistryAccess.IsContainerd(request.Http.Request);
+}

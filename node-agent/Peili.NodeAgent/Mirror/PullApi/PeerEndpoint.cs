@@ -1,0 +1,69 @@
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
+using Peili.NodeAgent.Mirror.Blobs.Serving;
+using Peili.NodeAgent.Mirror.Names.Grants;
+using Peili.NodeAgent.Mirror.Node.Layers;
+using Peili.NodeAgent.Mirror.PullApi.Lists;
+
+namespace Peili.NodeAgent.Mirror.PullApi;
+
+/// <summary>The pull API for other agents. It serves only what this node holds or is receiving, and never fetches for them.</summary>
+internal sealed class PeerEndpoint(
+    RegistryPolicy policy,
+    ListEndpoint lists,
+    RequestCounters requests,
+    LocalContent local,
+    LocalTags localTags,
+    OldAgentGuard oldAgents,
+    BlobSender sender,
+    RelayServer relayServer,
+    KeptLayers kept,
+    BlobSessions sessions,
+    PullTable pulls,
+    TimeProvider time,
+    ILogger<PeerEndpoint> logger) : PullEndpoint(Listener.Peer, policy, lists, requests, time, logger)
+{
+    protected override async Task<Answer> AnswerAsync(MirrorRequest request)
+    {
+        if (request.Content.Digest is { } digest)
+        {
+            kept.Touch(digest);
+            sessions.OnPeerRequest(digest);
+            RelayHeaders.WriteZoneDelay(request.Response, pulls.OtherZones.Delay);
+            if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
+            {
+                return await relayServer.AnswerAsync(request, digest, question);
+            }
+        }
+
+        using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
+        if (found is null)
+        {
+            return Answer.Missing(request.Content.Path, "this node does not hold it");
+        }
+
+        var refusal = request.Content.Path.Kind == ContentKind.Manifest ? await DescribeAsync(request, found) : null;
+        return refusal ?? Answer.Of(await sender.SendAsync(request, found));
+    }
+
+    /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
+    private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
+    {
+        var hasName = request.Content.Digest is null
+            || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
+        if (oldAgents.Check(request, hasName) is { } refusal)
+        {
+            return refusal;
+        }
+
+        request.Response.Headers[NameHeaders.HasName] = hasName ? "true" : "false";
+        if ((string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
+        {
+            var version = await localTags.DescribeAsync(
+                request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
+            request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,165 @@
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Fetching;
+using Peili.NodeAgent.Mirror.Blobs.Serving;
+using Peili.NodeAgent.Mirror.Blobs.Transfers;
+using Peili.NodeAgent.Mirror.Node.Hosts;
+using Peili.NodeAgent.Mirror.Node.Layers;
+using Peili.NodeAgent.Mirror.PullApi.Lists;
+using Peili.NodeAgent.Mirror.Upstream;
+
+namespace Peili.NodeAgent.Mirror.PullApi;
+
+/// <summary>The pull API for this node's containerd, and for other clients on this node.</summary>
+internal sealed class RegistryEndpoint(
+    RegistryPolicy policy,
+    ListEndpoint lists,
+    RequestCounters requests,
+    RegistryAccess access,
+    KnownRegistries known,
+    ProbeLog probes,
+    NameResolution names,
+    NamedPulls named,
+    ContainerdAnswers containerd,
+    TagSelection tags,
+    PullRetries retries,
+    RefusalCheck refusals,
+    PulledManifests pulled,
+    LocalContent local,
+    BlobSender sender,
+    BlobRelay relay,
+    TransferStatistics statistics,
+    TimeProvider time,
+    ILogger<RegistryEndpoint> logger) : PullEndpoint(Listener.Registry, policy, lists, requests, time, logger)
+{
+    protected override RegistryError? Authorize(HttpContext http)
+    {
+        var isAllowed = access.Allows(http.Request);
+        probes.See(http.Request.Path.Value ?? string.Empty, isAllowed);
+        if (isAllowed)
+        {
+            return null;
+        }
+
+        if (RegistryAccess.MayAskForPassword(http.Request))
+        {
+            http.Response.Headers.WWWAuthenticate = "Basic realm=\"peili-agent\"";
+            return RegistryError.Unauthorized();
+        }
+
+        return RegistryError.NotFound("this mirror serves only the containerd of this node (--registry-auth)");
+    }
+
+    /// <summary>containerd names the registry in the query, and other clients name it in the path.</summary>
+    protected override ContentRequest Name(RegistryPath path, string? registry)
+    {
+        if (registry is null && NamedRegistry.TrySplit(path.Repository, out var host, out var repository))
+        {
+            return new ContentRequest(path with { Repository = repository }, host);
+        }
+
+        if (registry is not null && access.Secret is not null)
+        {
+            known.Add(registry);
+        }
+
+        return new ContentRequest(path, registry);
+    }
+
+    protected override bool TryReplaceError(MirrorRequest request, Answer answer)
+    {
+        if (answer.Outcome == RequestOutcome.Miss)
+        {
+            return containerd.TryExplainMiss(request);
+        }
+
+        // The agent does not ask the registry about an image that it does not mirror.
+        if (request is { IsHead: true, IsNamed: false, Content.Registry: { } registry }
+            && !IsMirrored(request.Content) && containerd.NotFoundHidesErrors(request.Http.Request))
+        {
+            ContainerdAnswers.Defer(request.Http, $"this image is not mirrored, and {registry} has refused the pull, or did not respond");
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <remarks>
+    /// <code>
+    /// 1. Resolve the name, or check the download of a manifest. A challenge ends the request here, because containerd repeats it.
+    /// 2. Follow the pull. That comes before the answer of step 1, because a pull from the registry is a pull too.
+    /// 3. In an outage, choose among the digests that a tag has on the nodes.
+    /// 4. Send this node's copy, or else another node's: see BlobRelay.SendAsync.
+    /// </code>
+    /// </remarks>
+    protected override async Task<Answer> AnswerAsync(MirrorRequest request)
+    {
+        if (ProbeLog.IsProbe(request.Content.Path.Repository))
+        {
+            return Answer.Missing(request.Content.Path, "this name belongs to peili-agent check --probe");
+        }
+
+        request = names.Read(request);
+        if (named.RefusePod(request) is { } misnamed)
+        {
+            return misnamed;
+        }
+
+        var decision = request.IsNamed ? await named.ResolveAsync(request) : await names.DecideAsync(request);
+        request = decision.Request;
+        if (decision.Answer is { } ending && (ending.IsChallenge || request.IsNamed))
+        {
+            return ending;
+        }
+
+        await FollowPullAsync(request);
+        if (decision.Answer is { } answer)
+        {
+            return answer;
+        }
+
+        using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
+        if (names.IsTagInOutage(request)
+            && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected
+            && selected != found?.Digest)
+        {
+            request = request with { Content = request.Content.At(selected) };
+            using var other = await local.OpenAsync(request.Content, request.Http.RequestAborted);
+            return await SendAsync(request, other);
+        }
+
+        return await SendAsync(request, found);
+    }
+
+    private async Task FollowPullAsync(MirrorRequest request)
+    {
+        var isResolution = request.Content.Path.Kind == ContentKind.Manifest && (request.IsHead || request.Content.Digest is null);
+        if (isResolution)
+        {
+            retries.OnResolution(request.Content);
+        }
+
+        await refusals.WaitForRefusedAsync(request);
+        if (!request.IsHead && !request.IsNamed)
+        {
+            await pulled.OnRequestAsync(request.Content);
+        }
+    }
+
+    private async Task<Answer> SendAsync(MirrorRequest request, LocalBlob? found)
+    {
+        if (found is not null)
+        {
+            return Answer.Of(await sender.SendAsync(request, found));
+        }
+
+        var outcome = await relay.SendAsync(request);
+        if (outcome != TransferOutcome.NotFound)
+        {
+            return Answer.Of(outcome);
+        }
+
+        statistics.CountMiss(request);
+        names.OnMiss(request);
+        return Answer.Missing(request.Content.Path, "no node of this cluster holds it");
+    }
+}

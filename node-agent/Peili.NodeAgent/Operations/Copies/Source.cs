@@ -1,9 +1,0 @@
-using System.Net;
-
-namespace Peili.NodeAgent.Operations.Copies;
-
-/// <summary>A node that may hold a tag or a blob.</summary>
-/// <param name="Node">Its name.</param>
-/// <param name="Zone">Its zone.</param>
-/// <param name="Address">Its peer endpoint; null for this node.</param>
-internal sealed record Source(string Node, string Zone, IPEndPoint? Address);

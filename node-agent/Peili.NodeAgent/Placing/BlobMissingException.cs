@@ -1,7 +1,0 @@
-namespace Peili.NodeAgent.Placing;
-
-/// <summary>No peer delivers a part of an image.</summary>
-internal sealed class BlobMissingException(Digest digest) : IOException($"no peer delivers {digest}")
-{
-    public Digest Digest => digest;
-}

@@ -1,4 +1,0 @@
-namespace Peili.NodeAgent.Protocol;
-
-/// <summary>One entry of <see cref="OciErrors"/>.</summary>
-internal sealed record OciError(string Code, string Message);

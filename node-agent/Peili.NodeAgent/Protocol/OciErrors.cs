@@ -1,4 +1,0 @@
-namespace Peili.NodeAgent.Protocol;
-
-/// <summary>The error document of the OCI distribution specification.</summary>
-internal sealed record OciErrors(IReadOnlyList<OciError> Errors);

@@ -1,8 +1,0 @@
-using System.Text.Json.Serialization;
-
-namespace Peili.NodeAgent.Registry.Lists;
-
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(TagList))]
-[JsonSerializable(typeof(ReferrerList))]
-internal sealed partial class ListsJson : JsonSerializerContext;

@@ -1,4 +1,0 @@
-namespace Peili.NodeAgent.Registry.Lists;
-
-/// <summary>The descriptor of a manifest that refers to another one.</summary>
-internal sealed record Referrer(string MediaType, string Digest, long Size, string? ArtifactType, IReadOnlyDictionary<string, string>? Annotations);

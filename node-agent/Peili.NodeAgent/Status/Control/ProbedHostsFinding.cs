@@ -1,0 +1,44 @@
+using Peili.AgentApi;
+using Peili.AgentApi.Reports.Checks;
+using Peili.Flavors;
+using Peili.NodeAgent.Mirror.Upstream;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
+
+namespace Peili.NodeAgent.Status.Control;
+
+/// <summary>Names the hosts that the agent cannot ask by itself, with the reason.</summary>
+internal static class ProbedHostsFinding
+{
+    private const int MaxHosts = 5;
+
+    /// <summary>Returns the finding for <see cref="HostStates.ProbedHosts"/>.</summary>
+    public static CheckFinding Of(IEnumerable<KeyValuePair<string, ProbeReason>> hosts)
+    {
+        var named = hosts.OrderBy(host => host.Key, StringComparer.Ordinal).Take(MaxHosts).ToList();
+        var causes = named.Select(host => $"{host.Key} {Describe(host.Value).Cause}");
+        return new CheckFinding
+        {
+            Reason = nameof(Finding.RegistryProbed),
+            Severity = nameof(FindingSeverity.Information),
+            Message = $"Pulls of images that the nodes hold wait for containerd's probe, because {string.Join("; ", causes)}",
+            Remedy = string.Join(". ", named.Select(host => Describe(host.Value).Remedy).Distinct(StringComparer.Ordinal)),
+        };
+    }
+
+    private static (string Cause, string Remedy) Describe(ProbeReason reason) => reason switch
+    {
+        ProbeReason.UnknownHosts => (
+            "is not in a hosts.toml that names the agent", "Where the platform allows it, configure the mirror in certs.d"),
+        ProbeReason.Rewrite => ("has a rewrite", "Put the prefix into the mirror's URL in place of the rewrite"),
+        ProbeReason.Unverified => ("has no verified TLS", "Serve the registry by HTTPS, and name its CA in place of skip_verify"),
+        ProbeReason.ResolverReplaced => (
+            "may have moved: the node has replaced /etc/hosts or /etc/resolv.conf", "Delete the agent's pod, to mount the new file"),
+        ProbeReason.NodeCredentials => (
+            "wants credentials that only containerd has", "Move the account from containerd's configuration into a pull secret"),
+        ProbeReason.Login => (
+            "has its login behind a redirect, without verified TLS, or of another kind", "Name the registry's own HTTPS address"),
+        _ => (
+            "answers containerd, but not the agent",
+            "Give the agent the same proxy (spec.agent.env) and CA; its debug log has the error"),
+    };
+}

@@ -1,0 +1,87 @@
+using Peili.AgentApi.Reports.Status;
+using Peili.Containerd;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Fetching;
+using Peili.NodeAgent.Mirror.Peers.Client;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.PullApi;
+using Peili.Overlay;
+
+namespace Peili.NodeAgent.Status.Operations;
+
+/// <summary>
+/// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
+/// so that the answer is complete; in large ones those that the directory names.
+/// </summary>
+internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags)
+{
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Looks a reference up: a digest, <c>host/repository@digest</c>, or an image's name. Null when it is none of these.</summary>
+    public async Task<LocateReport?> LocateAsync(string reference, CancellationToken cancellationToken)
+    {
+        var name = ImageReference.Normalize(reference);
+        if (ContentRequest.Parse(name) is not { } request)
+        {
+            return null;
+        }
+
+        var node = await overlay.WaitForStartAsync(cancellationToken);
+        var search = HolderSearch.Create(node, overlay.Others);
+        var holders = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
+        var announced = holders.Announced.Select(member => AskAsync(request, member, announced: true, cancellationToken));
+        var others = holders.Others.Select(member => AskAsync(request, member, announced: false, cancellationToken));
+        var answers = await Task.WhenAll(announced.Concat(others));
+        return new LocateReport(
+            name,
+            search.IsSmallCluster,
+            [
+                .. await SelfAsync(request, cancellationToken),
+                .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
+                    .OrderBy(holder => holder.Node, StringComparer.Ordinal),
+            ],
+            node.GetTrackers(AnnouncedKeys.Of(request)));
+    }
+
+    /// <summary>A node holds an image only with all layers for this node's platform. Agents before 0.3.0 do not report them.</summary>
+    private static HolderReport Holding(string node, string address, string zone, bool announced, TagVersion version)
+    {
+        var lacks = version.Completeness switch
+        {
+            ImageCompleteness.Partial => "layers",
+            ImageCompleteness.OtherPlatform => Platform.Node.ToString(),
+            _ => null,
+        };
+        return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks);
+    }
+
+    private async Task<HolderReport[]> SelfAsync(ContentRequest request, CancellationToken cancellationToken)
+    {
+        if (watcher.Current is not { } snapshot
+            || (request.Digest ?? (snapshot.TryResolve(request.QualifiedName, out var target) ? target : null)) is not { } digest
+            || !snapshot.Contains(digest))
+        {
+            return [];
+        }
+
+        var version = request.Path.Kind == ContentKind.Manifest
+            ? await tags.DescribeAsync(request.QualifiedName, digest, Platform.Node.Architecture, cancellationToken)
+            : TagVersion.Parse(digest, header: null);
+        return [Holding(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, announced: true, version)];
+    }
+
+    private async Task<HolderReport> AskAsync(
+        ContentRequest request, LookupCandidate member, bool announced, CancellationToken cancellationToken)
+    {
+        var head = new PeerRequest(HttpMethod.Head, request, AnswerTimeout) { Architecture = Platform.Node.Architecture };
+        using var answer = (await peers.SendAsync(head, Peer.Of(member), cancellationToken)).Answer;
+        var address = member.Address.ToString();
+        if (answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest)
+        {
+            return Holding(member.Name, address, member.Zone, announced, TagVersion.Parse(digest, answer.TagVersion));
+        }
+
+        return new HolderReport(member.Name, address, member.Zone, announced, answer.Outcome == PeerOutcome.Absent ? false : null);
+    }
+}

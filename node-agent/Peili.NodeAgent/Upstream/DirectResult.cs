@@ -1,6 +1,0 @@
-namespace Peili.NodeAgent.Upstream;
-
-/// <summary>The result of the agent's own request.</summary>
-/// <param name="Answer">The answer that containerd would get too; null if the request settles nothing.</param>
-/// <param name="Reason">The reason why it settles nothing.</param>
-internal sealed record DirectResult(HostAnswer? Answer, ProbeReason Reason = ProbeReason.Unreachable);

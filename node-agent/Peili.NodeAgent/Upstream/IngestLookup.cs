@@ -1,6 +1,0 @@
-using Peili.Containerd.Ingests;
-
-namespace Peili.NodeAgent.Upstream;
-
-/// <summary>Returns containerd's ingest of a blob, or null if there is none.</summary>
-internal delegate GrowingBlob? IngestLookup(Digest digest);

@@ -1,0 +1,39 @@
+using Peili.AgentApi;
+
+namespace Peili.Operator.Cluster.Agents;
+
+/// <summary>What is known of the agent of one node.</summary>
+internal sealed record AgentReport
+{
+    /// <summary>What it answered last; null before it ever did.</summary>
+    public StatusReply? Reply { get; init; }
+
+    /// <summary>The watched images that its node had when it answered the last query. They are no longer in the reply.</summary>
+    public ListedImage[] Images { get; init; } = [];
+
+    /// <summary>All images of its node, as last reported. Null if the agent reports none, or was not asked for them.</summary>
+    public NodeInventory? Inventory { get; init; }
+
+    /// <summary>True if the last query asked for the inventory.</summary>
+    public bool WasAskedForInventory { get; init; }
+
+    /// <summary>When it was asked last.</summary>
+    public DateTimeOffset AskedAt { get; init; }
+
+    /// <summary>Its epoch and status version when it was asked, as the member table had them; 0 where it had not.</summary>
+    public (ulong Epoch, uint StatusVersion) Version { get; init; }
+
+    /// <summary>Since when it does not answer; null when it does.</summary>
+    public DateTimeOffset? UnreachableSince { get; init; }
+
+    /// <summary>Why it does not answer.</summary>
+    public string Error { get; init; } = "";
+
+    /// <summary>Whether it answered when it was asked last.</summary>
+    public bool IsReachable => Reply is not null && UnreachableSince is null;
+
+    /// <summary>
+    /// The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.
+    /// </summary>
+    public IEnumerable<UpstreamRegistry> Outages => IsReachable ? Reply!.Upstreams.Where(registry => registry.Down) : [];
+}

@@ -1,0 +1,10 @@
+using Peili.AgentApi;
+
+namespace Peili.Operator.Cluster.Agents;
+
+/// <summary>An image that a node has.</summary>
+/// <param name="Name">containerd's name for it. Empty in a <see cref="ListedImage"/>.</param>
+/// <param name="Digest">The digest that the name stands for on the node.</param>
+/// <param name="Size">Its compressed size in bytes.</param>
+/// <param name="Layers">The state of its layers. Agents before 0.3.0 report none, and count as complete.</param>
+internal sealed record HeldImage(string Name, string Digest, long Size, LayerState Layers);

@@ -1,0 +1,18 @@
+using Peili.Hosting;
+using Peili.Operator.Cluster.Controllers;
+using Peili.Operator.Mirror.RegistryMirrors;
+
+namespace Peili.Operator.Features.Delivery;
+
+/// <summary>Delivery: copies Peili's own images to nodes that cannot pull them.</summary>
+internal static class DeliveryServices
+{
+    public static void AddDelivery(this IServiceCollection services)
+    {
+        services.AddSingleton<ImageCopier>();
+
+        // Each copy passes through the API server twice, so few run at once.
+        services.AddController<DeliveryController, DeliveryWatches>("delivery", workers: 8);
+        services.AddAlias<IAgentImageSource, DeliveryController>();
+    }
+}

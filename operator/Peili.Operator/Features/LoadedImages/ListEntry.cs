@@ -1,0 +1,17 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Peili.AgentApi;
+
+namespace Peili.Operator.Features.LoadedImages;
+
+/// <summary>An entry of the agents' lists. All lists share it, so its message must not be changed.</summary>
+internal sealed class ListEntry(LoadEntry message)
+{
+    public LoadEntry Message => message;
+
+    /// <summary>The bytes that it adds to a request, with the field's tag and length.</summary>
+    public int Size { get; } = 1 + CodedOutputStream.ComputeMessageSize(message);
+
+    public ulong Hash { get; } = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(message.ToByteArray()));
+}

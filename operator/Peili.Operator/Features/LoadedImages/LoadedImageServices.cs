@@ -1,0 +1,23 @@
+using Peili.Hosting;
+using Peili.Operator.Cluster.Controllers;
+using Peili.Operator.Features.LoadedImages.Drains;
+
+namespace Peili.Operator.Features.LoadedImages;
+
+/// <summary>Loaded images: admits uploads, places the copies, and makes a drain wait for the last one.</summary>
+internal static class LoadedImageServices
+{
+    public static void AddLoadedImages(this IServiceCollection services)
+    {
+        services.AddSingleton<LoadRequests>();
+        services.AddSingleton<AbandonedUploads>();
+        services.AddSingleton<LoadInputs>();
+        services.AddSingleton<LoadPlanner>();
+        services.AddSingleton<IMetricsSource, LoadedImageMetrics>();
+        services.AddController<LoadedImageController, LoadedImageWatches>("loadedimage", workers: 1);
+
+        services.AddSingleton<GuardBudgets>();
+        services.AddSingleton<DrainEvents>();
+        services.AddController<DrainController, DrainWatches>("drain", workers: 1);
+    }
+}

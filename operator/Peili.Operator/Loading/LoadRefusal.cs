@@ -1,4 +1,0 @@
-namespace Peili.Operator.Loading;
-
-/// <summary>Why an image or its upload is not admitted.</summary>
-internal sealed record LoadRefusal(string Reason, string Message);

@@ -1,4 +1,0 @@
-namespace Peili.Operator.Loading;
-
-/// <summary>A part of a LoadedImage's spec that is not met.</summary>
-internal sealed record Shortfall(string Reason, string Problem, string Remedy);

@@ -1,0 +1,34 @@
+using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Cluster.Controllers;
+using Peili.Operator.Common;
+
+namespace Peili.Operator.Mirror.Installation;
+
+/// <summary>The changes that wake <see cref="InstallationController"/>.</summary>
+internal sealed class InstallationWatches(
+    ControllerQueue<InstallationController> queue,
+    InstallationController controller,
+    ControllerRunner runner,
+    ClusterCache cache,
+    AgentReports reports,
+    OperatorOptions options) : IControllerWatches
+{
+    public void Subscribe()
+    {
+        queue.Add(options.Namespace);
+        cache.Mirrors.SubscribeToSpecs(() => queue.Add(options.Namespace));
+        cache.Nodes.Subscribe(_ => queue.AddSoon(options.Namespace));
+        cache.SubscribeToInstallationObjects(() => queue.AddSoon(options.Namespace));
+        reports.Changed += _ =>
+        {
+            if (controller.IsRotating)
+            {
+                queue.AddSoon(options.Namespace);
+            }
+        };
+    }
+
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        runner.RunAsync(queue, controller, cache.Namespaces, _ => new("the installation"), cancellationToken);
+}

@@ -1,0 +1,146 @@
+using System.Globalization;
+using Peili.AgentApi;
+using Peili.Crds;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Common;
+
+namespace Peili.Operator.Mirror.Nodes;
+
+/// <summary>The conditions of a NodeMirrorStatus.</summary>
+internal static class NodeConditions
+{
+    public const string Ready = "Ready";
+    public const string AgentReachable = "AgentReachable";
+    public const string PeersReachable = "PeersReachable";
+    public const string ContainerdCompatible = "ContainerdCompatible";
+    public const string LayersKept = "LayersKept";
+
+    private const string Lost = "Unreachable";
+
+    private const string DiskFullMessage = "containerd discards layers, and the disk is too full for the agent to keep them. Other nodes "
+        + "cannot get these images from here. Free disk space, or give the node a larger disk.";
+
+    private const string RestartMessage = "containerd's configuration is repaired, and takes effect at the next reboot. The operator does "
+        + "not restart containerd on the only control plane, because that can stop the API server. To mirror sooner, restart it yourself.";
+
+    /// <summary>What an agent says of a registry whose hosts it has written.</summary>
+    public const string Mirrored = "Mirrored";
+
+    /// <summary>All of them, on top of those there were.</summary>
+    public static IReadOnlyList<Condition> Of(NodeObservation seen, Verdict verdict, IReadOnlyList<NodeFinding> findings, IReadOnlyList<Condition>? before, DateTimeOffset now)
+    {
+        var awaitsRestart = seen.IsRestartDeferred && verdict == Verdict.NeedsConfiguration
+            && findings.Any(finding => finding.Reason == nameof(Flavors.Finding.EditedSinceStart));
+        var containerd = awaitsRestart
+            ? False(ContainerdCompatible, NodeReasons.RestartPending, RestartMessage)
+            : Containerd(verdict, findings);
+        Condition[] parts = seen.Assignment.HasAgent ? [Agent(seen, before), Peers(seen), containerd] : [containerd];
+
+        // Such a node still pulls through its agent, so it stays ready.
+        Condition[] layers = seen.Report?.Reply?.LayerDiskFull == true ? [False(LayersKept, NodeReasons.DiskFull, DiskFullMessage)] : [];
+        IReadOnlyList<Condition> conditions =
+            [.. (before ?? []).Where(old => old.Type == Ready || parts.Concat(layers).Any(part => part.Type == old.Type))];
+        foreach (var condition in parts.Concat(layers).Append(Overall(seen, parts)))
+        {
+            conditions = condition.In(conditions, condition is { Type: AgentReachable, Status: "False" } ? seen.Report?.UnreachableSince ?? now : now);
+        }
+
+        return conditions;
+    }
+
+    private static Condition Agent(NodeObservation seen, IReadOnlyList<Condition>? before) => seen.Report switch
+    {
+        _ when seen.Node.Address is null => False(
+            AgentReachable,
+            "NoAddress",
+            "The Node has neither an InternalIP nor an ExternalIP. Set the kubelet's --node-ip, or check the cloud provider."),
+        { IsReachable: true, Reply.NotReady: "" } => True(AgentReachable, "Answers", "The agent is ready."),
+        { IsReachable: true, Reply.NotReady: var reason } => True(AgentReachable, "NotServing", $"The agent is not ready: {reason}."),
+        { UnreachableSince: { } since } report => Unreachable(seen, report, since, before?.FirstOrDefault(condition => condition.Type == AgentReachable)),
+        _ => Unknown(AgentReachable, "NotAsked", $"The agent was not contacted yet.{PodTrouble(seen)}"),
+    };
+
+    // An operator that has begun since then knows from the condition of before since when it is, and that the agent had answered.
+    private static Condition Unreachable(NodeObservation seen, AgentReport report, DateTimeOffset since, Condition? before)
+    {
+        since = before is { Status: "False", LastTransitionTime: { } flipped } ? flipped : since;
+        var hasAnswered = report.Reply is not null || before is { Status: "True" } or { Reason: Lost };
+        return False(
+            AgentReachable,
+            hasAnswered ? Lost : "NotStarted",
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The agent has not responded since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} ({report.Error}). {HowPeersSeeIt(seen.Member)}{PodTrouble(seen)}"));
+    }
+
+    private static string HowPeersSeeIt(Member? member) => member?.State switch
+    {
+        null => "No other agent has seen it.",
+        "Alive" => "Other agents reach it: check for a firewall between the operator and the node's peer port.",
+        var state => $"Other agents report it as {state.ToLowerInvariant()}.",
+    };
+
+    private static string PodTrouble(NodeObservation seen) => seen.Pod switch
+    {
+        null => " The node has no agent pod.",
+        { Trouble: { } trouble } => $" Agent pod: {trouble}.",
+        { Status.Phase: "Pending", Key: var pod } =>
+            $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
+        _ => "",
+    };
+
+    private static Condition Peers(NodeObservation seen) => seen.Report switch
+    {
+        { IsReachable: true, Reply.Overlay: { UdpBlocked: { Count: > 0 } blocked } } => False(
+            PeersReachable,
+            NodeReasons.UdpBlocked,
+            $"UDP packets to {string.Join(", ", blocked)} are lost, and TCP cannot replace them, so no image is shared with these nodes. "
+            + "Open the peer port for UDP."),
+        { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } overlay } =>
+            True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond, {overlay.TcpOnly} of them only over TCP."),
+        { IsReachable: true, Reply.Overlay: { Alive: > 1 } overlay } => True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond."),
+        { IsReachable: true } when seen.Nodes <= 1 => True(PeersReachable, "Alone", "This is the only agent."),
+        { IsReachable: true } => False(PeersReachable, "NoPeers", "The agent reaches no other agent. Open the peer port between the nodes for TCP."),
+        _ => Unknown(PeersReachable, "AgentUnreachable", "The agent does not respond."),
+    };
+
+    private static Condition Containerd(Verdict verdict, IReadOnlyList<NodeFinding> findings)
+    {
+        var (reason, message) = findings.Count > 0 ? (findings[0].Reason, $"{findings[0].Message.TrimEnd('.')}. {findings[0].Remedy}".TrimEnd()) : (verdict.ToString(), "The configuration of containerd allows mirroring.");
+        return verdict switch
+        {
+            Verdict.Compatible => True(ContainerdCompatible, nameof(Verdict.Compatible), "The configuration of containerd allows mirroring."),
+            Verdict.Unknown => Unknown(ContainerdCompatible, "NotChecked", "The agent has not checked containerd yet."),
+            _ => False(ContainerdCompatible, reason, message),
+        };
+    }
+
+    private static Condition Overall(NodeObservation seen, Condition[] parts)
+    {
+        if (seen.Report is { IsReachable: true, Reply: { NotReady.Length: > 0 } reply })
+        {
+            return False(Ready, "AgentNotReady", $"{reply.NotReady}.");
+        }
+
+        if (parts.FirstOrDefault(part => part.Status == "False") is { } wrong)
+        {
+            return False(Ready, wrong.Reason, wrong.Message);
+        }
+
+        if (seen.Report is { IsReachable: true, Reply: { } answered } && answered.Registries.FirstOrDefault(registry => registry.State != Mirrored) is { } registry)
+        {
+            return False(Ready, $"Hosts{registry.State}", registry.Message.Length > 0 ? registry.Message : $"The hosts files of containerd are not written yet ({registry.State}).");
+        }
+
+        return parts.FirstOrDefault(part => part.Status != "True") is { } unknown
+            ? Unknown(Ready, unknown.Reason, unknown.Message)
+            : True(Ready, "Mirroring", "The node mirrors images.");
+    }
+
+    private static Condition True(string type, string reason, string message) => new() { Type = type, Status = "True", Reason = reason, Message = message };
+
+    private static Condition False(string type, string reason, string message) => new() { Type = type, Status = "False", Reason = reason, Message = message };
+
+    private static Condition Unknown(string type, string reason, string message) => new() { Type = type, Status = "Unknown", Reason = reason, Message = message };
+}

@@ -1,0 +1,38 @@
+using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Cluster.Controllers;
+
+namespace Peili.Operator.Mirror.Nodes;
+
+/// <summary>The changes that wake <see cref="NodeController"/>.</summary>
+internal sealed class NodeWatches(
+    ControllerQueue<NodeController> queue,
+    NodeController controller,
+    ControllerRunner runner,
+    ClusterCache cache,
+    AgentReports reports) : IControllerWatches
+{
+    public void Subscribe()
+    {
+        cache.Mirrors.SubscribeToSpecs(() =>
+        {
+            foreach (var node in cache.Nodes.Items.Keys)
+            {
+                queue.Add(node.Name);
+            }
+        });
+        cache.Nodes.Subscribe(key => queue.Add(key.Name));
+        cache.Statuses.Subscribe(key => queue.Add(key.Name));
+        cache.Pods.Subscribe(key =>
+        {
+            if (cache.Pods.Items.GetValueOrDefault(key)?.Spec?.NodeName is { } node)
+            {
+                queue.Add(node);
+            }
+        });
+        reports.Changed += queue.Add;
+    }
+
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        runner.RunAsync(queue, controller, cache.Nodes, name => new($"Node {name}", cache.MirrorOf(name)), cancellationToken);
+}

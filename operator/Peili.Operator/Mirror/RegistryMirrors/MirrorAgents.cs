@@ -1,0 +1,153 @@
+using System.Text.Json.Nodes;
+using Peili.Crds;
+using Peili.Crds.BuiltIn;
+using Peili.Flavors;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Manifests;
+using Peili.Operator.Cluster.Resources;
+using Peili.Operator.Common;
+
+namespace Peili.Operator.Mirror.RegistryMirrors;
+
+/// <summary>
+/// Applies and deletes the DaemonSets and the Secret of a RegistryMirror. They have no owner reference: a deletion in the foreground,
+/// as by Argo CD, would remove the agents before they have restored their nodes.
+/// </summary>
+internal sealed class MirrorAgents(
+    ClusterCache cache, ClusterWriter writer, AppliedObjects applied, FlavorCatalog flavors, OperatorOptions options, TimeProvider time)
+{
+    private readonly ObservedTemplates _templates = new();
+
+    // Servers before 1.21 refuse a field that they do not know.
+    private volatile bool _hasProbeGrace = true;
+
+    public IReadOnlyList<DaemonSet> DaemonSetsOf(string mirror) =>
+        [.. cache.DaemonSets.Items.Values.Where(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror)];
+
+    /// <summary>Applies a DaemonSet for each flavor, and deletes those of flavors that no node has any more.</summary>
+    public async Task ApplyAsync(MirrorPass pass, CancellationToken cancellationToken)
+    {
+        var configuration = MirrorConfiguration.Render(pass.Mirror, cache.Secrets, options.Namespace, pass.Missing);
+        var needed = pass.Nodes.Select(node => node.Flavor).Where(flavor => flavor.Verdict != FlavorVerdict.Unsupported)
+            .Distinct().ToArray();
+
+        // The installation's controller creates the account. Until then the API server would reject the pods, with a warning.
+        var hasAccount = cache.ServiceAccounts.Items.Count > 0;
+        if (pass.Missing.Count > 0 || !hasAccount)
+        {
+            pass.WantedDaemonSets = needed.Length;
+            return;
+        }
+
+        string? configurationHash = null;
+        if (configuration is not null)
+        {
+            await applied.KeepAsync(Kinds.Secret, configuration, cache.Secrets, cancellationToken);
+            configurationHash = AppliedObjects.HashOf(configuration["data"]!.AsObject());
+        }
+
+        if (await TryApplyDaemonSetsAsync(pass, needed, configurationHash, cancellationToken))
+        {
+            await DeleteUnusedAsync(pass.Name, needed, cancellationToken);
+            pass.WantedDaemonSets = needed.Length;
+        }
+    }
+
+    /// <summary>Deletes everything that was created for a RegistryMirror. Returns false while a node still has its label.</summary>
+    public async Task<bool> TryRemoveAsync(string mirror, CancellationToken cancellationToken)
+    {
+        if (cache.Nodes.Items.Values.Any(node => node.Mirror == mirror))
+        {
+            return false;
+        }
+
+        foreach (var set in DaemonSetsOf(mirror))
+        {
+            await writer.DeleteAsync(Kinds.DaemonSet, set.Key, cancellationToken);
+        }
+
+        var configuration = new NamespacedName(options.Namespace, MirrorConfiguration.NameOf(mirror));
+        await writer.DeleteAsync(Kinds.Secret, configuration, cancellationToken);
+
+        // The pods with a flavor belong to the DaemonSets.
+        var ownPods = cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels is { } labels
+            && labels.GetValueOrDefault(Node.MirrorLabel) == mirror && !labels.ContainsKey(Node.FlavorLabel));
+        foreach (var pod in ownPods)
+        {
+            await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns false if a DaemonSet was rejected. The others are applied nevertheless.</summary>
+    private async Task<bool> TryApplyDaemonSetsAsync(
+        MirrorPass pass, Flavor[] needed, string? configurationHash, CancellationToken cancellationToken)
+    {
+        // Once agents have mirrored, one that inspects may inherit their changes, and needs the node's state to revert them.
+        var keepsStateInPods = pass.Mirror.Spec.Mode == MirrorMode.Inspect
+            && cache.DaemonSets.Items.Values.All(set => set.Metadata.Annotations?.ContainsKey(DaemonSet.StateInPod) == true);
+        var areAllApplied = true;
+        foreach (var flavor in needed)
+        {
+            areAllApplied &= await pass.TryAsync((_, token) => ApplyFlavorAsync(flavor, token), cancellationToken);
+        }
+
+        return areAllApplied;
+
+        async Task ApplyFlavorAsync(Flavor flavor, CancellationToken token)
+        {
+            var hasPki = pass.Nodes.Any(node => node.Flavor.Name == flavor.Name && NodeFolders.HasPki(node.Node));
+            var rendered = AgentDaemonSet.Render(
+                pass.Mirror, flavor, flavors.Unknown, pass.AgentImage, options.Namespace, configurationHash, pass.Bootstrap, hasPki);
+            if (keepsStateInPods)
+            {
+                AgentDaemonSet.KeepStateInPod(rendered);
+            }
+
+            var key = new NamespacedName(options.Namespace, AgentDaemonSet.NameOf(pass.Name, flavor.Name));
+            if (cache.DaemonSets.Items.GetValueOrDefault(key) is { Status: { } status } existing)
+            {
+                _templates.Track(existing);
+                DownNodes.Exempt(rendered, pass, flavor.Name, status.DesiredNumberScheduled, time.GetUtcNow());
+            }
+
+            var set = await ApplyDaemonSetAsync(rendered, token);
+            pass.Applied[set.Key] = _templates.Track(set);
+        }
+    }
+
+    private async Task<DaemonSet> ApplyDaemonSetAsync(JsonObject rendered, CancellationToken cancellationToken)
+    {
+        if (_hasProbeGrace)
+        {
+            try
+            {
+                return await applied.KeepAsync(Kinds.DaemonSet, rendered, cache.DaemonSets, cancellationToken);
+            }
+            catch (ApiException refused) when (refused.Message.Contains(AgentDaemonSet.ProbeGrace, StringComparison.Ordinal))
+            {
+                _hasProbeGrace = false;
+            }
+        }
+
+        AgentDaemonSet.LeaveOutProbeGrace(rendered);
+        return await applied.KeepAsync(Kinds.DaemonSet, rendered, cache.DaemonSets, cancellationToken);
+    }
+
+    /// <summary>A DaemonSet stays until the last node of its flavor is released, and loses its label.</summary>
+    private async Task DeleteUnusedAsync(string mirror, Flavor[] needed, CancellationToken cancellationToken)
+    {
+        var names = needed.Select(flavor => AgentDaemonSet.NameOf(mirror, flavor.Name)).ToHashSet(StringComparer.Ordinal);
+        foreach (var set in DaemonSetsOf(mirror).Where(set => !names.Contains(set.Key.Name)))
+        {
+            var flavor = set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel);
+            if (!cache.Nodes.Items.Values.Any(node => node.Mirror == mirror && node.Flavor == flavor))
+            {
+                await writer.DeleteAsync(Kinds.DaemonSet, set.Key, cancellationToken);
+            }
+        }
+    }
+}

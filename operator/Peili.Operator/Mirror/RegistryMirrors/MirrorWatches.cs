@@ -1,0 +1,44 @@
+using Peili.Crds.BuiltIn;
+using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Cluster.Controllers;
+
+namespace Peili.Operator.Mirror.RegistryMirrors;
+
+/// <summary>The changes that wake <see cref="MirrorController"/>.</summary>
+internal sealed class MirrorWatches(
+    ControllerQueue<MirrorController> queue,
+    MirrorController controller,
+    ControllerRunner runner,
+    ClusterCache cache,
+    AgentReports reports,
+    Refusals refusals,
+    ReconcileFailures failures) : IControllerWatches
+{
+    public void Subscribe()
+    {
+        cache.Mirrors.Subscribe(key => queue.Add(key.Name));
+        cache.Nodes.Subscribe(_ => EnqueueAll());
+        cache.Statuses.Subscribe(_ => EnqueueAll());
+        cache.DaemonSets.Subscribe(_ => EnqueueAll());
+        cache.Pods.Subscribe(_ => EnqueueAll());
+        cache.SubscribeToInstallationObjects(EnqueueAll);
+        reports.OutagesChanged += EnqueueAll;
+        reports.BootstrapChanged += EnqueueAll;
+        refusals.Changed += EnqueueAll;
+        failures.Changed += EnqueueAll;
+
+        void EnqueueAll()
+        {
+            // A DaemonSet outlives a RegistryMirror whose finalizer was removed by hand.
+            var owners = cache.DaemonSets.Items.Values.Select(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel));
+            foreach (var name in cache.Mirrors.Items.Keys.Select(key => key.Name).Concat(owners.OfType<string>()))
+            {
+                queue.AddSoon(name);
+            }
+        }
+    }
+
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        runner.RunAsync(queue, controller, cache.Mirrors, name => new(MirrorController.SubjectOf(name), name), cancellationToken);
+}

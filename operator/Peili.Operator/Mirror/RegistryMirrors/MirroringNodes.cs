@@ -1,0 +1,28 @@
+using Peili.Crds;
+using Peili.Crds.BuiltIn;
+using Peili.Kubernetes.Models;
+using Peili.Operator.Mirror.Nodes;
+
+namespace Peili.Operator.Mirror.RegistryMirrors;
+
+/// <summary>Decides which nodes count against the condition Ready of their RegistryMirror.</summary>
+internal static class MirroringNodes
+{
+    public static bool Mirrors(NodeMirrorStatusStatus? status) => ReadyOf(status)?.Status == "True";
+
+    /// <summary>Returns true if a node that does not mirror has just joined or restarted, and is expected to mirror by itself.</summary>
+    public static bool IsStarting(Node node, NodeMirrorStatusStatus? status, RegistryMirrorSpec spec, DateTimeOffset now)
+    {
+        if (status is null)
+        {
+            return true;
+        }
+
+        return status.Verdict == Verdict.NeedsConfiguration
+            ? MirrorState.AwaitsRemediation(node, spec, now)
+            : now - ReadyOf(status)?.LastTransitionTime < Node.StartupGrace;
+    }
+
+    private static Condition? ReadyOf(NodeMirrorStatusStatus? status) =>
+        status?.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.Ready);
+}

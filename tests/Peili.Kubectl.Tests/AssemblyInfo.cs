@@ -1,3 +1,0 @@
-using Peili.Operator.Tests.Support;
-
-[assembly: AssemblyFixture(typeof(SharedControlPlane))]

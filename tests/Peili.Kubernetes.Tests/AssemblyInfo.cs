@@ -1,3 +1,0 @@
-using Peili.Kubernetes.Tests.Support;
-
-[assembly: AssemblyFixture(typeof(SharedApiServer))]

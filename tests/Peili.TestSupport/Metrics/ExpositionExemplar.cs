@@ -1,4 +1,0 @@
-namespace Peili.Prometheus.Tests.Support;
-
-/// <summary>An exemplar as it was scraped.</summary>
-public sealed record ExpositionExemplar(IReadOnlyDictionary<string, string> Labels, double Value, double? Timestamp);

@@ -1,0 +1,115 @@
+namespace Peili.Fetching.Tests;
+
+/// <summary>One of six nodes has a poor link, and none has pulled before.</summary>
+public sealed class PoorNodeTests
+{
+    private const double Mbit = 1e6 / 8;
+
+    private static readonly TestImage[] s_images = [TestImage.Of(3, 10_000_000), TestImage.Of(1, 30_000_000), TestImage.Of(5, 8_000_000)];
+
+    [Flags]
+    public enum Directions
+    {
+        Receiving = 1,
+        Sending = 2,
+        Both = Receiving | Sending,
+    }
+
+    public static MatrixTheoryData<int, Directions> Places => new([0, 2], Enum.GetValues<Directions>());
+
+    [Theory]
+    [MemberData(nameof(Places))]
+    public Task It_costs_the_others_at_most_a_fifth_and_four_seconds(int place, Directions directions) =>
+        CheckAsync(s_images[0], place, directions, 10 * Mbit, "2.1", seed: 1);
+
+    [Fact]
+    public Task Nodes_that_have_left_it_form_one_chain_so_that_its_cost_does_not_grow_with_the_image() =>
+        CheckAsync(TestImage.Of(4, 40_000_000), place: 0, Directions.Both, 10 * Mbit, "2.1", seed: 1, factor: 1);
+
+    [Theory]
+    [MemberData(nameof(DrawnFaultTests.Seeds), MemberType = typeof(DrawnFaultTests))]
+    public Task So_does_a_drawn_one(int seed)
+    {
+        var random = new Random(seed);
+        var image = s_images[random.Next(s_images.Length)];
+        var directions = (Directions)random.Next(1, 4);
+        return CheckAsync(image, random.Next(5), directions, random.Next(2, 17) * Mbit, random.Next(2) == 0 ? "1.7" : "2.1", seed);
+    }
+
+    [Fact]
+    public Task Child_of_a_slow_origin_moves_to_a_node_that_has_got_the_blob_meanwhile() => new VirtualCluster().RunAsync(async cluster =>
+    {
+        cluster.Nodes[0].FromRegistry.Rate = 1e6;
+        cluster.Watch(cluster.Nodes[0].TryPullAsync(s_images[1]));
+        await cluster.WaitAsync(seconds: 1);
+        var pull = cluster.Nodes[1].PullAsync(s_images[1]);
+        await cluster.WaitAsync(seconds: 2);
+
+        await cluster.Nodes[2].HoldAsync(s_images[1]);
+
+        (await pull).Seconds.ShouldBeLessThan(6);
+    });
+
+    [Fact]
+    public Task Comparison_that_met_only_slow_nodes_is_repeated() => new VirtualCluster { NodeCount = 3 }.RunAsync(async cluster =>
+    {
+        cluster.Nodes[0].Receiving.Rate = 10 * Mbit;
+        cluster.Nodes[2].Receiving.Rate = 10 * Mbit;
+        cluster.Watch(cluster.Nodes[0].TryPullAsync(s_images[1]));
+        await cluster.WaitAsync(seconds: 0.5);
+        var pull = cluster.Nodes[1].PullAsync(s_images[1]);
+        await cluster.WaitAsync(seconds: 3);
+
+        cluster.Nodes[2].Receiving.Rate = VirtualNode.LinkRate;
+
+        (await pull).Seconds.ShouldBeLessThan(15, "behind the poor node it takes 24 s");
+    });
+
+    private static async Task CheckAsync(
+        TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2)
+    {
+        var control = 0.0;
+        await Create(hasAgents: false).RunAsync(async cluster => control = await RollOutAsync(cluster));
+        await Create(hasAgents: true).RunAsync(async cluster =>
+        {
+            var seconds = await RollOutAsync(cluster);
+
+            var downloads = (double)cluster.Registry.Uplink.Bytes / image.Size;
+            var summary = $"{directions} at {place}, {rate / Mbit} Mbit/s, {image.Layers.Count} layers, {release}: "
+                + $"{seconds:0.0} s ({control:0.0}), {downloads:0.0} downloads";
+            TestContext.Current.SendDiagnosticMessage(summary);
+
+            // The goal is 4 s. A node that only sends slowly soon holds the later layers, and each other node finds that out by itself.
+            var allowed = directions == Directions.Sending && image.Layers.Count > 3 ? 5 : 4;
+            seconds.ShouldBeLessThan((factor * control) + allowed, summary);
+            downloads.ShouldBeLessThan(3, summary);
+        });
+
+        VirtualCluster Create(bool hasAgents) =>
+            new() { NodeCount = 6, HasAgents = hasAgents, Release = VirtualCluster.ParseRelease(release), Random = new Random(seed) };
+
+        // The nodes begin one after the other, so that each has its place in the chain. Returns the seconds of the slowest good one.
+        async Task<double> RollOutAsync(VirtualCluster cluster)
+        {
+            cluster.Registry.Uplink.Rate = 10_000 * Mbit;
+            var pulls = new List<Task<PullResult>>();
+            foreach (var (index, node) in cluster.Nodes.Index())
+            {
+                node.Receiving.Rate = index == place && directions.HasFlag(Directions.Receiving) ? rate : 100 * Mbit;
+                node.Sending.Rate = index == place && directions.HasFlag(Directions.Sending) ? rate : 100 * Mbit;
+                if (index == place)
+                {
+                    cluster.Watch(node.TryPullAsync(image));
+                }
+                else
+                {
+                    pulls.Add(node.PullAsync(image));
+                }
+
+                await cluster.WaitAsync(seconds: 0.1);
+            }
+
+            return (await Task.WhenAll(pulls)).Max(pull => pull.Seconds);
+        }
+    }
+}

@@ -1,0 +1,3 @@
+using Peili.TestSupport.Kubernetes;
+
+[assembly: AssemblyFixture(typeof(SharedControlPlane))]

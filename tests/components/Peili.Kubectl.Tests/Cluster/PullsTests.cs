@@ -1,0 +1,83 @@
+using System.Text.Json.Nodes;
+using Peili.AgentApi.Reports.Status;
+using Peili.Kubectl.Tests.Support;
+using Peili.LocalCluster.Kubernetes;
+
+namespace Peili.Kubectl.Tests.Cluster;
+
+/// <summary><c>kubectl peili pulls</c>, on a real API server.</summary>
+[Collection(nameof(Scene))]
+public sealed class PullsTests : IClassFixture<Scene>
+{
+    private const string Pinned = "registry.test/init@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+    private const long Mebibyte = 1024 * 1024;
+
+    private static readonly Dictionary<string, long> s_none = [];
+
+    private static readonly AgentStatus s_status = new(
+        "0.2.0", "node-a", null, new ContainerdStatus(true, default, null, null, null, 0, 0),
+        new OverlayStatus(null, "", true, null, 0, 0, 0, 0, 0, s_none, s_none, []), new TransferTotals(0, 0, 0, 0, 0, 0),
+        new RelayStatus(0, 0), [], Pulls: [PullOf("docker.io/library/redis:7"), PullOf("docker.io/library/redis:6"), PullOf(Pinned)]);
+
+    private readonly Scene _scene;
+
+    public PullsTests(Scene scene)
+    {
+        Assert.SkipWhen(ControlPlanePrograms.WhyNot is not null, ControlPlanePrograms.WhyNot ?? "");
+        _scene = scene;
+    }
+
+    [Fact]
+    public async Task Pulls_of_all_nodes_are_listed_and_a_silent_agent_is_named()
+    {
+        using var agent = new AgentStandIn(status: s_status).Forwarding(broken: "agent-b");
+
+        var all = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls");
+        var one = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--node", "node-a");
+
+        all.Output.ShouldMatch(@"node-a +docker.io/library/redis:7 +\w+ +4\.5s +30 MiB +20 MiB +10 MiB +1\.5s +0\.8s +PeerFailed: 2");
+        all.Output.ShouldContain("not layers that the node already had, or that an ImageSet had staged");
+        all.Output.ShouldContain("node node-b: kubectl port-forward to pod agent-b ended");
+        (all.ExitCode, one.ExitCode).ShouldBe((3, 0));
+    }
+
+    [Fact]
+    public async Task A_pod_selects_its_node_and_its_images()
+    {
+        using var agent = new AgentStandIn(status: s_status).Forwarding();
+        await _scene.ApplyAsync(
+            Scene.Any("", "v1", "pods", "Pod", isNamespaced: true),
+            $$"""
+            {
+              "metadata": {"name": "web", "namespace": "default"},
+              "spec": {
+                "nodeName": "node-b",
+                "initContainers": [{"name": "init", "image": "{{Pinned.Replace("@", ":1@", StringComparison.Ordinal)}}"}],
+                "containers": [{"name": "cache", "image": "redis:7"}]
+              }
+            }
+            """);
+
+        var pulls = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--pod", "web", "-o", "json");
+        var missing = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--pod", "shop/web");
+
+        var node = JsonNode.Parse(pulls.OutputOrThrow("pulls"))!["nodes"]!.AsArray().ShouldHaveSingleItem()!;
+        ((string?)node["node"]).ShouldBe("node-b");
+        node["pulls"]!.AsArray().Select(pull => (string?)pull!["image"]).ShouldBe(["docker.io/library/redis:7", Pinned]);
+        missing.Error.ShouldContain("pod shop/web not found");
+    }
+
+    [Fact]
+    public async Task An_older_agent_is_reported_as_such()
+    {
+        using var agent = new AgentStandIn(status: s_status with { Pulls = null }).Forwarding();
+
+        var pulls = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--node", "node-a");
+
+        (pulls.ExitCode, pulls.Output).ShouldBe((3, "node node-a: agent 0.2.0 records no pulls: upgrade it\n"));
+    }
+
+    private static PullReport PullOf(string image) => new(
+        image, DateTimeOffset.UtcNow, 4.5, IsRunning: false, 30 * Mebibyte, 20 * Mebibyte, 10 * Mebibyte, 1.5, 0.8,
+        new Dictionary<string, int> { ["PeerFailed"] = 2 });
+}

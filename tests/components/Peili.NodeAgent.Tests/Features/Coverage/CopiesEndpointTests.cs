@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Tests.Support;
+using Peili.TestSupport;
+
+namespace Peili.NodeAgent.Tests.Features.Coverage;
+
+/// <summary><c>/copies</c> of agents on one overlay, with a real containerd.</summary>
+public sealed class CopiesEndpointTests(Nodes nodes)
+{
+    [Fact]
+    public async Task Copies_are_found_beyond_one_lookup_and_without_the_excluded()
+    {
+        var holding = await nodes.HoldingAsync();
+        await using var asked = await TestAgent.StartInOverlayAsync(
+            await nodes.EmptyAsync(), "asked", [], all => all with { Zone = "near" });
+        await using var a = await StartAsync("a", "near");
+        await using var b = await StartAsync("b", "near");
+        await using var c = await StartAsync("c", "near");
+        await using var d = await StartAsync("d", "far");
+        var (image, byDigest) = ($"ref={nodes.Image.Name}&arch=amd64", $"ref=registry.test/team/app@{nodes.Image.Target}&arch=amd64");
+
+        await asked.WaitForCopiesAsync(image, "None on a b c d");
+        await a.WaitForCopiesAsync(byDigest, "None on a b c d");
+        await asked.WaitForCopiesAsync($"{image}&without-zone=near", "None on d, only on d");
+        await a.WaitForCopiesAsync($"{image}&without-node=a&without-node=d", "None on b c");
+        await asked.WaitForCopiesAsync($"{image}&without-zone=near&without-node=d", "NoHolder on");
+        await asked.WaitForCopiesAsync($"ref={nodes.Image.Name}&arch=arm64", "PlatformNotBuilt on");
+        await asked.WaitForCopiesAsync($"ref={nodes.Index.Name}&arch=arm64", "None on a b c d");
+
+        // In a large cluster nobody asks every member, so the directory itself must skip the known holders.
+        var overlay = asked.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
+        await Eventually.IsTrueAsync(
+            async () => await overlay.LookupMoreAsync(AnnouncedKeys.Of(nodes.Layer), ["a", "b", "c"], TestContext.Current.CancellationToken)
+                is { Candidates: [{ Name: "d" }] },
+            "the directory lists the fourth holder alone");
+
+        Task<TestAgent> StartAsync(string name, string zone) =>
+            TestAgent.StartInOverlayAsync(holding, name, [asked.Peer], options => options with { Zone = zone });
+    }
+
+    [Fact]
+    public async Task The_policies_of_the_agent_apply()
+    {
+        await using var agent = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "a", [], options => options with
+        {
+            Registries = ["registry.test"],
+            Filters = [new Regex("/secret/", RegexOptions.NonBacktracking)],
+            ResolveTags = TagResolution.Never,
+            PrivateImages = PrivateImages.Refuse,
+            PublicImages = ["registry.test/team/app"],
+        });
+
+        await agent.WaitForCopiesAsync($"ref={nodes.Refused.Name}", "RegistryNotMirrored on");
+        await agent.WaitForCopiesAsync($"ref={nodes.Filtered.Name}", "Filtered on");
+        await agent.WaitForCopiesAsync($"ref={nodes.Image.Name}&arch=amd64", "TagNotResolved on a, only on a");
+        await agent.WaitForCopiesAsync($"ref={nodes.Index.Name}", "NotPublic on a, only on a");
+        await agent.WaitForCopiesAsync($"ref=registry.test/team/app@{nodes.Image.Target}&arch=amd64", "None on a, only on a");
+        await agent.WaitForCopiesAsync("ref=registry.test/Team/app", "InvalidName on");
+    }
+}

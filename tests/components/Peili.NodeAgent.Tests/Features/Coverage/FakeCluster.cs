@@ -1,0 +1,83 @@
+using System.Net;
+using Peili.AgentApi.Reports.Coverage;
+using Peili.Containerd;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Features.Coverage;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.Overlay;
+using Peili.TestSupport.Containerd;
+
+namespace Peili.NodeAgent.Tests.Features.Coverage;
+
+/// <summary>The directory and the agents of a cluster of any size, with one image. The node that asks holds nothing.</summary>
+internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
+{
+    private static readonly IPEndPoint s_address = new(IPAddress.Loopback, 1);
+
+    /// <summary>The nodes, in three zones.</summary>
+    public IReadOnlyList<Source> Nodes { get; } =
+        [.. Enumerable.Range(0, size).Select(at => new Source($"n{at}", $"z{at % 3}", s_address))];
+
+    /// <summary>The blobs of each node that has any.</summary>
+    public Dictionary<Source, HashSet<Digest>> Blobs { get; } = [];
+
+    /// <summary>The nodes that have the tag.</summary>
+    public HashSet<Source> Tagged { get; } = [];
+
+    /// <summary>The nodes whose agents do not report their layers.</summary>
+    public HashSet<Source> Older { get; } = [];
+
+    /// <summary>The nodes that do not respond.</summary>
+    public HashSet<Source> Silent { get; } = [];
+
+    /// <summary>The nodes that got a request.</summary>
+    public HashSet<Source> Asked { get; } = [];
+
+    public void AddCopy(Source node)
+    {
+        Tagged.Add(node);
+        Blobs[node] = [.. image.Blobs.Keys];
+    }
+
+    public Task<ImageCopies> RehearseAsync(IReadOnlyList<string> withoutNodes, IReadOnlyList<string> withoutZones)
+    {
+        var query = new CopiesQuery("amd64", [image.Name], withoutNodes, withoutZones);
+        var members = Nodes.Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone));
+        var search = new QuerySources(new HolderSearch(LookupAsync, [.. members]), new Source("self", "z0", null), query);
+        return new PullRehearsal(image.Name, ContentRequest.Parse(image.Name)!, "amd64", search, this).RunAsync(CancellationToken.None);
+    }
+
+    public async Task<TagVersion?> DescribeAsync(Source source, ContentRequest request, CancellationToken cancellationToken)
+    {
+        if (await ReadAsync(source, request, int.MaxValue, cancellationToken) is null)
+        {
+            return null;
+        }
+
+        var content = new PlatformContent(digest => image.Blobs[digest], Blobs[source].Contains, Platform.Linux("amd64"));
+        var completeness = Older.Contains(source) || request.Digest is not null ? ImageCompleteness.Unknown : content.Check(image.Target);
+        return new TagVersion(request.Digest ?? image.Target, completeness, DateTimeOffset.UnixEpoch);
+    }
+
+    public Task<byte[]?> ReadAsync(Source source, ContentRequest request, int maxLength, CancellationToken cancellationToken)
+    {
+        Asked.Add(source);
+        return Silent.Contains(source)
+            ? Task.FromException<byte[]?>(new IOException("no response"))
+            : Task.FromResult(Holds(source, AnnouncedKeys.Of(request)) ? image.Blobs[request.Digest ?? image.Target] : null);
+    }
+
+    private bool Holds(Source node, DirectoryKey key) => key == DirectoryKey.OfName(image.Name)
+        ? Tagged.Contains(node)
+        : Blobs.GetValueOrDefault(node)?.Any(blob => AnnouncedKeys.Of(blob) == key) == true;
+
+    private ValueTask<LookupResult> LookupAsync(DirectoryKey key, IEnumerable<string> known, CancellationToken cancellationToken)
+    {
+        LookupCandidate[] found =
+        [
+            .. Blobs.Keys.Where(node => Holds(node, key) && !known.Take(8).Contains(node.Node)).OrderBy(node => node.Zone != "z0").Take(3)
+                .Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone)),
+        ];
+        return new(new LookupResult(found.Length > 0 ? LookupOutcome.Found : LookupOutcome.NotFound, found));
+    }
+}

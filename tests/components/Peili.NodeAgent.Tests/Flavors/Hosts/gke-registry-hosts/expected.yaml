@@ -1,0 +1,4 @@
+flavor: gke
+containerd: 2.1.5
+verdict: Compatible
+findings: []

@@ -1,0 +1,123 @@
+using Google.Protobuf;
+using Microsoft.Extensions.Logging.Abstractions;
+using Peili.AgentApi;
+using Peili.Containerd.Cri;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Names.Grants;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
+using Peili.TestSupport.Agent;
+using Peili.TestSupport.Files;
+
+namespace Peili.NodeAgent.Tests.Grants;
+
+/// <summary>Which grants a node stores, and in which form.</summary>
+public sealed class GrantStoreTests : IDisposable
+{
+    private const string App = "registry.test/team/app";
+
+    private static readonly GrantList s_public =
+        new GrantList { Repository = App }.With(GrantLists.PublicId, isRevoked: false, DateTimeOffset.UtcNow);
+
+    private readonly TestDirectory _state = new();
+
+    private string[] Files => Directory.GetFiles(_state.Path, "*", SearchOption.AllDirectories);
+
+    public void Dispose() => _state.Dispose();
+
+    [Fact]
+    public void A_node_that_does_not_hold_the_repository_keeps_nothing()
+    {
+        using var store = Open();
+
+        store.Merge(s_public).ShouldBeFalse();
+
+        store.Get(App).Grants.ShouldBeEmpty();
+        Files.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void The_grant_of_a_pull_is_stored_for_root_only_from_the_end_of_the_pull_until_the_last_image_goes()
+    {
+        using (var store = Open())
+        {
+            store.Merge(s_public, isAwaited: true).ShouldBeTrue();
+            Files.ShouldBeEmpty();
+            store.SetHeld(new HashSet<string>([App], StringComparer.Ordinal));
+        }
+
+        File.GetUnixFileMode(Files.ShouldHaveSingleItem()).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        using var restarted = Open(App);
+        restarted.Get(App).IsPublic().ShouldBeTrue();
+        restarted.SetHeld(new HashSet<string>(StringComparer.Ordinal));
+        Files.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_stopped_agent_writes_no_grant()
+    {
+        var store = Open(App);
+        store.Dispose();
+
+        store.Merge(s_public).ShouldBeFalse();
+
+        Files.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_damaged_file_grants_nothing_and_is_replaced(int seed)
+    {
+        var random = new Random(seed);
+        for (var round = 0; round < 50; round++)
+        {
+            using var store = Open(App);
+            store.Get(App).Grants.ShouldBeEmpty();
+            store.Merge(s_public).ShouldBeTrue();
+            var noise = new byte[random.Next(2 * GrantExchange.MaxLength) >> random.Next(12)];
+            random.NextBytes(noise);
+            File.WriteAllBytes(Files.ShouldHaveSingleItem(), noise);
+        }
+    }
+
+    /// <summary>Stored grants depend on this value. It is PBKDF2 with SHA-512 and 210,000 rounds, computed by Python's hashlib.</summary>
+    [Fact]
+    public async Task The_hash_is_the_same_in_every_release_and_differs_by_repository_and_user()
+    {
+        using var hashes = new CredentialHashes(CredentialHashes.Pbkdf2Async, TimeProvider.System);
+
+        var id = await HashAsync("team/app", "owner");
+
+        Convert.ToHexStringLower(id.Span).ShouldBe("58380ebef89a199e848c6118859f6716d829f99ff6d92e7723e71581d3f30133");
+        (await HashAsync("team/other", "owner")).ShouldNotBe(id);
+        (await HashAsync("team/app", "stranger")).ShouldNotBe(id);
+
+        async Task<ByteString> HashAsync(string repository, string user)
+        {
+            var path = new RegistryPath(repository, ContentKind.Manifest, new RegistryReference(null, "1"));
+            var request = new ProbeRequest("registry.test", path) { Credentials = PullCredentials.Of(user, "word") };
+            return (await hashes.ComputeAsync(request, new GrantList(), TestContext.Current.CancellationToken)).Id;
+        }
+    }
+
+    [Fact]
+    public void Repository_without_a_grant_is_named_only_after_the_first_checks()
+    {
+        using var store = Open(App);
+        var options = TestOptions.Default with { Upstream = new(), ResolveTags = TagResolution.WhenUpstreamDown };
+        var statistics = new GrantStatistics(options, store);
+
+        statistics.Read()!.WithoutGrant.ShouldBeEmpty();
+        statistics.MarkAllChecked();
+
+        statistics.Read()!.WithoutGrant.ShouldBe([App]);
+    }
+
+    private GrantStore Open(params string[] held)
+    {
+        var files = new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance);
+        var store = new GrantStore(files, TimeProvider.System);
+        store.SetHeld(held.ToHashSet(StringComparer.Ordinal));
+        return store;
+    }
+}

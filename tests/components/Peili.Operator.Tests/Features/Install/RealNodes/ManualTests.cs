@@ -1,0 +1,96 @@
+using Peili.LocalCluster;
+using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Upstream;
+using Peili.Operator.Tests.RealNodes;
+
+namespace Peili.Operator.Tests.Features.Install.RealNodes;
+
+/// <summary>A reader follows the README and the pages on installing, configuring and upgrading, first with the plugin, then with Helm.</summary>
+public sealed class ManualTests
+{
+    private const string Readme = "README.md";
+    private const string Install = "docs/install.md";
+    private const string Configure = "docs/configure.md";
+    private const string Upgrade = "docs/upgrade.md";
+
+    [Fact]
+    public async Task Every_block_for_a_cluster_works_as_it_is_written()
+    {
+        Assert.SkipWhen(Checkout.Package is null, "no release was packed (make test-e2e, or PEILI_PACKAGE)");
+        Assert.SkipWhen(Helm.Three.WhyNot is not null, Helm.Three.WhyNot ?? "");
+        await using var cluster = await RealCluster.StartAsync(nodes: 2, importsImages: false);
+        var hosts = cluster.ReadHosts();
+        using var reader = new ManualReader(cluster, Checkout.Package!, Readme, Install, Configure, Upgrade);
+        reader.Names["registry.example"] = UpstreamRegistry.Host;
+        reader.Names["redis:7"] = await PublishAppAsync(cluster);
+
+        // A reader ends it with Ctrl-C.
+        reader.Names[" --watch"] = "";
+
+        await InstallWithPluginAsync(cluster, reader);
+        await ConfigureAsync(cluster, reader);
+        await reader.RunAsync(Install, "kubectl peili uninstall");
+        cluster.ReadHosts().ShouldBe(hosts);
+
+        await InstallWithHelmAsync(cluster, reader);
+        await reader.RunAsync(Install, "helm uninstall");
+        (await cluster.KubectlAsync("get", "namespaces,crds", "-o", "name")).ShouldNotContain("peili");
+
+        reader.Unexecuted.ShouldBeEmpty();
+    }
+
+    private static async Task<string> PublishAppAsync(RealCluster cluster)
+    {
+        var recipe = new ImageRecipe
+        {
+            Seed = 1,
+            Files = [new ImageFile("bin/busybox", KubernetesCluster.Busybox)],
+            Command = ["/bin/busybox", "timeout", "3600", "/bin/busybox", "sleep", "3600"],
+        };
+        return (await cluster.Machines.PublishAsync(recipe, "team/app", "v1", TestContext.Current.CancellationToken)).ByTag;
+    }
+
+    private static async Task InstallWithPluginAsync(RealCluster cluster, ManualReader reader)
+    {
+        (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +unknown +Compatible +False");
+        await reader.RunAsync(Install, "kubectl peili install");
+        (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
+
+        await reader.RunAsync(Readme, "kubectl apply");
+        await reader.RunAsync(Install, """{"spec":{"mode":"Mirror"}}""");
+        await WaitUntilMirroringAsync(cluster);
+
+        (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch("FROM PEERS[^$]*team/app");
+        (await reader.RunAsync(Upgrade, "kubectl describe")).ShouldContain("Progressing");
+    }
+
+    private static async Task ConfigureAsync(RealCluster cluster, ManualReader reader)
+    {
+        await reader.RunAsync(Install, "remediation");
+        await reader.RunAsync(Configure, "registries");
+        (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.registries[*]}")).ShouldBe("docker.io");
+
+        reader.Save("ca.crt", "a certificate");
+        await reader.RunAsync(Configure, "create secret");
+        (await cluster.DecodedAsync("secret", "mirror-login", "password")).ShouldBe("secret");
+        await reader.RunAsync(Configure, "paused");
+    }
+
+    private static async Task InstallWithHelmAsync(RealCluster cluster, ManualReader reader)
+    {
+        reader.Save(".config/containers/registries.conf", $"[[registry]]\nlocation = \"{UpstreamRegistry.Host}\"\ninsecure = true\n");
+        await reader.RunAsync(Install, "skopeo copy", cluster.Kubernetes.ControlPlaneMachine);
+        reader.SaveBlock("values.yaml", Install, "imageRegistry");
+
+        await reader.RunAsync(Install, "helm upgrade --install");
+
+        await RealCluster.IsTrueAsync(
+            async () => await cluster.KubectlAsync("get", "nodemirrorstatus", "-o", "jsonpath={..status.verdict}") == "Compatible Compatible",
+            "both nodes are inspected");
+    }
+
+    private static Task WaitUntilMirroringAsync(RealCluster cluster) => RealCluster.IsTrueAsync(
+        async () => await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.status.nodes.ready}") == "2",
+        "both nodes mirror");
+}

@@ -1,0 +1,71 @@
+using Peili.AgentApi;
+using Peili.Crds;
+using Peili.Operator.Tests.Support;
+using Peili.TestSupport;
+using Peili.TestSupport.Kubernetes;
+
+namespace Peili.Operator.Tests;
+
+/// <summary>An outage of an upstream registry reaches statuses and events, on a real API server.</summary>
+public sealed class OutageTests(SharedControlPlane shared)
+{
+    private static readonly DateTimeOffset s_since = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+
+    [Fact]
+    public async Task Outage_is_reported_at_once_and_node_statuses_follow_in_turns()
+    {
+        string[] nodes = ["a", "b", "c", "d"];
+        await using var scene = await OperatorScene.StartAsync(shared);
+        foreach (var node in nodes)
+        {
+            await scene.AddNodeAsync(node);
+        }
+
+        await scene.ApplyAsync("default");
+        await scene.MirrorsAsync();
+        await scene.ConditionAsync("UpstreamAvailable", "True");
+        await Eventually.IsTrueAsync(
+            async () => await CountAsync(status => status is { Overlay.Alive: 4, PodSecurity.Satisfied: true }) == 4,
+            "statuses are settled");
+
+        // No turn comes while the operator's clock stands still.
+        scene.Time.Stop();
+        Report(isDown: true);
+
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status!.Outages is [{ Nodes: 4 }], "all nodes are counted");
+        (await scene.MirrorAsync())!.Status!.Outages[0].ShouldBe(
+            new RegistryOutage { Host = "docker.io", Nodes = 4, Since = s_since, Reason = "RateLimited", Message = "a: 429" });
+        (await scene.ConditionAsync("UpstreamAvailable", "False", reason: "UpstreamDown")).Message
+            .ShouldStartWith("docker.io is down for 4 nodes since 2026-01-02T03:04:05Z: RateLimited.");
+        await scene.ConditionAsync("Ready", "True");
+        await scene.EventAsync("UpstreamDown", "default", "Warning");
+        (await CountAsync(status => status.Upstreams.Count > 0)).ShouldBeLessThanOrEqualTo(1);
+
+        scene.Time.Resume();
+        await Eventually.IsTrueAsync(async () => await CountAsync(status => status.Upstreams.Count > 0) == 4, "every node has its turn");
+        (await scene.StatusAsync("d"))!.Status!.Upstreams.ShouldBe(
+            [new UpstreamStatus
+            {
+                Host = "docker.io", State = UpstreamState.Down, Since = s_since, Reason = "RateLimited", Message = "429",
+            }]);
+
+        Report(isDown: false);
+        await scene.ConditionAsync("UpstreamAvailable", "True");
+        await scene.EventAsync("UpstreamRecovered", "default");
+        await Eventually.IsTrueAsync(async () =>
+            await CountAsync(status => status.Upstreams is [{ State: UpstreamState.Up }]) == 4, "it is up");
+
+        void Report(bool isDown)
+        {
+            var registry = new UpstreamRegistry { Host = "docker.io", Down = isDown, Since = s_since.ToUnixTimeMilliseconds() };
+            (registry.Reason, registry.Message) = isDown ? ("RateLimited", "429") : ("", "");
+            foreach (var agent in scene.Agents.All)
+            {
+                agent.Change(each => each.Differs = reply => reply.Upstreams.Add(registry));
+            }
+        }
+
+        async Task<int> CountAsync(Func<NodeMirrorStatusStatus, bool> matches) =>
+            (await Task.WhenAll(nodes.Select(scene.StatusAsync))).Count(node => node?.Status is { } status && matches(status));
+    }
+}

@@ -1,0 +1,48 @@
+using Peili.Docs.Tests.Support;
+using Peili.LocalCluster.Processes;
+
+namespace Peili.Docs.Tests;
+
+/// <summary>Every YAML file that users supply has the limits that docs/limits.md names.</summary>
+public sealed class YamlLimitTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("peili-yaml-").FullName;
+
+    public static MatrixTheoryData<string, string> Cases => new(
+        [
+            "peili-agent configure --dry-run --host-root . --hosts-dir /certs.d --config",
+            "peili-agent configure --dry-run --host-root . --hosts-dir /certs.d --registries-yaml",
+            "peili-operator wait --kubeconfig",
+            "kubectl-peili status --kubeconfig",
+        ],
+        ["nesting", "nesting by aliases", "repetition by aliases", "cycle", "length"]);
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task File_beyond_a_limit_is_refused_in_one_line(string command, string fault)
+    {
+        var (yaml, reason) = fault switch
+        {
+            "nesting" => ($"a: {new string('[', 200_000)}{new string(']', 200_000)}", "nested more than 100 deep"),
+            "nesting by aliases" => (Chain(200, previous => previous), "nested more than 100 deep"),
+            "repetition by aliases" => (Chain(60, previous => $"{previous}, {previous}"), "more than 500000 values"),
+            "cycle" => ("a: &a [*a]", "contains itself"),
+            _ => (new string('#', (16 * 1024 * 1024) + 1), "must be at most"),
+        };
+        await File.WriteAllTextAsync(Path.Combine(_folder, "input.yaml"), yaml, TestContext.Current.CancellationToken);
+        var words = command.Split(' ');
+
+        var result = await Command.RunAsync(
+            "env", ["-C", _folder, Programs.Find(words[0])!, .. words[1..], "input.yaml"], "", TestContext.Current.CancellationToken);
+
+        result.ExitCode.ShouldBeOneOf(1, 3, 64);
+        var line = result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).ShouldHaveSingleItem();
+        line.ShouldContain("input.yaml");
+        line.ShouldContain(reason);
+    }
+
+    private static string Chain(int length, Func<string, string> items) =>
+        "a0: &a0 [x]\n" + string.Concat(Enumerable.Range(1, length).Select(index => $"a{index}: &a{index} [{items($"*a{index - 1}")}]\n"));
+}

@@ -1,0 +1,119 @@
+using Peili.TestSupport.Containerd;
+
+namespace Peili.Releases.Tests;
+
+/// <summary>
+/// Hosts as `configure` of a release left them, with its backups: `before` is the host as it was, `arguments` are those of configure, `after` is what it made of the
+/// host. Whatever else a later version writes there, it puts the host back byte for byte.
+/// If the file `containerd` names a release, the command is `serve` beside that containerd: up to 0.4.0 it wrote the host `/upstream`.
+/// </summary>
+[Tier(Tier.E2E)]
+public sealed class HostsTests
+{
+    private const string State = "var/lib/peili/registry.secret";
+    private const string HostsDirectory = "/etc/containerd/certs.d";
+
+    public static TheoryData<string, string> Hosts =>
+        [.. Recording.Releases.SelectMany(release => Directory.GetDirectories(Recording.PathOf(release.Data, "hosts")).Select(host => (release.Data, Path.GetFileName(host))))];
+
+    [Theory]
+    [MemberData(nameof(Hosts))]
+    public async Task What_it_wrote_is_taken_back(string release, string name)
+    {
+        await RecordIfAskedAsync(release, name);
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "after"));
+
+        (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
+
+        ShouldBeAsBefore(host, release, name);
+    }
+
+    [Theory]
+    [MemberData(nameof(Hosts))]
+    public async Task What_it_wrote_is_taken_over_and_then_taken_back(string release, string name)
+    {
+        await RecordIfAskedAsync(release, name);
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "after"));
+        var secret = host.PathOf(State);
+        var before = File.Exists(secret) ? await File.ReadAllTextAsync(secret, TestContext.Current.CancellationToken) : null;
+
+        (await ConfigureAsync(host, release, name)).ShouldBe((0, ""));
+
+        // containerd reads hosts.toml at each pull, but what runs meanwhile still has the old secret.
+        (File.Exists(secret) ? await File.ReadAllTextAsync(secret, TestContext.Current.CancellationToken) : null).ShouldBe(before);
+
+        // The containerd of k3s asks the registry only if the file has a server key, which 0.1.0 and 0.2.0 left out of _default.
+        foreach (var (file, text) in HostFolder.Read(host.Path)
+            .Where(file => file.Key.EndsWith("/_default/hosts.toml", StringComparison.Ordinal)))
+        {
+            text.ShouldMatch("(?m)^server = ", file);
+        }
+
+        (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
+        ShouldBeAsBefore(host, release, name);
+    }
+
+    private static async Task<(int Status, string Errors)> ConfigureAsync(HostFolder host, string release, string name)
+    {
+        var arguments = (await File.ReadAllTextAsync(Recording.PathOf(release, "hosts", name, "arguments"), TestContext.Current.CancellationToken))
+            .Replace("{host}", host.Path, StringComparison.Ordinal).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        if (Recording.PathOf(release, "hosts", name, "containerd") is var containerd && File.Exists(containerd))
+        {
+            await ServeAsync(host, File.ReadAllText(containerd).Trim(), arguments);
+            return (0, "");
+        }
+
+        var (status, _, errors) = await ProgramRun.RunAsync("peili-agent", ["configure", "--host-root", host.Path, .. arguments]);
+
+        // The recorded hosts have a mirror without verified TLS, which the alias for nerdctl omits.
+        var others = errors.Split('\n').Where(line => !line.Contains("warning: nerdctl does not use", StringComparison.Ordinal));
+        return (status, string.Join('\n', others));
+    }
+
+    /// <summary>`serve` has no --host-root, so the directory that the state names is translated before and after.</summary>
+    private static async Task ServeAsync(HostFolder host, string containerdRelease, string[] arguments)
+    {
+        var state = Directory.CreateDirectory(host.PathOf("var/lib/peili")).FullName;
+        var recorded = Path.Combine(state, "hosts", ".directory");
+        if (File.Exists(recorded))
+        {
+            File.WriteAllText(recorded, host.Path + File.ReadAllText(recorded));
+        }
+
+        await using var containerd = await ContainerdProcess.StartAsync(release: containerdRelease);
+        await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + HostsDirectory, .. arguments]))
+        {
+            var written = File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml");
+            written.ShouldContain($"http://{agent.Addresses.Registry}");
+            written.ShouldNotContain("/upstream");
+        }
+
+        File.WriteAllText(recorded, File.ReadAllText(recorded)[host.Path.Length..]);
+        File.Delete(Path.Combine(state, "overlay.json"));
+    }
+
+    private static void ShouldBeAsBefore(HostFolder host, string release, string name)
+    {
+        File.Delete(host.PathOf(State));
+        HostFolder.Read(host.Path).ShouldBe(HostFolder.Read(Recording.PathOf(release, "hosts", name, "before")), ignoreOrder: true);
+    }
+
+    private static async Task RecordIfAskedAsync(string release, string name)
+    {
+        var after = Recording.PathOf(release, "hosts", name, "after");
+        if (Recording.Release != release || Directory.Exists(after))
+        {
+            return;
+        }
+
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "before"));
+        (await ConfigureAsync(host, release, name)).ShouldBe((0, ""));
+        using var made = new HostFolder(host.Path);
+        Directory.CreateDirectory(after);
+        foreach (var (file, text) in HostFolder.Read(made.Path))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(after, file))!);
+            await File.WriteAllBytesAsync(Path.Combine(after, file), System.Text.Encoding.Latin1.GetBytes(text), TestContext.Current.CancellationToken);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Peili.AgentApi;
+using Peili.Oci;
+
+namespace Peili.Operator.Simulation;
+
+/// <summary>What the agent of one node would answer. Stands in for a real one where there is no containerd; it keeps the orders it gets.</summary>
+internal sealed class SimulatedAgent(string node, IPAddress address)
+{
+    private const long ImageSize = 1_500_000;
+
+    private int _version;
+    private int _calls;
+    private (DateTimeOffset At, uint Version) _lastQuery;
+
+    public string Node => node;
+
+    public IPAddress Address => address;
+
+    /// <summary>Whether it answers at all.</summary>
+    public bool IsUp { get; set; } = true;
+
+    /// <summary>How long it takes to answer.</summary>
+    public TimeSpan Hesitation { get; set; }
+
+    public string NotReady { get; set; } = "";
+
+    public string Flavor { get; set; } = "kubeadm";
+
+    public string Verdict { get; set; } = "Compatible";
+
+    public bool IsReleased { get; set; }
+
+    public string Zone { get; set; } = "";
+
+    /// <summary>What it has got from peers since it started, in bytes.</summary>
+    public long FromPeers { get; set; } = 1000;
+
+    /// <summary>What it answers differently from the agents of this version; null for nothing.</summary>
+    public Action<StatusReply>? Differs { get; set; }
+
+    /// <summary>Whether it is of a release that knows ImageSets.</summary>
+    public bool KnowsImages { get; set; } = true;
+
+    /// <summary>False as in agents before 0.5.0.</summary>
+    public bool HasInventory { get; set; } = true;
+
+    /// <summary>The state of the layers of every image that its node has.</summary>
+    public LayerState Layers { get; set; }
+
+    /// <summary>True if it answers a list of images to watch with an error.</summary>
+    public bool RefusesLists { get; set; }
+
+    /// <summary>True once a refused list had an image.</summary>
+    public bool HasRefusedImages { get; set; }
+
+    /// <summary>The images that it was told to watch.</summary>
+    public WatchRequest Watched { get; set; } = new();
+
+    /// <summary>The state of every image that it is asked to stage; null for a release that cannot stage.</summary>
+    public StagingState? Staging { get; set; }
+
+    /// <summary>The images that it was asked to stage.</summary>
+    public StageRequest Staged { get; set; } = new();
+
+    /// <summary>The images that its node has, and a digit that their digests consist of.</summary>
+    public ConcurrentDictionary<string, char> Images { get; } = new();
+
+    /// <summary>What it cannot put back when it is released, each with the reason.</summary>
+    public List<string> Left { get; } = [];
+
+    public List<string> Orders { get; } = [];
+
+    /// <summary>Its loaded images; null as in agents before 0.4.0.</summary>
+    public LoadingStatus? Loading { get; set; }
+
+    /// <summary>Its last list of loaded images. It holds each copy that it is to keep at once.</summary>
+    public LoadRequest LoadList { get; private set; } = new();
+
+    /// <summary>Goes up when the members would hear of a change.</summary>
+    public uint StatusVersion => (uint)_version;
+
+    /// <summary>How often it was asked for its status.</summary>
+    public int Asked { get; set; }
+
+    /// <summary>The number of calls that it has answered, without those that only time has made due.</summary>
+    public int Calls => _calls;
+
+    /// <summary>Counts a call. The operator reads the member table all the time, and every status after an interval.</summary>
+    public void Count(string method, DateTimeOffset now, TimeSpan statusInterval)
+    {
+        var isPeriodic = method == AgentMethods.Members;
+        if (method == AgentMethods.Status)
+        {
+            // The operator measures from before its last call, which may have taken seconds.
+            isPeriodic = _lastQuery.Version == StatusVersion && now - _lastQuery.At >= statusInterval * 0.9;
+            _lastQuery = (now, StatusVersion);
+        }
+
+        if (!isPeriodic)
+        {
+            Interlocked.Increment(ref _calls);
+        }
+    }
+
+    /// <summary>Takes a list of images. Only a whole list changes what it announces.</summary>
+    public void Watch(WatchRequest request)
+    {
+        Watched = request;
+        if (!request.Partial)
+        {
+            Interlocked.Increment(ref _version);
+        }
+    }
+
+    public void Change(Action<SimulatedAgent> change)
+    {
+        change(this);
+        Interlocked.Increment(ref _version);
+    }
+
+    public void Load(LoadRequest request)
+    {
+        var copies = request.Images.Where(image => image.Keep).Select(image => image.Digest).Distinct()
+            .Select(digest => new LoadedCopy { Digest = digest, State = CopyState.Held });
+        LoadList = request;
+        Loading = new LoadingStatus { Version = request.Version, Copies = { copies } };
+    }
+
+    public StatusReply Answer(StatusRequest request, Loaded loaded, int alive)
+    {
+        Asked++;
+        var reply = new StatusReply
+        {
+            Version = "0.1.0",
+            NodeName = node,
+            NotReady = NotReady,
+            Since = 1_700_000_000_000,
+            RegistryAuth = "header",
+            Released = IsReleased,
+            Loaded = loaded,
+            Loading = Loading,
+            Zone = Zone,
+            Address = $"{address}:29951",
+            Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },
+            Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
+            Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
+        };
+        ReportImages(reply);
+        if (request.WantsInventory && KnowsImages && HasInventory)
+        {
+            reply.Inventory = ReadInventory(request.KnownInventory);
+        }
+
+        reply.Registries.Add(new RegistryState { Host = "_default", State = IsReleased ? "Released" : "Mirrored" });
+        if (Verdict == "NeedsConfiguration")
+        {
+            reply.Check.Findings.Add(new CheckFinding
+            {
+                Reason = "LayersDiscarded",
+                Severity = "Error",
+                Message = "discard_unpacked_layers is on",
+                Evidence = "/etc/containerd/config.toml:3",
+                Remedy = "Set it to false.",
+            });
+        }
+
+        Differs?.Invoke(reply);
+        return reply;
+    }
+
+    private Inventory ReadInventory(ulong known)
+    {
+        var inventory = new Inventory();
+        inventory.Images.AddRange(Images.ToArray().OrderBy(image => image.Key, StringComparer.Ordinal).Select(image => new InventoryImage
+        {
+            Name = ImageReference.Normalize(image.Key),
+            Digest = $"sha256:{new string(image.Value, 64)}",
+            Size = ImageSize,
+            Layers = Layers,
+        }).DistinctBy(image => image.Name, StringComparer.Ordinal));
+        inventory.Version = BitConverter.ToUInt64(SHA256.HashData(inventory.ToByteArray()));
+        return inventory.Version == known ? new Inventory { Version = known } : inventory;
+    }
+
+    private void ReportImages(StatusReply reply)
+    {
+        var (watched, staged) = (Watched, Staged);
+        var listed = watched.Partial ? [] : watched.Images;
+        var digests = new byte[listed.Count * 32];
+        foreach (var (position, image) in listed.Index())
+        {
+            var isHere = Images.TryGetValue(image, out var digit);
+            digests.AsSpan(position * 32, 32).Fill(isHere ? Convert.ToByte($"{digit}{digit}", 16) : default);
+            reply.WatchedSizes.Add(isHere ? ImageSize : 0);
+            reply.WatchedLayers.Add(isHere ? Layers : LayerState.Complete);
+        }
+
+        (reply.Watched, reply.WatchedDigests) = (watched.Version, UnsafeByteOperations.UnsafeWrap(digests));
+        reply.Staging = Staging is { } state
+            ? new StagingStatus { Version = staged.Version, States = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)state)]) }
+            : null;
+    }
+}

@@ -1,0 +1,42 @@
+using Peili.Bench;
+using Peili.Bench.Clients;
+using Peili.Bench.Coverage;
+using Peili.Bench.Field;
+using Peili.Bench.Herd;
+using Peili.Bench.Large;
+using Peili.Bench.LoadedImages;
+using Peili.Bench.Results;
+using Peili.Bench.Rollout;
+using Peili.Bench.Soak;
+using Peili.Bench.Worst;
+using Peili.LocalCluster;
+using Peili.LocalCluster.Agents;
+
+// A managed program has other memory and speed than the one that users get. The load client measures no program by itself.
+string[] programs = [AgentOptions.DefaultProgram, "peili-operator", "kubectl-peili"];
+if (args is not [LoadClient.Command, ..] && Array.Find(programs, program => !Checkout.IsNative(program)) is { } managed)
+{
+    await Console.Error.WriteLineAsync($"bench: {managed} is not a native program (make programs)");
+    return 1;
+}
+
+if (args is not [LoadClient.Command, ..])
+{
+    await MachineLoad.BeginAsync();
+}
+
+return args switch
+{
+    [LoadClient.Command, .. var load] => await LoadClient.RunAsync(Load.Parse(load)),
+    [HerdCommand.Name, .. var herd] => await HerdCommand.RunAsync(herd),
+    [LargeCommand.Name, .. var large] => await LargeCommand.RunAsync(large),
+    [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
+    [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),
+    [LoadCommand.Name, .. var load] => await LoadCommand.RunAsync(load),
+    [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
+    [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
+    [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
+    [BenchCommand.Workloads, var nodes] => await BenchCommand.RunWorkloadsAsync(nodes),
+    [var part, ..] => await BenchCommand.RunAsync(part),
+    [] => await BenchCommand.RunAsync(null),
+};

@@ -1,0 +1,58 @@
+using System.Diagnostics;
+using Peili.LocalCluster;
+
+namespace Peili.Bench.Results;
+
+/// <summary>Writes a benchmark's table into docs/performance.md, between the comments that name its command.</summary>
+internal static class PerformancePage
+{
+    private const string End = "<!-- end -->";
+
+    private static readonly string[] s_targets = ["herd", "large", "worst", "field", "load", "coverage", "rollout", "operator"];
+
+    /// <summary>Replaces the table of the running benchmark. Returns false if the page has none for these arguments.</summary>
+    public static bool Update(IEnumerable<string[]> rows)
+    {
+        var path = Checkout.PathOf("docs", "performance.md");
+        var page = File.ReadAllText(path);
+        var command = DescribeCommand(Environment.GetCommandLineArgs()[1..]);
+        var begin = $"<!-- {command} -->";
+        var start = page.IndexOf(begin, StringComparison.Ordinal);
+        if (start < 0)
+        {
+            return false;
+        }
+
+        var table = string.Concat(rows.Select(row => $"| {string.Join(" | ", row)} |\n"));
+        var source = $"Measured by `{command}` at commit {ReadCommit()}, on {Environment.ProcessorCount} CPUs of an {ReadProcessor()}.";
+        var rest = page[page.IndexOf(End, start, StringComparison.Ordinal)..];
+        var temporary = $"{path}.new";
+        File.WriteAllText(temporary, $"{page[..start]}{begin}\n\n| figure | measured | target |\n|---|---|---|\n{table}\n{source}\n\n{rest}");
+        File.Move(temporary, path, overwrite: true);
+        return true;
+    }
+
+    private static string DescribeCommand(string[] arguments)
+    {
+        var hasOwnTarget = arguments.Length > 0 && s_targets.Contains(arguments[0], StringComparer.Ordinal);
+        var target = hasOwnTarget ? $"make bench-{arguments[0]}" : "make bench";
+        var rest = string.Join(' ', hasOwnTarget ? arguments[1..] : arguments);
+        return rest.Length == 0 ? target : $"{target} ARGS={rest}";
+    }
+
+    private static string ReadCommit()
+    {
+        using var git = Process.Start(new ProcessStartInfo("git", ["-C", Checkout.PathOf(), "rev-parse", "--short", "HEAD"])
+        {
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        })!;
+        return git.StandardOutput.ReadToEnd().Trim();
+    }
+
+    private static string ReadProcessor()
+    {
+        var line = File.ReadLines("/proc/cpuinfo").FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal));
+        return line?.Split(':', 2)[1].Replace("(R)", "", StringComparison.Ordinal).Trim() ?? "unnamed processor";
+    }
+}
