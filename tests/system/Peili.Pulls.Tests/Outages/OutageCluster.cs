@@ -84,6 +84,13 @@ public sealed class OutageCluster : IAsyncLifetime
     public async Task PrepareAsync(Policy policy = Outages.Policy.Default)
     {
         Assert.SkipWhen(WhyNot is not null, WhyNot ?? string.Empty);
+        foreach (var ended in Holders.Concat(Releases.Select(WithAgent)).Where(node => !node.Agent.IsRunning))
+        {
+            var process = ended.Agent.Process;
+            var cause = process.Error.Lines.LastOrDefault(line => line.Contains("level=fatal", StringComparison.Ordinal));
+            Assert.Fail($"the agent of {ended.Name} has ended with {await process.Exited}: {cause}\n{ended.Agent.Log}");
+        }
+
         if (policy == Policy)
         {
             return;

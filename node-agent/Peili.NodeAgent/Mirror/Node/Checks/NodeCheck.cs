@@ -66,7 +66,7 @@ internal static class NodeCheck
         {
             var configuration = ConfigurationReader.Read(node.Host, node.ConfigFile, release, node.Flavor.MergedDropIns);
             findings.AddRange(ConfigurationChecks.Find(node, configuration).Select(finding => WithDropIn(node, configuration, finding)));
-            findings.AddRange(HostsChecks.Find(node, configuration));
+            findings.AddRange(FindInHosts(node, configuration));
             findings.AddRange(UnpackChecks.Find(node, configuration));
             findings.AddRange(node.Daemon is null ? [] : DaemonChecks.Edited(node, node.Daemon, configuration));
             return (configuration, findings);
@@ -75,6 +75,22 @@ internal static class NodeCheck
         {
             findings.Add(new NodeFinding(Finding.ConfigurationInvalid, FindingSeverity.Error, exception.Message, node.ConfigFile));
             return (null, findings);
+        }
+    }
+
+    /// <summary>A file that has vanished during the check is no finding. Its exception passes, and the check is repeated.</summary>
+    private static List<NodeFinding> FindInHosts(NodeUnderCheck node, EffectiveConfiguration configuration)
+    {
+        try
+        {
+            return [.. HostsChecks.Find(node, configuration)];
+        }
+        catch (Exception exception) when (node.ReportsUnreadableHosts
+            && exception is IOException or UnauthorizedAccessException or InvalidDataException
+            && exception is not (FileNotFoundException or DirectoryNotFoundException))
+        {
+            var message = $"the agent cannot read a hosts file: {exception.Message}";
+            return [new(Finding.HostsFileInvalid, FindingSeverity.Warning, message, node.HostsDirectory, "Correct or remove that file.")];
         }
     }
 

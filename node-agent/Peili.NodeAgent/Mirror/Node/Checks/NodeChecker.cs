@@ -1,4 +1,5 @@
 using Peili.AgentApi.Reports.Checks;
+using Peili.Containerd;
 using Peili.Flavors;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Node.Hosts;
@@ -10,7 +11,8 @@ namespace Peili.NodeAgent.Mirror.Node.Checks;
 /// Checks this node, as <c>peili-agent check</c> does, while the agent runs: whenever a file that the last check looked at has changed, some
 /// times after that, for a containerd that was restarted needs a while, and once a minute in any case.
 /// </summary>
-internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time)
+internal sealed partial class NodeChecker(
+    AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time, ILogger<NodeChecker> logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -20,6 +22,7 @@ internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, Link
     private ObservedHost _host = new();
     private long _checkedAt;
     private long _changedAt;
+    private string? _failure;
     private volatile CheckReport? _report;
 
     /// <summary>What the last check found; null before the first has ended.</summary>
@@ -36,16 +39,35 @@ internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, Link
             {
                 _checkedAt = time.GetTimestamp();
                 _host = new ObservedHost();
-                _report = NodeCheck.Run(await LookAsync(cancellationToken));
+                await CheckAsync(_host, cancellationToken);
             }
         }
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 
+    /// <summary>Checks once. Others change the node's files at any moment, so a failed read keeps the last report until the next.</summary>
+    public async Task CheckAsync(HostRoot host, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _report = NodeCheck.Run(await LookAsync(host, cancellationToken));
+            _failure = null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            if (_failure != exception.Message)
+            {
+                LogFailed(exception.Message);
+            }
+
+            _failure = exception.Message;
+        }
+    }
+
     /// <summary>A containerd that did not answer may do so again without a trace in any file.</summary>
     private bool IsDue()
     {
-        if (_host.HasChanged())
+        if (_failure is not null || _host.HasChanged())
         {
             _changedAt = time.GetTimestamp();
         }
@@ -53,18 +75,19 @@ internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, Link
         return _report is null or { Verdict: FlavorVerdict.Unknown } || time.GetElapsedTime(_changedAt) <= Settling || time.GetElapsedTime(_checkedAt) >= Longest;
     }
 
-    private async Task<NodeUnderCheck> LookAsync(CancellationToken cancellationToken)
+    private async Task<NodeUnderCheck> LookAsync(HostRoot host, CancellationToken cancellationToken)
     {
-        var flavor = options.Flavor is { } name ? _flavors.Get(name) : _flavors.Detect(new HostFacts(_host));
+        var flavor = options.Flavor is { } name ? _flavors.Get(name) : _flavors.Detect(new HostFacts(host));
         var node = new NodeUnderCheck
         {
-            Host = _host,
+            Host = host,
             Flavor = flavor,
             Release = null,
             SocketPath = options.ContainerdSocket,
             NamedConfigFile = options.ContainerdConfig,
             HostsDirectory = options.HostsDirectory ?? flavor.Paths.Hosts ?? _flavors.Unknown.Paths.Hosts!,
             CanWriteHosts = Directory.Exists(options.HostsDirectory) && !WriteAccess.IsDenied(options.HostsDirectory),
+            ReportsUnreadableHosts = true,
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),
             KeepsLayers = options.Layers.IsOn,
             LayersFault = layers.Fault,
@@ -73,4 +96,7 @@ internal sealed class NodeChecker(AgentOptions options, LayerKeeper layers, Link
         node = await node.AskedAsync(cancellationToken);
         return node with { LinkFault = await link.FindFaultAsync(node.Daemon?.Started, cancellationToken) };
     }
+
+    [LoggerMessage(EventId = 129, Level = LogLevel.Warning, Message = "Cannot check this node, retrying: {Reason}")]
+    private partial void LogFailed(string reason);
 }

@@ -61,6 +61,9 @@ internal sealed record NodeUnderCheck
     /// <summary>True if this process is a running agent that may write there, so that the platform's settings need not name it.</summary>
     public bool CanWriteHosts { get; init; }
 
+    /// <summary>True if a hosts file that cannot be read is a finding, as for a running agent. A command fails instead.</summary>
+    public bool ReportsUnreadableHosts { get; init; }
+
     /// <summary>Where the backups of these files are, by the host's path; null where an agent keeps them up to date.</summary>
     public string? StatePath { get; init; }
 

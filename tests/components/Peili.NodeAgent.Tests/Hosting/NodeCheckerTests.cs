@@ -1,0 +1,95 @@
+using System.Net.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Peili.Containerd;
+using Peili.Containerd.Hosts;
+using Peili.Flavors;
+using Peili.NodeAgent.Mirror.Node.Checks;
+using Peili.NodeAgent.Tests.Support;
+using Peili.TestSupport;
+using Peili.TestSupport.Containerd;
+using Peili.TestSupport.Files;
+
+namespace Peili.NodeAgent.Tests.Hosting;
+
+/// <summary>The node's files belong to others. One that the running check cannot read must not stop the agent.</summary>
+public sealed class NodeCheckerTests : IDisposable
+{
+    private readonly TestDirectory _files = new();
+    private readonly string _hostsFile;
+
+    public NodeCheckerTests() => _hostsFile = Path.Combine(Directory.CreateDirectory(_files.PathOf("certs.d/r")).FullName, "hosts.toml");
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public Task Hosts_file_beyond_the_limit_is_reported_until_it_is_gone()
+    {
+        File.WriteAllText(_hostsFile, new string('#', HostsFolder.MaxLength + 1));
+        return ShouldReportUntilDeletedAsync();
+    }
+
+    [Fact]
+    public async Task So_is_one_that_cannot_be_opened()
+    {
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(_hostsFile));
+        await ShouldReportUntilDeletedAsync();
+    }
+
+    [Fact]
+    public async Task Folder_that_is_removed_during_a_check_is_no_finding()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await StartAgentAsync(containerd);
+        var checker = agent.Services.GetRequiredService<NodeChecker>();
+        await Eventually.IsTrueAsync(() => checker.Report is not null, "the first check ends");
+
+        await checker.CheckAsync(new VanishingFolder(_hostsFile), TestContext.Current.CancellationToken);
+
+        agent.Log.AtLeast(LogLevel.Warning).ShouldContain(line => line.StartsWith("Cannot check this node", StringComparison.Ordinal));
+        checker.Report.ShouldNotBeNull().Findings.ShouldNotContain(finding => finding.Reason == Finding.HostsFileInvalid);
+    }
+
+    /// <summary>The agent only inspects the node, so that the test alone writes to certs.d.</summary>
+    private Task<TestAgent> StartAgentAsync(ContainerdProcess containerd)
+    {
+        var hosts = _files.PathOf("certs.d");
+        var config = _files.Write(
+            "config.toml", $"version = 2\n[plugins.\"io.containerd.grpc.v1.cri\".registry]\nconfig_path = \"{hosts}\"\n");
+        return TestAgent.StartAsync(
+            containerd, [], options => options with { HostsDirectory = hosts, ContainerdConfig = config, Inspect = true });
+    }
+
+    private async Task ShouldReportUntilDeletedAsync()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await StartAgentAsync(containerd);
+        var checker = agent.Services.GetRequiredService<NodeChecker>();
+        var stopping = agent.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+
+        await Eventually.IsTrueAsync(() => stopping.IsCancellationRequested || IsReported(), "the check names the file");
+        stopping.IsCancellationRequested.ShouldBeFalse(string.Join('\n', agent.Log.Errors));
+
+        File.Delete(_hostsFile);
+        await Eventually.IsTrueAsync(() => !IsReported(), "the finding ends");
+
+        bool IsReported() => checker.Report is { } report && report.Findings.Any(finding =>
+            finding.Reason == Finding.HostsFileInvalid && finding.Message.Contains(_hostsFile, StringComparison.Ordinal));
+    }
+
+    /// <summary>Removes a file's folder at the moment when the file is about to be read.</summary>
+    private sealed class VanishingFolder(string file) : HostRoot("/")
+    {
+        public override string At(string path)
+        {
+            if (path == file)
+            {
+                Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+            }
+
+            return base.At(path);
+        }
+    }
+}
