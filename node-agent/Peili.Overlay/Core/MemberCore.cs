@@ -260,7 +260,6 @@ internal sealed class MemberCore
 
     public void EndServing() => bulk.End();
 
-    /// <summary>An error of this program in one datagram, call or timer: that one is lost, and everything else goes on.</summary>
     /// <summary>Handles a datagram from UDP or from the tunnel. Returns false if it was dropped.</summary>
     private bool Accept(ReadOnlySpan<byte> packet, in PeerAddress from)
     {
@@ -284,6 +283,7 @@ internal sealed class MemberCore
         return refused is null;
     }
 
+    /// <summary>An error of this program in one datagram, call or timer: that one is lost, and everything else goes on.</summary>
     private void NoteFault(Exception failure)
     {
         Counters.Faults++;

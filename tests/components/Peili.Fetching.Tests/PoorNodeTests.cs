@@ -36,6 +36,35 @@ public sealed class PoorNodeTests
         return CheckAsync(image, random.Next(5), directions, random.Next(2, 17) * Mbit, random.Next(2) == 0 ? "1.7" : "2.1", seed);
     }
 
+    [Theory]
+    [InlineData(3, "2.1")]
+    [InlineData(5, "2.1")]
+    [InlineData(5, "1.7")]
+    [InlineData(12, "2.1")]
+    public Task So_does_one_that_is_the_only_holder(int layers, string release) =>
+        CheckAsync(TestImage.Of(layers, 8_000_000), place: 0, Directions.Both, 10 * Mbit, release, seed: 1, isHolder: true);
+
+    /// <summary>It leaves the holder for the registry, and gains nothing by that.</summary>
+    [Theory]
+    [InlineData(Directions.Receiving)]
+    [InlineData(Directions.Both)]
+    public Task It_does_not_turn_its_children_away_from_a_good_holder(Directions directions) =>
+        new VirtualCluster { NodeCount = 4 }.RunAsync(async cluster =>
+        {
+            var image = s_images[2];
+            var poor = cluster.Nodes[1];
+            await cluster.Nodes[0].HoldAsync(image);
+            poor.Receiving.Rate = 10 * Mbit;
+            poor.Sending.Rate = directions == Directions.Both ? 10 * Mbit : VirtualNode.LinkRate;
+            cluster.Watch(poor.TryPullAsync(image));
+            await cluster.WaitAsync(seconds: 6);
+
+            await Task.WhenAll(cluster.Nodes.Skip(2).Select(node => node.PullAsync(image)));
+
+            poor.FromRegistry.Bytes.ShouldBeGreaterThan(0);
+            cluster.Nodes.Skip(2).Sum(node => node.FromRegistry.Bytes).ShouldBeLessThan(image.Size / 100);
+        });
+
     [Fact]
     public Task Child_of_a_slow_origin_moves_to_a_node_that_has_got_the_blob_meanwhile() => new VirtualCluster().RunAsync(async cluster =>
     {
@@ -66,7 +95,8 @@ public sealed class PoorNodeTests
     });
 
     private static async Task CheckAsync(
-        TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2)
+        TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2,
+        bool isHolder = false)
     {
         var control = 0.0;
         await Create(hasAgents: false).RunAsync(async cluster => control = await RollOutAsync(cluster));
@@ -78,10 +108,7 @@ public sealed class PoorNodeTests
             var summary = $"{directions} at {place}, {rate / Mbit} Mbit/s, {image.Layers.Count} layers, {release}: "
                 + $"{seconds:0.0} s ({control:0.0}), {downloads:0.0} downloads";
             TestContext.Current.SendDiagnosticMessage(summary);
-
-            // The goal is 4 s. A node that only sends slowly soon holds the later layers, and each other node finds that out by itself.
-            var allowed = directions == Directions.Sending && image.Layers.Count > 3 ? 5 : 4;
-            seconds.ShouldBeLessThan((factor * control) + allowed, summary);
+            seconds.ShouldBeLessThan((factor * control) + 4, summary);
             downloads.ShouldBeLessThan(3, summary);
         });
 
@@ -97,7 +124,11 @@ public sealed class PoorNodeTests
             {
                 node.Receiving.Rate = index == place && directions.HasFlag(Directions.Receiving) ? rate : 100 * Mbit;
                 node.Sending.Rate = index == place && directions.HasFlag(Directions.Sending) ? rate : 100 * Mbit;
-                if (index == place)
+                if (index == place && isHolder)
+                {
+                    await node.HoldAsync(image);
+                }
+                else if (index == place)
                 {
                     cluster.Watch(node.TryPullAsync(image));
                 }

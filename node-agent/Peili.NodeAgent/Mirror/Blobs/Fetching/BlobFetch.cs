@@ -205,11 +205,16 @@ internal sealed class BlobFetch : IDisposable
         _ = _parent?.PollAsync();
         Refresh(body);
         var isSlow = _services.Policy.ShouldSwitch(_state, body.IsGrowing, _lost, _isInOtherZone);
+        var isProvenFast = body.IsSplit || (!body.IsGrowing && _lost <= TransferTiming.Tick);
         if (_context.IsNeeded(Offset) && _finder.ShouldLeaveZoneOf(body.Peer))
         {
             body.Dispose();
             _context.Reason = UpstreamReason.PeersTooSlow;
             Take(await _finder.FindInZoneAsync(Offset, End), body.Peer);
+        }
+        else if (_context.IsNeeded(Offset) && !isProvenFast && _finder.IsKnownToBeSlow(body.Peer))
+        {
+            await ReplaceParentAsync(body, UpstreamReason.PeersTooSlow);
         }
         else if (ShouldStopWaiting())
         {
@@ -245,7 +250,7 @@ internal sealed class BlobFetch : IDisposable
         _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
         if (!body.IsGrowing)
         {
-            _context.Pull.AddLeftHolder(body.Peer);
+            _context.LeaveSlowPeer(body.Peer);
         }
 
         if (reason == UpstreamReason.PeersTooSlow && await _finder.MustFollowAsync(Offset))

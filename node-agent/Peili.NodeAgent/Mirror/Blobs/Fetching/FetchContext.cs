@@ -63,11 +63,38 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
         !services.Pulls.OtherZones.IsSlow || !IsInOtherZone(peer) || (!State.StaysInZone && IsInOtherZone(source));
 
     /// <summary>
-    /// Returns the holders that this pull has left for upstream, and that still count as slow. Otherwise each of many small blobs would try
-    /// them again, and leave them again.
+    /// Returns the peers that this pull has left, and that still count as slow. Otherwise each of many small blobs would try them again,
+    /// and leave them again.
     /// </summary>
     public List<Peer> FindTooSlow() =>
-        pull.LeftHolders.Count > 0 && State.Upstream == UpstreamCondition.Up ? [.. pull.LeftHolders.Where(services.Health.IsSlow)] : [];
+        pull.LeftPeers.All is [_, ..] left && State.Upstream == UpstreamCondition.Up ? [.. left.Where(services.Health.IsSlow)] : [];
+
+    /// <summary>Returns those of them whose leaving has helped.</summary>
+    public IEnumerable<Peer> FindConfirmedSlow() => pull.LeftPeers.Confirmed is [_, ..] confirmed ? confirmed.Intersect(FindTooSlow()) : [];
+
+    /// <summary>Leaves a peer for the rest of this pull.</summary>
+    public void LeaveSlowPeer(Peer peer)
+    {
+        services.Health.ReportSlow(peer);
+        pull.LeftPeers.Add(peer, pull.TotalBytes);
+    }
+
+    /// <summary>Leaves the peers that a parent has gained by leaving. One in another zone has other links, and does not count.</summary>
+    public void AdoptLeftPeers(PeerAnswer answer)
+    {
+        if (answer.LeftPeers.Count == 0 || IsInOtherZone(answer.Peer) || State.Upstream != UpstreamCondition.Up)
+        {
+            return;
+        }
+
+        foreach (var name in answer.LeftPeers.Where(name => name != services.Options.NodeName))
+        {
+            if (services.Overlay.Node?.FindMember(name) is { } member && pull.LeftPeers.Confirm(Peer.Of(member)))
+            {
+                services.Health.ReportSlow(Peer.Of(member));
+            }
+        }
+    }
 
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public virtual bool IsNeeded(long offset) => true;

@@ -38,6 +38,7 @@ internal sealed class ParentMonitor(FetchContext context, BodyStream body)
         var question = context.CreateQuestion(ordinal: 0, TimeSpan.Zero);
         var request = context.CreateRequest(null, isRelay: true) with { Method = HttpMethod.Head, Relay = question };
         using var answer = (await context.Services.Opener.SendAsync(request, body.Peer, CancellationToken.None)).Answer;
+        context.AdoptLeftPeers(answer);
         Volatile.Write(ref _length, Math.Max(_length, answer.Outcome == PeerOutcome.Found ? answer.TotalLength : answer.Received));
         return answer.Outcome is not (PeerOutcome.Failed or PeerOutcome.Cancelled);
     }

@@ -35,8 +35,8 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     public Peer? Awaited => _awaited is null ? null : Find(_awaited);
 
     /// <summary>True if upstream works, and this node avoids nodes that a tracker still takes for good origins.</summary>
-    private bool HasPoorParents =>
-        context.State.Upstream == UpstreamCondition.Up && (_left.Count > 0 || _services.PoorLinks.List().Count > 0);
+    private bool HasPoorParents => context.State.Upstream == UpstreamCondition.Up
+        && (_left.Count > 0 || _services.PoorLinks.List().Count > 0 || context.FindConfirmedSlow().Any());
 
     /// <summary>Returns null if the request does not take part in cold starts.</summary>
     public static ParentSearch? Create(FetchContext context) =>
@@ -123,7 +123,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
         var state = context.State;
         var request = new GrantRequest(
-            session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable, .. FindAvoided()])
+            session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable.Union(FindAvoided(), StringComparer.Ordinal)])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
             InZoneOnly = state.StaysInZone,
@@ -196,6 +196,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
                 ? await _services.Opener.AskAsync(request, peer, context.Aborted)
                 : await new HolderHedge(_services, request, holder => IsUsable(holder) && !avoided.Contains(holder.Name))
                     .AskAsync(peer, context.Aborted);
+            context.AdoptLeftPeers(answer);
             var isPending = answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 } && context.Since(start) >= 0.9 * hold;
             if (isNeeded)
             {

@@ -34,6 +34,13 @@ internal sealed class RelayContext : FetchContext
 
     protected override HttpMethod Method => Request.Method;
 
+    /// <summary>
+    /// True if the blob probably waits for a slot at its origin. A node that leaves a slow peer queues the broken blobs behind all others.
+    /// Its children have to do the same, or they would get nothing until it has the rest of the image.
+    /// </summary>
+    private bool IsRequeuedAtOrigin =>
+        Since(Request.Asked) > TransferTiming.RelayStall && Services.Sessions.RequeuesDownloads && FindConfirmedSlow().Any();
+
     public override bool IsNeeded(long offset) =>
         !IsPiece || Session!.Ingest.Length + TransferLimits.IngestStep >= offset || !Session.Ingest.IsActive;
 
@@ -51,7 +58,7 @@ internal sealed class RelayContext : FetchContext
 
         var yields = Session.Role.Yields;
         var isDue = yields == 0 || (yields < MaxYields && Since(Request.Asked) > TransferTiming.MaxDelay);
-        return isDue && Services.Sessions.HasQueuedDownload;
+        return (isDue && Services.Sessions.HasQueuedDownload) || (yields == 0 && IsRequeuedAtOrigin);
     }
 
     public override ValueTask KeepClientWaitingAsync() =>

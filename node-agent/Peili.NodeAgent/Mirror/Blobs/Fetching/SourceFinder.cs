@@ -95,6 +95,9 @@ internal sealed class SourceFinder(FetchContext context)
     public bool ShouldStopWaitingFor(BodyStream parent, bool hasBacklog) =>
         _parents is not null && _waits.ShouldLeave(parent.Peer, isOrigin: parent.Answer.Path.Count == 1, hasBacklog);
 
+    /// <summary>Returns true if leaving a source has helped another blob or another node, and a tracker can name a better one.</summary>
+    public bool IsKnownToBeSlow(Peer source) => _parents is not null && context.FindConfirmedSlow().Contains(source);
+
     /// <summary>Returns a source in place of a parent that is too slow; null if this node is to continue upstream.</summary>
     public async ValueTask<BodyStream?> ReplaceParentAsync(Peer parent, long offset, long end)
     {
@@ -198,8 +201,12 @@ internal sealed class SourceFinder(FetchContext context)
         return default;
     }
 
-    private TimeSpan NextWait(bool isNeeded) =>
-        isNeeded ? _services.Policy.NextWait(context.State, context.MaxSilence) : TransferTiming.Heartbeat;
+    /// <summary>During a review the polls are short, so that its result counts at once.</summary>
+    private TimeSpan NextWait(bool isNeeded)
+    {
+        var wait = isNeeded ? _services.Policy.NextWait(context.State, context.MaxSilence) : TransferTiming.Heartbeat;
+        return _waits.IsRunning && wait > TransferTiming.RetryDelay ? TransferTiming.RetryDelay : wait;
+    }
 
     /// <summary>Asks the holders. The result is final unless one failed that has to be asked again.</summary>
     private async ValueTask<(Opening Opening, bool IsFinal)> AskHoldersAsync(ByteRange? range, Peer? lastResort)

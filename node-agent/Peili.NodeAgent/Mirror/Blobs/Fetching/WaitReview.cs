@@ -17,6 +17,8 @@ internal sealed class WaitReview(FetchContext context)
     private long _sampledBytes;
     private Task<bool>? _review;
 
+    public bool IsRunning => _review is { IsCompleted: false };
+
     /// <summary>Returns true if a review has found that the parent should be left. It begins one each second of a slow pull.</summary>
     /// <param name="parent">The node that this one waits for.</param>
     /// <param name="isOrigin">True if the parent is known to download from upstream.</param>
@@ -67,7 +69,13 @@ internal sealed class WaitReview(FetchContext context)
         }
 
         var isBehindThinLink = context.IsInOtherZone(parent) && _services.Pulls.OtherZones.IsSlow;
-        return !isBehindThinLink && await _services.PoorLinks.IsPoorAsync(parent, rate, hasBacklog);
+        if (isBehindThinLink || !await _services.PoorLinks.IsPoorAsync(parent, rate, hasBacklog))
+        {
+            return false;
+        }
+
+        context.LeaveSlowPeer(parent);
+        return true;
     }
 
     private async Task<bool> HasHolderAsync(Peer parent)

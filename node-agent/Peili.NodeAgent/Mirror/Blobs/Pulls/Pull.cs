@@ -46,8 +46,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 
-    /// <summary>The holders that it has left for upstream, because they were too slow.</summary>
-    public IReadOnlyList<Peer> LeftHolders { get; private set; } = [];
+    public LeftPeers LeftPeers { get; } = new(time);
 
     /// <summary>The manifest that it requested last, which lists its layers.</summary>
     public Digest? Manifest { get; set; }
@@ -119,19 +118,11 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     public void AddBytes(TransferSource source, long bytes)
     {
         _bytes.Add(source, bytes);
+        LeftPeers.RecordProgress(TotalBytes);
         Volatile.Write(ref _progressAt, time.GetTimestamp());
         if (source == TransferSource.None)
         {
             Volatile.Write(ref _upstreamBytesAt, time.GetTimestamp());
-        }
-    }
-
-    /// <summary>Records that the pull has left a holder for upstream, because it was too slow.</summary>
-    public void AddLeftHolder(Peer holder)
-    {
-        lock (_lock)
-        {
-            LeftHolders = [.. LeftHolders.Union([holder])];
         }
     }
 

@@ -24,6 +24,11 @@ internal sealed class RelayServer(
     /// <summary>Answers one request. A HEAD asks how much of the blob this node has.</summary>
     public async Task<Answer> AnswerAsync(MirrorRequest request, Digest digest, RelayQuestion question)
     {
+        if (sessions.FindRecent(digest)?.Pull?.LeftPeers.Confirmed is [_, ..] left)
+        {
+            RelayHeaders.WriteNames(request.Response, RelayHeaders.LeftPeers, left.Select(peer => peer.Name));
+        }
+
         var offset = request.Range?.First ?? 0;
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
         if (found is not null)

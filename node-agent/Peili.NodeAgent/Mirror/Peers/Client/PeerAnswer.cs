@@ -45,6 +45,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>Nodes that a peer names which has enough to do.</summary>
     public IReadOnlyList<string> Instead { get; private init; } = [];
 
+    /// <inheritdoc cref="RelayHeaders.LeftPeers"/>
+    public IReadOnlyList<string> LeftPeers { get; private init; } = [];
+
     /// <summary>The bytes that a peer has of a blob, if it refused the request; 0 if it did not report them.</summary>
     public long Received { get; private init; }
 
@@ -72,6 +75,7 @@ internal sealed class PeerAnswer : IDisposable
                 new PeerAnswer(peer, PeerOutcome.Refused, null)
                 {
                     Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead),
+                    LeftPeers = RelayHeaders.ReadNames(response, RelayHeaders.LeftPeers),
                     Received = RelayHeaders.ReadReceived(response),
                 },
             416 when range is not null => new PeerAnswer(peer, PeerOutcome.RangeNotSatisfiable, null) { TotalLength = response.Content.Headers.ContentRange?.Length ?? 0 },
@@ -113,6 +117,7 @@ internal sealed class PeerAnswer : IDisposable
             TotalLength = totalLength,
             Offset = offset,
             ZoneDelay = RelayHeaders.ReadZoneDelay(response),
+            LeftPeers = RelayHeaders.ReadNames(response, RelayHeaders.LeftPeers),
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Common.Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) ? named.First() == "true" : null,
