@@ -8,16 +8,20 @@ internal static class ArchivePath
     private static readonly string[] s_archiveEndings =
         [".tar", ".tar.gz", ".tgz", ".tar.zst", ".tar.zstd", ".tzst", ".tar.xz", ".txz", ".tar.bz2", ".tbz", ".tar.lz4"];
 
+    /// <summary>Documents, packages and disk images. Any other ending may be a part of an image's name, as in app.amd64.xz.</summary>
+    private static readonly string[] s_otherEndings =
+    [
+        ".json", ".yaml", ".yml", ".xml", ".spdx", ".csv", ".txt", ".md", ".html", ".pdf", ".log", ".sql",
+        ".deb", ".rpm", ".ko", ".iso", ".raw", ".qcow2", ".vmdk", ".vhd",
+    ];
+
     /// <summary>Returns true if a name promises an archive, so that other content is a fault.</summary>
     public static bool HasArchiveEnding(string path) =>
         s_archiveEndings.Any(ending => path.EndsWith(ending, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Returns true if the name of a compressed file shows the type of its content, as sbom.json.xz does.</summary>
-    public static bool HasInnerEnding(string path)
-    {
-        var ending = Path.GetExtension(Path.GetFileNameWithoutExtension(path)).TrimStart('.');
-        return ending.Length > 0 && char.IsAsciiLetter(ending[0]) && ending.All(char.IsAsciiLetterOrDigit);
-    }
+    /// <summary>Returns true if the name of a compressed file shows that it has no image, as sbom.json.xz does.</summary>
+    public static bool NamesOtherContent(string path) =>
+        s_otherEndings.Contains(Path.GetExtension(Path.GetFileNameWithoutExtension(path)), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns true for one part of a path that is named after a digest, with any prefix and ending.</summary>
     public static bool IsDigestName(string part) => Digest.TryParseHex(part.Split(':')[^1].Split('.')[0], out _);

@@ -168,7 +168,7 @@ internal sealed class ArchiveScanner : IDisposable
         if (Spool.FindForeignCompressor(stream) is { } program)
         {
             // Its content cannot be read, so only its name can tell that it has no image.
-            return ArchivePath.HasInnerEnding(path) ? ExplainCompressor(program) : null;
+            return ArchivePath.NamesOtherContent(path) ? ExplainCompressor(program) : null;
         }
 
         return await Spool.IsTarAsync(stream, cancellationToken) ? null : "it is no tar archive";

@@ -69,6 +69,8 @@ public sealed class BundleTests : IDisposable
     [Theory]
     [InlineData("app", true)]
     [InlineData("app.xz", true)]
+    [InlineData("app.amd64.xz", true)]
+    [InlineData("app.oci.xz", true)]
     [InlineData("app-1.2.XZ", true)]
     [InlineData("sbom.json.xz", false)]
     [InlineData("disk.qcow2.xz", false)]
