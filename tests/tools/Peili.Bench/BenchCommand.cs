@@ -17,11 +17,11 @@ namespace Peili.Bench;
 /// </summary>
 internal static class BenchCommand
 {
+    public const string Operator = "operator";
     public const string Workloads = "workloads";
 
     private const int Failure = 1;
     private const string Agent = "agent";
-    private const string Operator = "operator";
     private const string Metrics = "metrics";
     private const string Pair = "pair";
     private const string Light = "light";
