@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Peili.Fetching.Tests;
 
 /// <summary>One of six nodes has a poor link, and none has pulled before.</summary>
@@ -63,6 +65,27 @@ public sealed class PoorNodeTests
 
             poor.FromRegistry.Bytes.ShouldBeGreaterThan(0);
             cluster.Nodes.Skip(2).Sum(node => node.FromRegistry.Bytes).ShouldBeLessThan(image.Size / 100);
+        });
+
+    /// <summary>One blob's probe finds the outage while another blob is already leaving the holder.</summary>
+    [Theory]
+    [InlineData(20)]
+    [InlineData(60)]
+    [InlineData(120)]
+    [InlineData(200)]
+    public Task Pulls_stay_with_a_poor_holder_if_the_registry_fails_before_they_leave_it(int roundTripMilliseconds) =>
+        new VirtualCluster { NodeCount = 4 }.RunAsync(async cluster =>
+        {
+            var image = TestImage.Of(12, 500_000);
+            await cluster.Nodes[0].HoldAsync(image);
+            cluster.Nodes[0].Sending.Rate = 8 * Mbit;
+            cluster.Nodes[0].Sending.RoundTrip = TimeSpan.FromMilliseconds(roundTripMilliseconds);
+            var pulls = Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.TryPullAsync(image)));
+            await cluster.WaitAsync(seconds: 0.1);
+
+            cluster.Registry.Refusal = HttpStatusCode.ServiceUnavailable;
+
+            (await pulls).ShouldAllBe(error => error == null);
         });
 
     [Fact]

@@ -63,9 +63,10 @@ internal sealed partial class BlobRelay(
         pull.BeginRequest(isDownload: !request.IsHead);
         try
         {
+            var wasOutageKnown = IsOutageKnown(context);
             var (outcome, offset) = await RelayAsync(context);
-            if (outcome == TransferOutcome.NotFound && context.Reason != UpstreamReason.NotInCluster
-                && await HasUpstreamJustFailedAsync(context))
+            if (outcome == TransferOutcome.NotFound && context.Reason != UpstreamReason.NotInCluster && !wasOutageKnown
+                && (IsOutageKnown(context) || await HasUpstreamJustFailedAsync(context)))
             {
                 (outcome, offset) = await RelayAsync(context);
             }
@@ -94,6 +95,10 @@ internal sealed partial class BlobRelay(
     private static bool IsLeftToUpstream(RelayContext context) =>
         context.Session is { Role.Download: { WasClosedShort: true } download } session && session.Pull == context.Pull
         && context.Since(download.StartedAt) < TransferTiming.Attempt && context.State.Upstream != UpstreamCondition.Down;
+
+    /// <summary>Another blob's probe can find an outage while this one is already leaving its holder.</summary>
+    private bool IsOutageKnown(RelayContext context) =>
+        context is { Session: not null, Content.Registry: { } registry } && registries.Read(registry).IsDown;
 
     /// <summary>
     /// Probes a registry that counts as up, before the agent gives up on a holder: after a 404, containerd does not ask again. Bytes
