@@ -8,9 +8,16 @@ public static class HostRun
     public static async Task RunUntilStoppedAsync(this IHost host, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(host);
+        var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         try
         {
             await host.StartAsync(cancellationToken);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // SIGTERM during the start is a stop like any other.
+            await host.StopAsync(CancellationToken.None);
+            return;
         }
         catch
         {

@@ -11,6 +11,20 @@ namespace Peili.NodeAgent.Tests.Hosting;
 public sealed class HostRunTests
 {
     [Fact]
+    public async Task A_stop_during_the_start_is_no_failure()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        await using var host = builder.Build();
+        host.Lifetime.StopApplication();
+
+        await host.RunUntilStoppedAsync(TestContext.Current.CancellationToken);
+
+        host.Lifetime.ApplicationStarted.IsCancellationRequested.ShouldBeFalse();
+        host.Lifetime.ApplicationStopped.IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task Loops_have_ended_when_a_failed_start_throws()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
