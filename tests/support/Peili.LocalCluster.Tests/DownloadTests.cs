@@ -9,7 +9,7 @@ public sealed class DownloadTests : IDisposable
     private const string SetUp =
         """
         mkdir path site bin
-        for program in awk bash cat chmod cp flock grep gzip head install mkdir mktemp mv rm sha256sum sort tail tar uname; do
+        for program in awk bash cat chmod cp flock grep gzip head install mkdir mktemp mv rm sha256sum sort tail tar tr uname; do
             ln -s "$(command -v $program)" path/
         done
         cat >path/curl <<END
@@ -55,6 +55,17 @@ public sealed class DownloadTests : IDisposable
     }
 
     [Theory]
+    [InlineData("""printf '%s\n' '-----BEGIN PGP SIGNED MESSAGE-----' '' "$sum  kubelet" "$(seq 50 | base64 -w 64)" """)]
+    [InlineData("""printf '%s *kubelet\r\n' "${sum^^}" """)]
+    public async Task Checksums_may_be_signed_in_place_or_written_on_another_system(string printChecksums)
+    {
+        await RunAsync(SetUp, "sum=$(<site/kubelet.sha256)", $"{printChecksums} >site/kubelet.sha256", Fetch);
+
+        File.ReadAllText(_folder.PathOf("cache/peili/kubernetes/1.34/kubelet")).ShouldBe("kubelet\n");
+    }
+
+    [Theory]
+    [InlineData("echo '<html>' >site/kubelet.sha256", "has no checksum of kubelet")]
     [InlineData("echo more >>site/kubelet", "kubelet does not match its checksum")]
     [InlineData("rm site/kubelet.sha256", "kubelet.sha256")]
     [InlineData("rm path/curl", "curl is not installed")]
