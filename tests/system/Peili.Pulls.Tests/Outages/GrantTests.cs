@@ -17,6 +17,26 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
             new Situation { Behavior = Behavior.DockerHub, Fault = s_down, Access = access, ByDigest = index % 2 == 1 }),
         Policy.VerifyPrivateImages);
 
+    /// <summary>Other tests allow minutes, for the hashes of earlier situations. Agents that have just started have none waiting.</summary>
+    [Fact]
+    public async Task Grant_follows_its_pull_within_a_minute_and_serves_an_outage()
+    {
+        await Nodes.PrepareAsync(Nodes.Policy ?? Policy.Default);
+        await Nodes.RestartAsync("--private-images", "Verified");
+        var holder = Nodes.WithAgent(ContainerdRelease.V2_1);
+        var asker = Nodes.WithAgent(ContainerdRelease.V1_7);
+        var registry = Nodes.Internet.Add(Behavior.DockerHub);
+        var image = registry.Push(Private, await Nodes.BuildAsync());
+
+        await OutageCluster.HoldAsync(holder, image, asker);
+
+        await OutageCluster.EventuallyAsync(
+            async () => await OutageCluster.ReadGrantAsync(asker, image) == "Credentials", () => $"{asker.Name} finds the grant");
+        registry.Fault = new Fault(Step.Registry, Failure.Status503);
+        await ShouldPullAsync(asker, registry, image, FakeRegistry.Owner);
+        registry.Fault = null;
+    }
+
     [Fact]
     public async Task Grant_outlives_its_maker_and_a_restart_and_opens_no_other_repository()
     {

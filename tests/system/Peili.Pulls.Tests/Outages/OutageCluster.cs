@@ -118,9 +118,11 @@ public sealed class OutageCluster : IAsyncLifetime
 
     /// <summary>Waits until a node with <c>Verified</c> reports that "Everybody", "Credentials" or "None" has a grant.</summary>
     public static Task WaitForGrantAsync(ClusterNode node, PushedImage image, string grant) => EventuallyRecordedAsync(
-        async () => (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled))
-            .GetProperty("images")[0].GetProperty("grant").GetString() == grant,
-        () => $"{node.Name} finds the grant {grant} for {image.ByTag}");
+        async () => await ReadGrantAsync(node, image) == grant, () => $"{node.Name} finds the grant {grant} for {image.ByTag}");
+
+    /// <summary>Returns who has a grant now, as a node with <c>Verified</c> reports it.</summary>
+    public static async Task<string?> ReadGrantAsync(ClusterNode node, PushedImage image) =>
+        (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled)).GetProperty("images")[0].GetProperty("grant").GetString();
 
     /// <summary>Returns the bytes that a node has stored about a repository, as text; null if it has none.</summary>
     public static string? ReadGrants(ClusterNode node, FakeRegistry registry, string repository)
