@@ -1,5 +1,6 @@
 using System.Net;
 using Peili.LocalCluster.Agents;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Tests;
 
@@ -41,6 +42,8 @@ public sealed class AgentTests : ClusterTest
         (await Should.ThrowAsync<InvalidOperationException>(start)).Message.ShouldContain("--fail");
         cluster.Nodes[0].Agent.IsRunning.ShouldBeFalse();
         (await cluster.Nodes[0].Agent.Process.Exited).ShouldBe(64);
+        await cluster.DisposeAsync();
+        $"{EndedPrograms.Reported}".ShouldMatch("the agent of node1 ended with 64\n  started with .* --fail");
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Peili.Demo.K3s;
 using Peili.LocalCluster;
+using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.K3s.Tests;
@@ -12,6 +13,7 @@ public sealed class SharedK3s : IAsyncDisposable
 
     private DockerEngine? _engine;
     private K3sCluster? _cluster;
+    private EndedPods? _endedPods;
     private Task? _starting;
     private Task? _installing;
 
@@ -26,6 +28,7 @@ public sealed class SharedK3s : IAsyncDisposable
     internal async Task<K3sCluster> GetInstalledAsync(CancellationToken cancellationToken)
     {
         await (_starting ??= StartAsync(cancellationToken));
+        await _endedPods!.ReportAsync();
         await (_installing ??= InstallAsync(_cluster!, cancellationToken));
         return _cluster!;
     }
@@ -40,8 +43,9 @@ public sealed class SharedK3s : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await using (_engine)
+        await using (_cluster)
         {
-            await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
+            await (_endedPods?.ReportAsync() ?? Task.CompletedTask);
         }
     }
 
@@ -64,6 +68,7 @@ public sealed class SharedK3s : IAsyncDisposable
         building.OutputOrThrow("docker-images");
 
         _cluster = await K3sCluster.StartAsync(_engine, nodes: 2, cancellationToken);
+        _endedPods = new EndedPods(arguments => _cluster.Nodes[0].RunAsync(CancellationToken.None, ["kubectl", .. arguments]));
         var nodes = _cluster.Images.IsStandIn ? $"a stand-in, not on real k3s: {whyNotReal}" : K3sImages.K3s;
         Console.WriteLine($"summary: the k3s tests ran on {nodes}"); // scripts/test/summarize-tests repeats this line
         OriginalHosts = await Task.WhenAll(_cluster.Nodes.Select(node => ReadHostsAsync(node, cancellationToken)));

@@ -13,6 +13,7 @@ public sealed class AgentProcess : IAsyncDisposable
     private readonly ClusterNode _node;
     private readonly Func<IReadOnlyList<string>> _everyPeer;
     private MachineProcess? _process;
+    private Task _reporting = Task.CompletedTask;
 
     internal AgentProcess(ClusterNode node, Func<IReadOnlyList<string>> everyPeer)
     {
@@ -66,6 +67,7 @@ public sealed class AgentProcess : IAsyncDisposable
             line => _ = line == "ready" && ready.TrySetResult(),
             cancellationToken);
         _process = process;
+        _reporting = ReportFailureAsync(process);
         try
         {
             await Task.WhenAny(ready.Task, process.Exited).WaitAsync(Options.StartPatience, cancellationToken);
@@ -119,7 +121,19 @@ public sealed class AgentProcess : IAsyncDisposable
     {
         if (_process is not null)
         {
+            await _process.KillAsync();
+            await _reporting;
             await _process.DisposeAsync();
+        }
+    }
+
+    private async Task ReportFailureAsync(MachineProcess process)
+    {
+        var status = await process.Exited;
+        if (status != 0 && !process.WasKilled)
+        {
+            await Task.WhenAny(process.Read, Task.Delay(Options.StartPatience));
+            EndedPrograms.Report($"the agent of {_node.Name} ended with {status}", process.Error.Lines);
         }
     }
 

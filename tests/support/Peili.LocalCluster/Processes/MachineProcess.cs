@@ -39,6 +39,9 @@ public sealed class MachineProcess : IAsyncDisposable
     /// <summary>Ends when all that the program wrote has been read, which can be after <see cref="Exited"/>.</summary>
     public Task Read => Task.WhenAll(_outputEnded.Task, _errorEnded.Task);
 
+    /// <summary>Whether <see cref="Send"/> has killed it.</summary>
+    public bool WasKilled { get; private set; }
+
     /// <summary>What the program uses now.</summary>
     public ProcessUsage ReadUsage() => ProcessUsage.Read(Id);
 
@@ -46,6 +49,7 @@ public sealed class MachineProcess : IAsyncDisposable
     public void Send(Signal signal)
     {
         const int noSuchProcess = 3;
+        WasKilled |= signal == Signal.Kill && !Exited.IsCompleted;
         if (!Exited.IsCompleted && Id != 0 && NativeMethods.Kill(Id, (int)signal) != 0
             && Marshal.GetLastPInvokeError() is not noSuchProcess and var error)
         {
