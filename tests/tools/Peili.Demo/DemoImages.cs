@@ -24,6 +24,9 @@ internal static class DemoImages
         ],
     };
 
+    /// <summary>A quarter of it, for the demo on loopback, which every <c>make check</c> runs.</summary>
+    public static ImageRecipe SmallShop => Shop with { Layers = [.. Shop.Layers.Select(layer => layer with { Size = layer.Size / 4 })] };
+
     /// <summary>A small one that shares no blob with the other.</summary>
     public static ImageRecipe Till { get; } = ImageRecipe.OneLayer(seed: 21, 8 * Mebibyte);
 

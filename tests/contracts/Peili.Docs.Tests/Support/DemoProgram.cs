@@ -24,7 +24,9 @@ internal static partial class DemoProgram
             }
         }
 
-        throw new InvalidOperationException($"the demo ended:\n{shown}");
+        // The cause stands at the end, and a summary shows only the beginning of a message.
+        TestContext.Current.TestOutputHelper?.Write($"{shown}");
+        throw new InvalidOperationException($"the demo ended:\n{string.Join('\n', $"{shown}".Split('\n').TakeLast(12))}");
     }
 
     /// <summary>Returns the folder of its nodes.</summary>

@@ -16,7 +16,7 @@ internal static class LoopbackDemonstration
         var containerd = ContainerdInstallation.Find(release);
         await using var workspace = new Workspace();
         screen.Step("making an image, and starting an upstream registry with it");
-        var built = await ImageBuilder.BuildAsync(DemoImages.Shop, Path.Combine(workspace.Folder, "image"), cancellationToken);
+        var built = await ImageBuilder.BuildAsync(DemoImages.SmallShop, Path.Combine(workspace.Folder, "image"), cancellationToken);
         var image = new PushedImage(built, UpstreamRegistry.Host, "demo/shop", "1.0");
         DemoImages.Describe(image, screen);
         await using var registry = new LoopbackRegistry(image);

@@ -21,6 +21,8 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
     private static readonly Poll s_poll = new(TimeSpan.FromSeconds(90), TimeSpan.FromMilliseconds(500));
     private static readonly HttpClient s_client = new(new SocketsHttpHandler { UseProxy = false });
 
+    private Task? _agentExited;
+
     public string Name => name;
 
     public IPEndPoint PeerAddress { get; } = FreePort.Find();
@@ -58,15 +60,14 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             {owner}
             """;
         await File.WriteAllTextAsync(PathOf("containerd.toml"), configuration, cancellationToken);
-        var exited = workspace.RunDaemonAsync(
-            PathOf("containerd.log"),
-            containerd.Program,
-            ["--config", PathOf("containerd.toml"), "--root", PathOf("root"), "--state", PathOf("state"), "--address", Socket]);
-        await WaitAsync(
-            async () => Path.Exists(Socket) && (await RunCtrAsync(["version"], cancellationToken)).ExitCode == 0,
-            exited,
-            "containerd",
-            cancellationToken);
+        try
+        {
+            await RunContainerdAsync(containerd.Program, cancellationToken);
+        }
+        catch (InvalidOperationException) when (RelocatedContainerd.IsNeeded(File.ReadAllText(PathOf("containerd.log"))))
+        {
+            await RunContainerdAsync(RelocatedContainerd.CopyTo(workspace.Folder, containerd.Program), cancellationToken);
+        }
     }
 
     /// <summary>Starts the agent, which adds itself to the hosts file, and waits until it is ready.</summary>
@@ -87,10 +88,10 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             "--ops-address", $"{OperationsAddress}",
             "--seed", $"{seed}",
         ];
-        var exited = workspace.RunDaemonAsync(PathOf("agent.log"), AgentOptions.DefaultProgram, arguments);
+        _agentExited = workspace.RunDaemonAsync(PathOf("agent.log"), AgentOptions.DefaultProgram, arguments);
         return WaitAsync(
             async () => (await ReadAsync("/status", cancellationToken)).GetProperty("notReady").ValueKind == JsonValueKind.Null,
-            exited,
+            _agentExited,
             "agent",
             cancellationToken);
     }
@@ -115,10 +116,35 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
     }
 
     /// <summary>Reads JSON from the agent's listener for operations.</summary>
-    public async Task<JsonElement> ReadAsync(string pathAndQuery, CancellationToken cancellationToken) =>
-        JsonElement.Parse(await s_client.GetStringAsync(new Uri($"http://{OperationsAddress}{pathAndQuery}"), cancellationToken));
+    /// <exception cref="InvalidOperationException">The agent has ended. The message has the end of its log.</exception>
+    public async Task<JsonElement> ReadAsync(string pathAndQuery, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var uri = new Uri($"http://{OperationsAddress}{pathAndQuery}");
+            return JsonElement.Parse(await s_client.GetStringAsync(uri, cancellationToken));
+        }
+        catch (HttpRequestException exception) when (_agentExited is { IsCompleted: true })
+        {
+            var log = string.Join('\n', EndedPrograms.EndOf(File.ReadLines(PathOf("agent.log"))));
+            throw new InvalidOperationException($"the agent of {name} has ended:\n{log}", exception);
+        }
+    }
 
     private static string ReadId(string option) => Command.Run("id", [option]).OutputOrThrow("id").Trim();
+
+    private Task RunContainerdAsync(string program, CancellationToken cancellationToken)
+    {
+        var exited = workspace.RunDaemonAsync(
+            PathOf("containerd.log"),
+            program,
+            ["--config", PathOf("containerd.toml"), "--root", PathOf("root"), "--state", PathOf("state"), "--address", Socket]);
+        return WaitAsync(
+            async () => Path.Exists(Socket) && (await RunCtrAsync(["version"], cancellationToken)).ExitCode == 0,
+            exited,
+            "containerd",
+            cancellationToken);
+    }
 
     private Task<CommandResult> RunCtrAsync(string[] arguments, CancellationToken cancellationToken) => Command.RunAsync(
         containerd.Ctr, ["--address", Socket, "--namespace", "k8s.io", "--timeout", "2m", .. arguments], "", cancellationToken);

@@ -33,7 +33,8 @@ internal sealed class Workspace : IAsyncDisposable
     /// <summary>Starts a daemon. The task ends when it exits, because only the daemon keeps the guard's output open.</summary>
     public Task RunDaemonAsync(string logFile, string program, IEnumerable<string> arguments)
     {
-        var guard = Command.Start("sh", ["-c", DaemonGuard, "guard", Folder, logFile, program, .. arguments]);
+        var options = new CommandOptions { WorkingDirectory = Folder };
+        var guard = Command.Start("sh", ["-c", DaemonGuard, "guard", Folder, logFile, program, .. arguments], options);
         _guards.Add(guard);
         return guard.StandardOutput.ReadToEndAsync();
     }
