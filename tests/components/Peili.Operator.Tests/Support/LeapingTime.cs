@@ -22,6 +22,9 @@ internal sealed class LeapingTime : TimeProvider
         }
     }
 
+    /// <summary>The time until the next timer fires; null if none runs.</summary>
+    public TimeSpan? UntilNextTimer => _timers.Keys.Min(timer => timer.Remaining);
+
     /// <summary>Puts the date forward. Timers are not affected.</summary>
     public void Leap(TimeSpan span) => Interlocked.Add(ref _leapt, span.Ticks);
 
@@ -80,6 +83,17 @@ internal sealed class LeapingTime : TimeProvider
             _time = time;
             _callback = callback;
             _timer = new Timer(_ => Fire());
+        }
+
+        public TimeSpan? Remaining
+        {
+            get
+            {
+                lock (_lock)
+                {
+                    return IsRunning ? TimeSpan.FromMilliseconds(RemainingMilliseconds) : null;
+                }
+            }
         }
 
         private bool IsRunning => _dueTime != Timeout.InfiniteTimeSpan && !_isHeld;

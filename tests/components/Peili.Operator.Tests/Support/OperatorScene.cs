@@ -123,14 +123,18 @@ internal sealed class OperatorScene : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Advances the operator's clock in small steps, and waits after each until its queues are empty.</summary>
+    /// <summary>Advances the operator's clock from timer to timer, and waits after each until its queues are empty.</summary>
     public async Task AdvanceAsync(int seconds)
     {
-        const int stepsPerSecond = 4;
+        var minStep = TimeSpan.FromMilliseconds(250);
         var queues = Services.GetServices<ControllerQueue>().Select(queue => queue.Items).ToArray();
-        for (var step = 0; step < seconds * stepsPerSecond; step++)
+        var left = TimeSpan.FromSeconds(seconds);
+        while (left > TimeSpan.Zero)
         {
-            Time.Advance(TimeSpan.FromSeconds(1) / stepsPerSecond);
+            var untilNext = Math.Max((Time.UntilNextTimer ?? left).Ticks, minStep.Ticks);
+            var step = TimeSpan.FromTicks(Math.Min(untilNext, left.Ticks));
+            Time.Advance(step);
+            left -= step;
 
             // Timers fire and watch events arrive during this round trip to the API server.
             await MirrorAsync();

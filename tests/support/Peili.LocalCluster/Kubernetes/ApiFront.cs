@@ -149,6 +149,9 @@ public sealed class ApiFront : IAsyncDisposable
         using var reader = new StreamReader(http.Request.Body);
         var body = await reader.ReadToEndAsync(http.RequestAborted);
         using var request = new HttpRequestMessage(new HttpMethod(http.Request.Method), new Uri(_server, $"{http.Request.Path}{http.Request.QueryString}"));
+
+        // With HTTP/1.1 each watch costs a TLS handshake, and each start of the operator opens a dozen.
+        request.Version = HttpVersion.Version20;
         if (body.Length > 0)
         {
             request.Content = new StringContent(body, Encoding.UTF8);
