@@ -21,7 +21,8 @@ public sealed class DrawnFaultTests
         ("sends 1 MB/s", node => node.Sending.Rate = 1e6),
     ];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(Read("PEILI_FUZZ_SEED", 1), Read("PEILI_FETCH_ROUNDS", 20))];
+    public static TheoryData<int> Seeds =>
+        [.. Enumerable.Range(Read("PEILI_FUZZ_SEED", 1), Read("PEILI_FETCH_ROUNDS", TestScope.IsAll ? 20 : 8))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

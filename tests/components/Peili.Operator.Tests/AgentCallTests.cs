@@ -14,6 +14,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>The calls that ImageSets cost the operator, with agents that report an inventory and with older ones.</summary>
+[Tier(Tier.E2E)]
 public sealed class AgentCallTests(SharedControlPlane shared)
 {
     private const string Listed = "redis:7";

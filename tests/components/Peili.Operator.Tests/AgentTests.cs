@@ -16,6 +16,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>What becomes of the agents' answers, and how often that is written, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class AgentTests(SharedControlPlane shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -14,6 +14,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>Clusters that are not empty and healthy: odd addresses, damaged Secrets, dead webhooks, a throttling API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class ClusterConditionsTests(SharedControlPlane shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -5,6 +5,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>The rollout of agents while nodes are down, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class DownNodeTests(SharedControlPlane shared)
 {
     private const string Unreachable = "node.kubernetes.io/unreachable:NoSchedule";

@@ -11,6 +11,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>What a user sees of nodes, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class NodeTests(SharedControlPlane shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

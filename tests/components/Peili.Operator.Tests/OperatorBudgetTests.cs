@@ -10,6 +10,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>The operator's pods that its PodDisruptionBudget selects, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class OperatorBudgetTests(SharedControlPlane shared)
 {
     private const string Unschedulable = """

@@ -14,6 +14,7 @@ namespace Peili.Operator.Tests;
 /// A cluster whose admission refuses what the operator writes: `kubectl describe registrymirror` says what and why, within 10 s. A busy machine may take longer, so what is held is
 /// that the reason waits for no timer of more than <see cref="s_longestTimer"/>.
 /// </summary>
+[Tier(Tier.E2E)]
 public sealed class RefusalTests(SharedControlPlane shared)
 {
     private const string Denied = "admission webhook \"admission.policy.test\" denied the request: only signed objects are admitted";

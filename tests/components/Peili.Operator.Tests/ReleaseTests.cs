@@ -14,6 +14,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests;
 
 /// <summary>What has to be done before the operator goes, and what before its first RegistryMirror comes: the Helm chart's two Jobs.</summary>
+[Tier(Tier.E2E)]
 public sealed class ReleaseTests(SharedControlPlane shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -250,6 +250,7 @@ public sealed class MembershipTests
 
     /// <summary>Rule: joiners choose at random among seeds and last known peers; a busy one sends them on.</summary>
     [Fact]
+    [Tier(Tier.E2E)]
     public void A_crowd_that_joins_through_one_seed_gets_in()
     {
         var joiners = TestScope.IsAll ? 200 : 100;

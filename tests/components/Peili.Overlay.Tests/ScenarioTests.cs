@@ -4,6 +4,7 @@ using Peili.Overlay.Simulation.Scenarios;
 namespace Peili.Overlay.Tests;
 
 /// <summary>The scenarios of `make simulate`, smaller and shorter, with the same bounds.</summary>
+[Tier(Tier.E2E)]
 public sealed class ScenarioTests
 {
     private readonly Figures figures = new(TextWriter.Null);

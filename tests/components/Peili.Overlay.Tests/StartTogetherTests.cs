@@ -3,6 +3,7 @@ using Peili.Overlay.ColdStart;
 namespace Peili.Overlay.Tests;
 
 /// <summary>Power is back, a rollout, a new cluster: nobody knows the directory, for there is none yet.</summary>
+[Tier(Tier.E2E)]
 public sealed class StartTogetherTests
 {
     /// <summary>At once or one after the other, with the same seeds or each with the next one as its only seed.</summary>

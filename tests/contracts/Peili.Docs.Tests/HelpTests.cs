@@ -20,6 +20,7 @@ public sealed class HelpTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Tier(Tier.E2E)]
     public async Task Help_is_the_same_with_valid_broken_or_no_configuration(string program)
     {
         var broken = Write("broken", "a: [");

@@ -8,7 +8,7 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
 {
     private const long LayerSize = 16_000_000;
 
-    /// <summary>TwoVersionsTests exchanges blobs with every release, in both directions. 0.3.0 is the last without grants.</summary>
+    /// <summary>TwoVersionsTests exchanges blobs with 0.1.0 too, in both directions. 0.3.0 is the last without grants.</summary>
     public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : ["0.3.0", PreviousRelease.Last];
 
     [Theory]

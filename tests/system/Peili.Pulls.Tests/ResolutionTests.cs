@@ -339,11 +339,8 @@ public abstract partial class ResolutionTests(MirroredCluster nodes) : ClusterTe
     private async Task<RegistryFront> StartFrontAsync()
     {
         var front = await RegistryFront.StartAsync(Nodes.Cluster, NextPort(), Cancelled);
-        foreach (var node in Nodes.Cluster.Nodes)
-        {
-            await WriteHostsAsync(node, front.Host, $"server = \"http://{front.Host}\"\n\n[host]\n");
-        }
-
+        var hosts = $"server = \"http://{front.Host}\"\n\n[host]\n";
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => WriteHostsAsync(node, front.Host, hosts)));
         return front;
     }
 }

@@ -3,6 +3,7 @@ using Peili.Containerd.Hosts;
 namespace Peili.Containerd.Tests.Hosts;
 
 /// <summary>The process dies at every write, rename and deletion in turn.</summary>
+[Tier(Tier.E2E)]
 public sealed class HostsCrashTests
 {
     private static readonly HostsSettings s_kept = new() { Registries = [HostsDirectory.Default, "ghcr.io"], Hosts = [CertsDirectory.SecretEntry] };

@@ -11,6 +11,7 @@ namespace Peili.Kubernetes.Tests.Faults;
 
 /// <summary>A controller, and between it and a real API server everything that goes wrong there.</summary>
 [Collection(AloneCollection.Name)]
+[Tier(Tier.E2E)]
 public sealed class FaultTests(SharedApiServer shared) : ServerTest(shared)
 {
     private static readonly int s_seed = int.Parse(Environment.GetEnvironmentVariable("PEILI_FUZZ_SEED") ?? "1", CultureInfo.InvariantCulture);

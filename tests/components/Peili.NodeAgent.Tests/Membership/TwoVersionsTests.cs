@@ -10,7 +10,8 @@ namespace Peili.NodeAgent.Tests.Membership;
 /// <summary>A rollout takes hours on a large cluster: an agent of an earlier release and one of today are on one overlay.</summary>
 public sealed class TwoVersionsTests(Nodes nodes)
 {
-    public static TheoryData<string> Releases => [.. PreviousRelease.Versions];
+    public static TheoryData<string> Releases =>
+        TestScope.IsAll ? [.. PreviousRelease.Versions] : [PreviousRelease.Versions[0], PreviousRelease.Last];
 
     [Theory]
     [MemberData(nameof(Releases))]

@@ -9,6 +9,6 @@ public enum Tier
     /// <summary>Programs that any user can download and run: an API server, kubectl, or a containerd on loopback.</summary>
     Integration,
 
-    /// <summary>Root, system packages, further versions of other programs, or Peili's programs as they are released.</summary>
+    /// <summary>Root, system packages, further versions of other programs, Peili's programs as they are released, or much time.</summary>
     E2E,
 }

@@ -13,6 +13,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests.Features.ImageSets;
 
 /// <summary>ImageSets on a real API server, with what real nodes do only when something is wrong with them.</summary>
+[Tier(Tier.E2E)]
 public sealed class ImageSetTests(SharedControlPlane shared)
 {
     private const string Image = "registry.test/team/app:1";

@@ -12,6 +12,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests.Features.ImageSets;
 
 /// <summary>An ImageSet that selects workloads, on a real API server that enforces the operator's roles.</summary>
+[Tier(Tier.E2E)]
 public sealed class WorkloadTests(SharedControlPlane shared)
 {
     private const string Kinds = "deployments,statefulsets,daemonsets,cronjobs";

@@ -9,6 +9,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests.Features.LoadedImages;
 
 /// <summary>Uploads whose plugin was killed, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class AbandonedUploadTests(SharedControlPlane shared)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -12,6 +12,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests.Features.LoadedImages;
 
 /// <summary>LoadedImages on a real API server, with simulated agents.</summary>
+[Tier(Tier.E2E)]
 public sealed class LoadedImageControllerTests(SharedControlPlane shared)
 {
     private static readonly LoadedContent s_content = new()

@@ -7,6 +7,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Operator.Tests.Features.Remediation;
 
 /// <summary>Which node the operator remediates next, and when it stops, on a real API server.</summary>
+[Tier(Tier.E2E)]
 public sealed class RemediationOrderTests(SharedControlPlane shared)
 {
     [Fact]
