@@ -2,9 +2,9 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
-.PHONY: _package-here _test-here _test-e2e-here _downloads-of-test _build-with-progress
+.PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -31,13 +31,10 @@ endif
 IN_CONTAINER = $(shell CONTAINER=$(CONTAINER) scripts/setup/in-container --needed $@ && echo yes)
 
 REQUIRE_SDK := [[ $$(uname) == Linux ]] && dotnet --version >/dev/null 2>&1 || \
-	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, test, test-e2e and package also run with Docker alone" >&2; exit 69; }
+	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, lint, test, test-e2e and package also run with Docker alone" >&2; exit 69; }
 
-# One compiler for all projects of a build, and not one a project; it ends by itself when it has nothing to do.
-export UseSharedCompilation := true
-
-# The compilers collect garbage less often with a young generation of 256 MiB.
-DOTNET_BUILD := DOTNET_GCgen0size=10000000 dotnet build Operator.sln --configuration Release --verbosity quiet --nologo
+BUILD := scripts/build/build-managed
+PROGRAM_PROJECTS := Peili.NodeAgent Peili.Operator Peili.Kubectl
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -53,11 +50,11 @@ setup: ## Install what test-e2e, demo and benches need (packages of Debian or Ub
 
 tools: setup ## The same as setup
 
-build: ## Build everything; artifacts/bin has the programs, which need .NET
-	@$(DOTNET_BUILD)
+build: ## Build everything, without the analyzers; artifacts/bin has the programs, which need .NET
+	@$(BUILD)
 
 programs: ## Compile the programs natively: artifacts/bin has one file each, which needs no .NET (ARCHITECTURE=arm64: artifacts/bin/arm64)
-	@$(DOTNET_BUILD:Operator.sln=Programs.slnf) -p:RunAnalyzers=false
+	@$(BUILD) $(PROGRAM_PROJECTS)
 	@scripts/build/build-programs --native $(ARCHITECTURE)
 
 native: build ## Build everything, and compile the programs natively
@@ -101,35 +98,45 @@ _package-here:
 deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
 	@scripts/release/deploy $(ARGS)
 
-check: ## Before a commit: build what changed, and run its unit tests, the docs tests and one real pull in an outage
+lint: ## Check the format, and build everything with the analyzers
+	@$(if $(IN_CONTAINER),scripts/setup/in-container lint,$(MAKE) --no-print-directory _lint-here)
+
+_lint-here:
 	@$(REQUIRE_SDK)
+	@$(MAKE) --no-print-directory --jobs=2 check-format _analyze
+
+_analyze:
+	@echo "== building with the analyzers; the first time takes minutes"
+	@$(BUILD) --analyze
+
+check: _lint-here ## Before a commit: lint what changed, and run its unit tests, the docs tests and one real pull in an outage
 	@scripts/setup/fetch-containerd 2.1
 	@scripts/setup/fetch-kubectl
-	@$(MAKE) --no-print-directory --jobs=2 check-format build
 	@scripts/test/check
 
-test: ## Check the format, build, and run the tests that need neither root nor system packages (ONLY=overlay selects suites, ARGS="-method *Seed*" tests)
+test: ## Build, and run the short tests that need neither root nor system packages (ONLY=overlay selects suites, ARGS="-method *Seed*" tests)
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test,$(MAKE) --no-print-directory _test-here)
 
-test-e2e: ## Set up, and run the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*")
+test-e2e: ## Set up, and run the long and the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*")
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test-e2e,$(MAKE) --no-print-directory _test-e2e-here)
 
 test-all: export PEILI_TEST_ALL := 1
 test-all: export PEILI_TEST_BOTH := 1
 test-all: test test-e2e ## Both, with repeats on further versions of containerd, Helm and Peili, with more nodes, and on clusters of kubeadm and minikube
-	@scripts/test/summarize-tests artifacts/test-logs/test artifacts/test-logs/test-e2e | tail -n 1
+	@echo "== all suites"
+	@scripts/test/summarize-tests artifacts/test-logs/test artifacts/test-logs/test-e2e
 
 # The downloads wait for the network while the build compiles.
 _test-here:
 	@$(REQUIRE_SDK)
 	@scripts/test/run-tests --list >/dev/null
-	@$(MAKE) --no-print-directory --jobs=2 _downloads-of-test check-format _build-with-progress
+	@$(MAKE) --no-print-directory --jobs=2 _downloads-of-test _build-suites RUNNER=run-tests
 	@set -f && scripts/test/run-tests $(ARGS)
 
 _test-e2e-here:
 	@$(REQUIRE_SDK)
 	@scripts/test/run-e2e-tests --list >/dev/null
-	@$(MAKE) --no-print-directory --jobs=2 setup _build-with-progress
+	@$(MAKE) --no-print-directory --jobs=2 setup _build-suites RUNNER=run-e2e-tests
 	@set -f && scripts/test/run-e2e-tests $(ARGS)
 
 _downloads-of-test:
@@ -137,10 +144,9 @@ _downloads-of-test:
 	@scripts/setup/fetch-kubernetes 1.34
 	@scripts/setup/fetch-kubectl
 
-_build-with-progress:
-	@echo "== building; the first build with its analyzers takes minutes"
-	@built=0 total=$$(grep -c '\.csproj' Operator.sln); $(DOTNET_BUILD:quiet=minimal) | while read -r line; do case $$line in \
-		*' -> '*) echo "built $${line%% *} ($$((++built)) of $$total)" ;; Determining* | Restored* | '') ;; *) echo "$$line" ;; esac; done
+# .ci/run sets PEILI_TEST_BUILT once lint has built everything. A suite's name is PROJECT or PROJECT+PART.
+_build-suites:
+	@$(if $(PEILI_TEST_BUILT),true,echo "== building" && $(BUILD) $(PROGRAM_PROJECTS) $$(scripts/test/$(RUNNER) --list | cut -d + -f 1))
 
 audit: ## Fail if a dependency has a security advisory
 	@dotnet restore Operator.sln --force --verbosity quiet -p:NuGetAudit=true -p:NuGetAuditMode=all
@@ -193,8 +199,8 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \
 	PEILI_OUTAGE_ROUNDS=$${PEILI_OUTAGE_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -class '*DrawnOutageTests'
 
-# White space; the build checks the rest of the style, where a warning is an error.
-FORMAT := dotnet format whitespace . --folder --exclude artifacts
+# White space; the analyzers check the rest of the style, where a warning is an error.
+FORMAT := . scripts/build/compiler-settings && dotnet format whitespace . --folder --exclude artifacts
 
 format: ## Format the code
 	@$(FORMAT)

@@ -38,7 +38,7 @@ jobs:
     - name: All tests, with the walk on kubeadm and minikube
       if: matrix.containerd == 'debian'
       # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
-      run: umount /var/run/docker.sock && .ci/run test-all
+      run: umount /var/run/docker.sock && .ci/run lint test-all
     - name: Fetch the newest official release of containerd ${{ matrix.containerd }}
       if: matrix.containerd != 'debian'
       shell: bash
@@ -109,7 +109,7 @@ jobs:
     - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
-    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang lld zlib1g-dev
+    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang docker-registry lld zlib1g-dev
     - name: Pull the images of k3s and the registry
       shell: bash
       run: grep --only-matching 'docker\.io/[^"]*' tests/tools/Peili.Demo.K3s/K3sImages.cs | xargs --max-args=1 docker pull

@@ -1,4 +1,4 @@
-# Runs `make test`, `make test-e2e` and `make package` for machines that cannot. scripts/setup/in-container builds and runs it.
+# Runs the targets lint, test, test-e2e and package for machines that cannot. scripts/setup/in-container builds and runs it.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 ARG DEBIAN_IMAGE=debian:12
 

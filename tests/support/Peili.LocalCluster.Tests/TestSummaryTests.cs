@@ -9,11 +9,61 @@ public sealed class TestSummaryTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("peili-summary-").FullName;
 
     [Fact]
-    public async Task A_failed_test_is_named_and_fails_the_run()
+    public async Task A_red_run_ends_with_what_has_ended_and_with_each_failure_and_its_command()
     {
-        Write("a", Test("Suite.Other", "Pass"), Test("Suite.Pull", "Fail"));
+        var failed = Test("Suite.Pull", "Fail");
+        failed.Add(new XElement("failure", new XElement("message", new XCData("should be <null>\n\nbut was refused"))));
+        Write("Suite+part", Test("Suite.Other", "Pass"), failed);
+        WriteFile("Suite+part.ended", "the agent of node2 ended with 70\n  disk is gone\n");
+        WriteFile("Suite+part.log", "time=1 level=fatal msg=\"a loop failed\"\n");
+        Write("green", Test("Suite.Kill", "Pass"));
+        WriteFile("green.ended", "ended as its test wanted\n");
+        WriteFile("target", "test-e2e\n");
+        WriteFile("costs", "green\t1\t1\n");
 
-        (await SummarizeAsync(1))[^2..].ShouldBe(["failed: Suite.Pull: ", "1 passed, 1 failed, 0 skipped"]);
+        (await SummarizeAsync(1)).ShouldBe(
+        [
+            "ended in Suite+part:",
+            "  the agent of node2 ended with 70",
+            "    disk is gone",
+            "  time=1 level=fatal msg=\"a loop failed\"",
+            "failed: Suite.Pull",
+            "    should be <null>",
+            "    but was refused",
+            "  repeat: make test-e2e ONLY=Suite+part ARGS=\"-method Suite.Pull\"",
+            "2 passed, 1 failed, 0 skipped",
+        ]);
+    }
+
+    [Fact]
+    public void The_end_of_a_log_has_the_exception_of_a_long_stack_trace()
+    {
+        var trace = Enumerable.Range(1, 30).SelectMany(frame => new[] { $"   at F{frame}()", "--- End of stack trace ---" });
+
+        EndedPrograms.EndOf(["Unhandled exception. IOException", .. trace])
+            .ShouldBe(["Unhandled exception. IOException", "   at F1()", "   at F2()", "   at F3()"]);
+    }
+
+    [Fact]
+    public async Task A_green_run_ends_with_its_ten_dearest_suites()
+    {
+        Write("a", Test("Suite.Other", "Pass"));
+        WriteFile("costs", string.Concat(Enumerable.Range(1, 12).Select(cost => $"suite{cost}\t{100 - cost}\t{cost}\n")));
+
+        var lines = await SummarizeAsync(0);
+
+        lines[1..^1].Select(line => line.Split(' ')[^1]).ShouldBe(Enumerable.Range(3, 10).Reverse().Select(cost => $"suite{cost}"));
+        lines[^1].ShouldBe("1 passed, 0 failed, 0 skipped");
+    }
+
+    [Fact]
+    public async Task A_failed_lint_fails_the_run_with_its_errors()
+    {
+        Write("a", Test("Suite.Other", "Pass"));
+        WriteFile("lint.failed", "built Peili.Oci\nA.cs(1,1): error IDE0005: unused\nBuild FAILED.\nA.cs(1,1): error IDE0005: unused\n");
+
+        (await SummarizeAsync(1)).ShouldBe(
+            ["failed: make lint", "    A.cs(1,1): error IDE0005: unused", "  repeat: make lint", "1 passed, 1 failed, 0 skipped"]);
     }
 
     [Fact]
@@ -35,8 +85,9 @@ public sealed class TestSummaryTests : IDisposable
         var listed = File.ReadLines(Checkout.PathOf("tests", "allowed-skips.txt")).Last();
         Write("a", Test("Suite.Other", "Pass"), Test(listed, "Skip", "old kernel"), Test("Suite.Pull", "Skip", "no root"));
 
-        (await SummarizeAsync(1, ci: "true"))[^2..].ShouldBe(
-            ["failed: Suite.Pull: CI allows no skip: no root", "1 passed, 1 failed, 1 skipped"]);
+        var lines = await SummarizeAsync(1, ci: "true");
+        lines[^4..^2].ShouldBe(["failed: Suite.Pull", "    CI allows no skip: no root"]);
+        lines[^1].ShouldBe("1 passed, 1 failed, 1 skipped");
         (await SummarizeAsync(0))[^1].ShouldBe("1 passed, 0 failed, 2 skipped");
     }
 
@@ -46,7 +97,7 @@ public sealed class TestSummaryTests : IDisposable
         Write("a", Test("Suite.Other", "Pass"), new XElement("errors", new XElement("error", new XAttribute("type", "assembly-cleanup"))));
         await File.WriteAllTextAsync(Path.Combine(_folder, "b.log"), "Segmentation fault", TestContext.Current.CancellationToken);
 
-        (await SummarizeAsync(1))[^1].ShouldBe("1 passed, 2 failed, 0 skipped");
+        (await SummarizeAsync(1))[^3..].ShouldBe(["    Segmentation fault", "  repeat: make test ONLY=b", "1 passed, 2 failed, 0 skipped"]);
     }
 
     [Fact]
@@ -58,8 +109,8 @@ public sealed class TestSummaryTests : IDisposable
 
         (await SummarizeAsync(0))[^4..].ShouldBe(
         [
-            "Left to make test-e2e, which needs root or Docker:",
-            "  Peili works on k3s (test methods: 2)",
+            "Left to make test-e2e, wholly or in part:",
+            "  Peili works on k3s",
             "the k3s tests ran on a stand-in",
             "1 passed, 0 failed, 0 skipped",
         ]);
@@ -77,6 +128,8 @@ public sealed class TestSummaryTests : IDisposable
         new XAttribute("type", name[..name.LastIndexOf('.')]),
         new XAttribute("method", name[(name.LastIndexOf('.') + 1)..]),
         reason is null ? null : new XElement("reason", new XCData(reason)));
+
+    private void WriteFile(string name, string text) => File.WriteAllText(Path.Combine(_folder, name), text);
 
     private void Write(string suite, params XElement[] elements)
     {

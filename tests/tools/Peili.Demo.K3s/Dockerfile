@@ -4,7 +4,7 @@ ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 ARG DEBIAN_IMAGE=debian:12
 
-FROM ${SDK_IMAGE} AS build
+FROM ${SDK_IMAGE} AS build-agent
 ENV DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 WORKDIR /src
 COPY Directory.Build.props Directory.Packages.props Operator.sln global.json ./
@@ -15,13 +15,28 @@ COPY libraries libraries
 COPY node-agent node-agent
 COPY operator operator
 COPY tests tests
-RUN for project in tests/tools/Peili.Demo.K3s tests/tools/Peili.Demo; do \
-        dotnet build $project --configuration Release --verbosity quiet --nologo \
-            -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:PublishAot=false || exit; \
-    done && rm -rf /root/.nuget
+COPY scripts/build scripts/build
+RUN scripts/build/build-managed Peili.Demo
 
 FROM ${RUNTIME_IMAGE} AS runtime
 ENV DOTNET_EnableDiagnostics=0
+
+# Part 1 needs no k3s: three nodes with Debian's containerd, in namespaces of one container.
+# It stands before the rest, because Docker without BuildKit builds every stage above its target.
+FROM ${DEBIAN_IMAGE} AS nodes
+COPY --from=runtime /usr/share/dotnet /usr/share/dotnet
+COPY scripts /src/scripts
+RUN ln -s /usr/share/dotnet/dotnet /usr/bin/dotnet && /src/scripts/setup/install-packages nodes
+COPY --from=build-agent /src/Operator.sln /src/
+COPY --from=build-agent /src/artifacts/dotnet/bin/Peili.NodeAgent/release /src/agent
+COPY --from=build-agent /src/artifacts/dotnet/bin/Peili.Demo/release /src/demo
+ENV PEILI_AGENT=/src/agent/peili-agent
+# containerd cannot keep snapshots on the container's overlay.
+VOLUME /tmp
+ENTRYPOINT ["/src/demo/Peili.Demo", "agent"]
+
+FROM build-agent AS build
+RUN scripts/build/build-managed Peili.Demo.K3s
 
 FROM runtime AS agent
 COPY --from=build /src/artifacts/dotnet/bin/Peili.NodeAgent/release /usr/local/bin
@@ -37,16 +52,3 @@ COPY --from=build /src/Operator.sln /src/
 COPY --from=build /src/artifacts/dotnet/bin/Peili.Kubectl/release /src/artifacts/bin
 COPY --from=build /src/artifacts/dotnet/bin/Peili.Demo.K3s/release /src/demo
 ENTRYPOINT ["/src/demo/Peili.Demo.K3s"]
-
-# Part 1 needs no k3s: three nodes with Debian's containerd, in namespaces of one container.
-FROM ${DEBIAN_IMAGE} AS nodes
-COPY --from=runtime /usr/share/dotnet /usr/share/dotnet
-COPY scripts /src/scripts
-RUN ln -s /usr/share/dotnet/dotnet /usr/bin/dotnet && /src/scripts/setup/install-packages nodes
-COPY --from=build /src/Operator.sln /src/
-COPY --from=build /src/artifacts/dotnet/bin/Peili.NodeAgent/release /src/agent
-COPY --from=build /src/artifacts/dotnet/bin/Peili.Demo/release /src/demo
-ENV PEILI_AGENT=/src/agent/peili-agent
-# containerd cannot keep snapshots on the container's overlay.
-VOLUME /tmp
-ENTRYPOINT ["/src/demo/Peili.Demo", "agent"]

@@ -5,7 +5,6 @@ using Peili.LocalCluster.Upstream;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary><c>make deploy</c> on a real Kubernetes with a real registry, and then without it.</summary>
-[Collection(typeof(InstallationCluster))]
 public sealed partial class DeployTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -3,19 +3,21 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Processes;
 using Peili.TestSupport.Files;
 
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>What happens to an installation in its life, on real nodes.</summary>
-public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output) : IClassFixture<SharedRealCluster>
+[Collection(typeof(LifeCluster))]
+public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_node_that_joins_is_taken_and_one_that_leaves_the_selector_is_as_before()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         var joined = await cluster.Kubernetes.AddNodeAsync(cancellationToken: Cancellation);
         await cluster.KubectlAsync("wait", "--for=condition=Ready", $"node/{joined.Name}", "--timeout=300s");
         await StatusIsReadyAsync(cluster, joined.Name);
@@ -38,7 +40,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
     [Fact]
     public async Task A_drained_node_keeps_its_agent_and_serves_the_others()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         var drained = cluster.Nodes[0];
         var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 77, 1_000_000), "team/drained", "v1", Cancellation);
         await cluster.PullAsync(0, image.ByTag);
@@ -55,7 +57,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
     [Fact]
     public async Task The_kubectl_of_this_servers_time_does_what_the_newest_does()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         (await cluster.OldKubectlAsync("", "version", "--client")).ShouldContain("v1.");
         (await cluster.OldKubectlAsync("", "explain", "registrymirror.spec.resolveTags")).ShouldContain("DESCRIPTION");
         (await cluster.OldKubectlAsync("", "get", "peili")).ShouldContain("nodemirrorstatus");
@@ -75,7 +77,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
     [Fact]
     public async Task The_kubectl_plugin_says_how_things_are_and_bundles_them_without_secrets()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 78, 1_000_000), "team/located", "v1", Cancellation);
         await cluster.PullAsync(0, image.ByTag);
         (await cluster.PluginAsync("status")).OutputOrThrow("status").ShouldContain("Nothing is wrong.");
@@ -109,7 +111,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
     [Fact]
     public async Task When_the_leading_operator_is_killed_the_other_takes_over_and_finishes()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         var leader = await LeaderAsync(cluster);
         var pod = leader[..leader.IndexOf('_', StringComparison.Ordinal)];
         var revision = await RevisionAsync(cluster);
@@ -122,19 +124,21 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         output.WriteLine($"took over after {(acquired - killed).TotalSeconds:0.0} s; 20 on a quiet machine");
         await RealCluster.IsTrueAsync(async () => await RevisionAsync(cluster) != revision, "the change is rolled out");
         await cluster.WaitUntilReadyAsync();
+
+        await cluster.EndedPods.ReportAsync();
+        $"{EndedPrograms.Reported}".ShouldMatch($"{pod} on node. ended with 137 .*\n  time=");
     }
 
     [Fact]
     public async Task No_pull_fails_while_a_new_revision_is_rolled_out_and_a_broken_one_stops_at_the_first_node()
     {
-        var cluster = await shared.GetAsync();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var pulling = cluster.PullAllTheTimeAsync("upgrade", stop.Token);
+        var cluster = await shared.GetSettledAsync();
+        await using var pulling = new ContinuousPulls(cluster, "upgrade");
         var revision = await RevisionAsync(cluster);
         const string upgrade = "peili.test/peili-agent:next";
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.6.0", upgrade], Cancellation))
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.7.0", upgrade], Cancellation))
                 .OutputOrThrow("ctr images tag");
         }
 
@@ -153,17 +157,15 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
 
         await cluster.ApplyMirrorAsync("default");
         await cluster.WaitUntilReadyAsync();
-        await stop.CancelAsync();
-        output.WriteLine($"{await pulling} pulls, none failed");
+        output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
     }
 
     [Fact]
     public async Task CA_and_keys_are_rotated_while_nodes_pull()
     {
-        var cluster = await shared.GetAsync();
+        var cluster = await shared.GetSettledAsync();
         var before = await AuthorityAsync(cluster);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var pulling = cluster.PullAllTheTimeAsync("rotation", stop.Token);
+        await using var pulling = new ContinuousPulls(cluster, "rotation");
         var begun = Stopwatch.GetTimestamp();
         await cluster.KubectlAsync("annotate", "secret", "-n", "peili-system", "peili-ca", $"peili.dev/rotate={Guid.NewGuid():N}");
 
@@ -176,16 +178,14 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
 
         output.WriteLine($"rotated after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s");
         await cluster.WaitUntilReadyAsync();
-        await stop.CancelAsync();
-        output.WriteLine($"{await pulling} pulls, none failed");
+        output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
     }
 
     [Fact]
     public async Task The_API_server_is_away_during_a_rollout_and_pulls_go_on()
     {
-        var cluster = await shared.GetAsync();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var pulling = cluster.PullAllTheTimeAsync("outage", stop.Token);
+        var cluster = await shared.GetSettledAsync();
+        await using var pulling = new ContinuousPulls(cluster, "outage");
         var revision = await RevisionAsync(cluster);
         await cluster.ApplyMirrorAsync("default", new JsonObject { ["agent"] = new JsonObject { ["logLevel"] = "Error" } });
         await RealCluster.IsTrueAsync(async () => await RevisionAsync(cluster) != revision, "the rollout has begun");
@@ -196,8 +196,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         await cluster.Kubernetes.StartApiServerAsync(Cancellation);
         await cluster.KubectlAsync("rollout", "status", "-n", "peili-system", "daemonset/peili-default-unknown", "--timeout=300s");
         await cluster.WaitUntilReadyAsync();
-        await stop.CancelAsync();
-        output.WriteLine($"{await pulling} pulls, none failed");
+        output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
     }
 
     /// <summary>Every line of every value of every Secret, plain and as the API has it, and what each containerd proves itself to its agent with.</summary>

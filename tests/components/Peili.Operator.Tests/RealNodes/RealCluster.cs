@@ -12,10 +12,15 @@ namespace Peili.Operator.Tests.RealNodes;
 /// <summary>A cluster with Peili's images on every node, and what tests do with it.</summary>
 internal sealed class RealCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan s_betweenPulls = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
 
-    private RealCluster(KubernetesCluster kubernetes) => Kubernetes = kubernetes;
+    private RealCluster(KubernetesCluster kubernetes)
+    {
+        Kubernetes = kubernetes;
+        EndedPods = new EndedPods(async arguments => (await kubernetes.KubectlAsync(arguments)).OutputOrThrow("kubectl"));
+    }
+
+    public EndedPods EndedPods { get; }
 
     public KubernetesCluster Kubernetes { get; }
 
@@ -40,6 +45,30 @@ internal sealed class RealCluster : IAsyncDisposable
         }
 
         return cluster;
+    }
+
+    /// <summary>For the next test of a shared cluster: the registry runs, and so many nodes take pods. The newest nodes go first.</summary>
+    public async Task RestoreNodesAsync(int count)
+    {
+        await Machines.Upstream.StartAsync(Cancellation);
+        while (Nodes.Count > count)
+        {
+            await RemoveNodeAsync(Nodes[^1]);
+        }
+
+        while (Nodes.Count < count)
+        {
+            await Kubernetes.AddNodeAsync(cancellationToken: Cancellation);
+        }
+
+        await KubectlAsync(["uncordon", .. Nodes.Select(node => node.Name)]);
+    }
+
+    /// <summary>Removes a node with its pods, which Kubernetes would collect only after a minute.</summary>
+    public async Task RemoveNodeAsync(KubernetesNode node)
+    {
+        await Kubernetes.RemoveNodeAsync(node, Cancellation);
+        await KubectlAsync("delete", "pods", "-A", $"--field-selector=spec.nodeName={node.Name}", "--force", "--ignore-not-found");
     }
 
     /// <summary>Installs the operator as README says for this server.</summary>
@@ -125,27 +154,6 @@ internal sealed class RealCluster : IAsyncDisposable
             .ShouldBeEmpty();
     }
 
-    /// <summary>Has every node in turn pull an image that another one has, over and over, until the token fires. No pull may fail.</summary>
-    /// <returns>How many there were.</returns>
-    public async Task<int> PullAllTheTimeAsync(string name, CancellationToken cancellationToken)
-    {
-        var pulls = 0;
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            var image = await Machines.PublishAsync(ImageRecipe.OneLayer(seed: HashCode.Combine(name, pulls), 100_000), $"team/{name}", $"v{pulls}", Cancellation);
-            for (var node = 0; node < Nodes.Count; node++)
-            {
-                var pull = await Nodes[(node + pulls) % Nodes.Count].Containerd.PullAsync(image.ByTag, cancellationToken: Cancellation);
-                pull.Succeeded.ShouldBeTrue(pull.Error);
-                pulls++;
-            }
-
-            await Task.Delay(s_betweenPulls, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        return pulls;
-    }
-
     /// <summary>Every file below every node's /etc/containerd, with its content.</summary>
     public IReadOnlyList<string> ReadHosts() => [.. Nodes.SelectMany(ReadHosts)];
 
@@ -161,12 +169,12 @@ internal sealed class RealCluster : IAsyncDisposable
     /// <summary>Waits for what comes about sooner or later; the bound only says when to give up.</summary>
     public static async Task IsTrueAsync(Func<Task<bool>> condition, string what)
     {
-        // Pauses grow to two seconds: each look runs kubectl, which takes the processor from what is waited for.
+        // Pauses grow to four seconds: each look runs kubectl, which takes the processor from what is waited for.
         var start = Stopwatch.GetTimestamp();
         for (var round = 1; !await condition(); round++)
         {
             Stopwatch.GetElapsedTime(start).ShouldBeLessThan(s_patience, what);
-            await Task.Delay(Math.Min(400 * round, 2000), Cancellation);
+            await Task.Delay(Math.Min(400 * round, 4000), Cancellation);
         }
     }
 
@@ -186,5 +194,11 @@ internal sealed class RealCluster : IAsyncDisposable
         return string.Join('\n', texts);
     }
 
-    public ValueTask DisposeAsync() => Kubernetes.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await using (Kubernetes)
+        {
+            await EndedPods.ReportAsync();
+        }
+    }
 }

@@ -7,7 +7,7 @@ using Peili.LocalCluster.Security;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>From an earlier release to this one and back, on real nodes that pull all the time.</summary>
-public sealed class UpgradeTests(ITestOutputHelper output)
+public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper output) : IClassFixture<EmptyRealCluster>
 {
     private const string Mine = "[host.\"http://mine.test:5000\"]\n  capabilities = [\"pull\", \"resolve\"]\n";
     private static readonly Helm s_helm = Helm.Three;
@@ -22,7 +22,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     {
         var previous = new PreviousRelease(version);
         Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
-        await using var cluster = await RealCluster.StartAsync();
+        var cluster = await shared.GetAsync(nodes: 3);
         await ImportAsync(cluster, previous);
         foreach (var node in cluster.Nodes)
         {
@@ -36,8 +36,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await CreateSecretAsync(cluster, "login", ("username", "jane"), ("password", "one"));
         using var authority = new CertificateAuthority();
         await CreateSecretAsync(cluster, "authority", ("ca.crt", authority.Pem));
-        await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, cluster.Nodes[1].Name, "pool=full");
-        await cluster.KubectlAsync("label", "node", cluster.Nodes[2].Name, "pool=pinned");
+        await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, cluster.Nodes[1].Name, "pool=full", "--overwrite");
+        await cluster.KubectlAsync("label", "node", cluster.Nodes[2].Name, "pool=pinned", "--overwrite");
         await cluster.ApplyMirrorAsync("full", EveryField());
         await PinAsync(cluster, previous.AgentImage);
         await AgentsAreAsync(cluster, previous.Version, previous.Version);
@@ -51,7 +51,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             await AgentsAreAsync(cluster, previous.Version, previous.Version);
         }
 
-        var old = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed: 11, 2_000_000), "team/old", "v1", Cancellation);
+        var recipe = ImageRecipe.OneLayer(seed: 100 + Version.Parse(version).Minor, 2_000_000);
+        var old = await cluster.Machines.PublishAsync(recipe, "team/old", version, Cancellation);
         await cluster.PullAsync(0, old.ByTag);
         WriteHosts(cluster.Nodes[1], "other.test", ReadHosts(cluster.Nodes[1], "other.test") + "# edited since\n");
         var statuses = await UidsAsync(cluster);
@@ -59,8 +60,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await cluster.KubectlAsync("annotate", "secret", "-n", "peili-system", "peili-ca", "peili.dev/rotate=upgrade");
         await RealCluster.IsTrueAsync(async () => await cluster.DecodedAsync("secret", "peili-ca", "step") != "None", "the rotation has begun");
 
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var pulling = cluster.PullAllTheTimeAsync("upgrade", stop.Token);
+        await using var pulling = new ContinuousPulls(cluster, $"upgrade-{version}");
         await cluster.InstallAsync();
         await AgentsAreAsync(cluster, ThisVersion, previous.Version);
         await RealCluster.IsTrueAsync(async () => await AuthorityAsync(cluster) is var now && now != first && now.Split("BEGIN").Length == 2, "the rotation is finished by the new operator");
@@ -74,8 +74,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         await PinAsync(cluster, "");
         await AgentsAreAsync(cluster, ThisVersion, ThisVersion);
-        await stop.CancelAsync();
-        output.WriteLine($"{await pulling} pulls, none failed");
+        output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
 
         await cluster.WaitAnnouncedAsync(1, old, operationsPort: 30952);
         await cluster.Machines.Upstream.StopAsync();
@@ -95,15 +94,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
         var previous = new PreviousRelease(version);
         Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
-        await using var cluster = await RealCluster.StartAsync(nodes: 2);
+        var cluster = await shared.GetAsync();
         await ImportAsync(cluster, previous);
         var before = cluster.ReadHosts();
         string[] values = ["--set-json", """registryMirrors={"default":{}}"""];
         await cluster.HelmAsync(s_helm, ["install", "peili", previous.Chart, "--create-namespace", .. values]);
         await VersionsAreAsync(cluster, previous.Version);
 
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        var pulling = cluster.PullAllTheTimeAsync("helm", stop.Token);
+        await using var pulling = new ContinuousPulls(cluster, $"helm-{version}");
         await cluster.HelmAsync(s_helm, ["upgrade", "peili", Checkout.PathOf("config", "chart"), "--wait", "--timeout", "10m", .. values]);
         await VersionsAreAsync(cluster, ThisVersion);
 
@@ -114,8 +112,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         // The chart of 0.1.0 makes its RegistryMirrors by a hook, so they are not among its objects; Helm is told to keep them.
         await cluster.HelmAsync(s_helm, ["rollback", "peili", "1", "--wait", "--timeout", "10m"]);
         await VersionsAreAsync(cluster, previous.Version);
-        await stop.CancelAsync();
-        output.WriteLine($"{await pulling} pulls, none failed");
+        output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
 
         await cluster.HelmAsync(s_helm, ["uninstall", "peili", "--timeout", "12m"]);
         cluster.ReadHosts().ShouldBe(before);

@@ -142,12 +142,17 @@ public sealed class KubernetesCluster : IAsyncDisposable
         (await KubectlAsync(["delete", "node", node.Name], cancellationToken)).OutputOrThrow($"delete node {node.Name}");
     }
 
-    /// <summary>Imports an OCI archive into the containerd of every node there is and of every one to come.</summary>
+    /// <summary>Imports an OCI archive into the containerd of every node there is and of every one to come, once.</summary>
     public async Task ImportAsync(string archive, CancellationToken cancellationToken = default)
     {
         await _changing.WaitAsync(cancellationToken);
         try
         {
+            if (_archives.Contains(archive))
+            {
+                return;
+            }
+
             _archives.Add(archive);
             await Task.WhenAll(_nodes.Select(node => node.Containerd.ImportAsync(archive, cancellationToken)));
         }

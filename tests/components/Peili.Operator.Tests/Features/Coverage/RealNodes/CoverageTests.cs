@@ -6,7 +6,8 @@ using Peili.Operator.Tests.RealNodes;
 namespace Peili.Operator.Tests.Features.Coverage.RealNodes;
 
 /// <summary>The predictions of <c>kubectl peili coverage</c> against the pods that really start in an outage.</summary>
-public sealed class CoverageTests
+[Collection(typeof(LifeCluster))]
+public sealed class CoverageTests(SharedRealCluster shared)
 {
     private const int Workloads = 20;
 
@@ -18,16 +19,13 @@ public sealed class CoverageTests
     [Fact]
     public async Task Coverage_predicts_exactly_which_pods_start_on_an_empty_node()
     {
-        await using var cluster = await RealCluster.StartAsync();
-        await cluster.InstallAsync();
-        await cluster.ApplyMirrorAsync("default", DrawnWorkload.MirrorSpec());
-        await cluster.WaitUntilReadyAsync();
+        var cluster = await shared.GetSettledAsync(DrawnWorkload.MirrorSpec());
         var leaving = cluster.Nodes[2];
         var workloads = await DrawnWorkload.DrawAsync(cluster, Workloads, new Random(s_seed));
         await ApplyAsync(cluster, workloads, isRunning: false);
 
         await WaitForVerdictsAsync(cluster, workloads, "--without-node", leaving.Name);
-        await cluster.Kubernetes.RemoveNodeAsync(leaving, Cancellation);
+        await cluster.RemoveNodeAsync(leaving);
         var empty = await cluster.Kubernetes.AddNodeAsync(cancellationToken: Cancellation);
         await RealCluster.IsTrueAsync(
             async () => await cluster.KubectlAsync(

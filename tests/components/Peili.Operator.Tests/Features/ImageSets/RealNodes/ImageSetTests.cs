@@ -10,7 +10,8 @@ using Peili.Operator.Tests.RealNodes;
 namespace Peili.Operator.Tests.Features.ImageSets.RealNodes;
 
 /// <summary>The life of ImageSets on three real nodes and a fourth that joins: kubelets pull, and the bytes come from other nodes.</summary>
-public sealed class ImageSetTests(ITestOutputHelper output)
+[Collection(typeof(LifeCluster))]
+public sealed class ImageSetTests(SharedRealCluster shared, ITestOutputHelper output)
 {
     private const string Namespace = "peili-system";
 
@@ -31,12 +32,7 @@ public sealed class ImageSetTests(ITestOutputHelper output)
     [Fact]
     public async Task Images_are_on_every_node_before_pods_and_stay_there_whatever_fails()
     {
-        await using var cluster = await RealCluster.StartAsync();
-        await cluster.InstallAsync();
-        await cluster.ApplyMirrorAsync("default");
-        await cluster.WaitUntilReadyAsync();
-        await RealCluster.IsTrueAsync(async () => await cluster.KubectlAsync("get", "nodemirrorstatus", "-o", "jsonpath={.items[*].status.overlay.alive}") == "3 3 3", "the nodes know each other");
-
+        var cluster = await shared.GetSettledAsync();
         PushedImage[] images = [await PublishAsync(cluster, "team/one", 60_000_000), await PublishAsync(cluster, "team/two", 20_000_000)];
         await cluster.Machines.Upstream.ForgetRequestsAsync(Cancellation);
         var start = Stopwatch.GetTimestamp();
