@@ -45,6 +45,14 @@ public sealed class TestSummaryTests : IDisposable
     }
 
     [Fact]
+    public void The_end_of_a_log_has_the_fatal_line_before_a_long_shutdown()
+    {
+        const string fatal = "time=1 level=fatal msg=failed";
+
+        EndedPrograms.EndOf(["before", fatal, .. Enumerable.Repeat("time=2 level=info msg=stopping", 30)]).ShouldBe(["before", fatal]);
+    }
+
+    [Fact]
     public async Task A_green_run_ends_with_its_ten_dearest_suites()
     {
         Write("a", Test("Suite.Other", "Pass"));

@@ -15,7 +15,7 @@ public static class EndedPrograms
     /// <summary>All that this process has reported.</summary>
     public static OutputTail Reported { get; } = new();
 
-    /// <summary>Returns the last lines of a log. Stack traces are cut short, so that their exception is among those lines.</summary>
+    /// <summary>Returns the last lines of a log, up to a fatal one. Stack traces are cut short, so that their exception stays.</summary>
     public static IEnumerable<string> EndOf(IEnumerable<string> log)
     {
         var kept = new List<string>();
@@ -26,6 +26,12 @@ public static class EndedPrograms
             if (frames <= MaxFrames)
             {
                 kept.Add(line);
+            }
+
+            // The shutdown that follows logs a line for each hosts file.
+            if (line.Contains(" level=fatal ", StringComparison.Ordinal))
+            {
+                break;
             }
         }
 
