@@ -14,6 +14,7 @@ using Peili.TestSupport.Files;
 namespace Peili.NodeAgent.Tests.Hosting;
 
 /// <summary>The node's files belong to others. One that the running check cannot read must not stop the agent.</summary>
+[Tier(Tier.E2E)]
 public sealed class NodeCheckerTests : IDisposable
 {
     private readonly TestDirectory _files = new();

@@ -27,6 +27,8 @@ public sealed class SharedRealCluster : IAsyncDisposable
     {
         if (_cluster is not null)
         {
+            // A node that is removed takes the logs of its pods with it.
+            await _cluster.EndedPods.ReportAsync();
             await _cluster.KubectlAsync("delete", "imagesets,deployments,statefulsets,jobs", "--all", "--wait=false");
             await _cluster.KubectlAsync("delete", "pods", "--all", "--force");
             await _cluster.RestoreNodesAsync(3);
