@@ -191,7 +191,7 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 	@export PEILI_FUZZ_ROUNDS=$${PEILI_FUZZ_ROUNDS:-5000000} PEILI_FUZZ_SEED=$${PEILI_FUZZ_SEED:-$$RANDOM}; \
 	echo "PEILI_FUZZ_ROUNDS=$$PEILI_FUZZ_ROUNDS PEILI_FUZZ_SEED=$$PEILI_FUZZ_SEED"; \
 	artifacts/dotnet/bin/Peili.Overlay.Tests/release/Peili.Overlay.Tests -noLogo -noColor -class '*FuzzTests' && \
-	PEILI_HOSTS_ROUNDS=$${PEILI_HOSTS_ROUNDS:-10000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*HostsOracleTests' && \
+	PEILI_HOSTS_ROUNDS=$${PEILI_HOSTS_ROUNDS:-10000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*HostsOracleTests' -class '*HostsHistoryPropertyTests' && \
 	PEILI_CONFIG_ROUNDS=$${PEILI_CONFIG_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*MergeAgainstContainerdTests' && \
 	PEILI_FETCH_ROUNDS=$${PEILI_FETCH_ROUNDS:-300} artifacts/dotnet/bin/Peili.Fetching.Tests/release/Peili.Fetching.Tests -noLogo -noColor -class '*DrawnFaultTests' && \
 	PEILI_IMAGESET_ROUNDS=$${PEILI_IMAGESET_ROUNDS:-3000} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*SetPlannerTests' && \

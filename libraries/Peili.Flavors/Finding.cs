@@ -35,6 +35,12 @@ public enum Finding
     /// <summary>A registry has a directory of its own without the agent, which overrides <c>_default</c>.</summary>
     DefaultHidden,
 
+    /// <summary>A hosts file of 0.6.0 or older has a mirror, or a ban on the registry, that today's settings do not ask for.</summary>
+    HostsLeftOver,
+
+    /// <summary>Hosts files remain in a former hosts directory of the agent, or in Spegel's <c>_backup</c>.</summary>
+    HostsDirectoryUnused,
+
     /// <summary>A hosts.toml has an error or is outdated, so containerd ignores it or fails pulls.</summary>
     HostsFileInvalid,
 

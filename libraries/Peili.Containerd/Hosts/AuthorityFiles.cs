@@ -36,15 +36,16 @@ internal sealed class AuthorityFiles(string statePath, HostRoot root, FileOperat
         return new HostsChange(file.Path, HostsAction.Written);
     }
 
-    /// <summary>Deletes all that were ever written, and their folder unless somebody else put something there.</summary>
-    public IReadOnlyList<HostsChange> Delete()
+    /// <summary>Deletes ours whose names are unused, and their folder unless somebody else put something there.</summary>
+    public IReadOnlyList<HostsChange> Delete(Func<string, bool> isUnused)
     {
         if (!Directory.Exists(Folder))
         {
             return [];
         }
 
-        string[] written = [.. Directory.GetFiles(Folder, "*" + Extension).Where(IsOurs).Order(StringComparer.Ordinal)];
+        var ours = Directory.GetFiles(Folder, "*" + Extension).Where(IsOurs);
+        string[] written = [.. ours.Where(file => isUnused(Path.GetFileName(file))).Order(StringComparer.Ordinal)];
         foreach (var file in written)
         {
             files.Delete(file);

@@ -12,8 +12,21 @@ internal static class EditedFile
             edit.Backup.Save(edit.Original, hadFolder: Directory.Exists(Path.GetDirectoryName(edit.Path)) && edit.HadFolder);
         }
 
-        edit.Backup.SaveWritten(isOurs ? edit.Current!.Bytes : edit.Wanted.Bytes, edit.Wanted.Bytes, edit.Notes);
+        var notes = edit.Record is null ? edit.Notes : [.. edit.Notes, FileBackup.RecordedNote];
+        edit.Backup.SaveWritten(isOurs ? edit.Current!.Bytes : edit.Wanted.Bytes, edit.Wanted.Bytes, notes);
+
+        // Agents leave the files of `configure` alone, so no crash may leave that author on a text of theirs.
+        if (edit.Record is { Author: not HostsAuthor.Configure })
+        {
+            edit.Backup.SaveRecord(edit.Record);
+        }
+
         AtomicFile.Write(files, TargetOf(edit.Path), edit.Wanted.Bytes, edit.Wanted.Mode);
+        if (edit.Record is { Author: HostsAuthor.Configure })
+        {
+            edit.Backup.SaveRecord(edit.Record);
+        }
+
         return new HostsChange(edit.Path, HostsAction.Written);
     }
 

@@ -8,11 +8,15 @@ namespace Peili.Containerd.Hosts;
 /// <param name="files">The disk.</param>
 internal sealed class FileBackup(string directory, FileOperations files)
 {
+    /// <summary>The note of a write that has a <see cref="HostsRecord"/>. A write by 0.6.0 or older drops it.</summary>
+    public const string RecordedNote = "peili: recorded";
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private readonly string _original = Path.Combine(directory, "original.toml");
     private readonly string _folder = Path.Combine(directory, "folder");
     private readonly string _written = Path.Combine(directory, "written");
+    private readonly string _record = Path.Combine(directory, "record.json");
 
     public bool Exists => File.Exists(_written);
 
@@ -24,6 +28,29 @@ internal sealed class FileBackup(string directory, FileOperations files)
 
     /// <summary>What <see cref="SaveWritten"/> was told of what we wrote.</summary>
     public IReadOnlyList<string> Notes => [.. Lines().Skip(2)];
+
+    /// <summary>Who wrote the file; null if that was never recorded.</summary>
+    public HostsRecord? Record => FileContent.Read(_record) is { } json ? HostsRecord.Parse(json.Bytes) : null;
+
+    /// <summary>False if an older release has written the file since <see cref="Record"/> was saved, as after a rollback.</summary>
+    public bool IsRecordCurrent => Notes.Contains(RecordedNote);
+
+    public bool HasRecord(HostsRecord record) =>
+        IsRecordCurrent && FileContent.Read(_record)?.Bytes.SequenceEqual(record.Serialize()) == true;
+
+    /// <summary>Comes after <see cref="SaveWritten"/>.</summary>
+    public void SaveRecord(HostsRecord record)
+    {
+        if (!HasRecord(record))
+        {
+            AtomicFile.Write(files, _record, record.Serialize(), OwnerOnly);
+        }
+
+        if (!IsRecordCurrent)
+        {
+            AtomicFile.Write(files, _written, Encoding.UTF8.GetBytes(string.Join('\n', [.. Lines(), RecordedNote])), OwnerOnly);
+        }
+    }
 
     /// <summary>True when this is what we wrote last, or before a write that never came: nobody else has edited it since.</summary>
     public bool IsOurs(ReadOnlySpan<byte> current) => Lines().Take(2).Contains(Fingerprint(current), StringComparer.Ordinal);

@@ -11,4 +11,7 @@ internal sealed record FileEdit(string Path, FileContent? Current, FileContent? 
 {
     /// <summary>Whether the file's folder was there before us.</summary>
     public bool HadFolder { get; init; } = !Backup.Exists || Backup.HadFolder;
+
+    /// <summary>Who writes it; null for a file other than a hosts.toml.</summary>
+    public HostsRecord? Record { get; init; }
 }

@@ -4,6 +4,12 @@ namespace Peili.Containerd.Hosts;
 /// <param name="Url">As it stands in the file, <c>http://127.0.0.1:29950</c>; containerd appends <c>/v2</c> to its path unless told otherwise.</param>
 public sealed record HostEntry(string Url)
 {
+    /// <summary>The agent listens on this node, so it accepts at once, or is not there.</summary>
+    public const string AgentDialTimeout = "1s";
+
+    /// <summary>Whether this is the agent's listener.</summary>
+    public bool IsAgent { get; init; }
+
     /// <summary>What the listener wants in <see cref="RegistrySecretFile.HeaderName"/>; null when it wants nothing.</summary>
     public string? Secret { get; init; }
 

@@ -7,8 +7,8 @@ namespace Peili.Containerd.Hosts;
 public static class HostsBackups
 {
     /// <summary>
-    /// Sets the backups of another directory aside, and brings back those of <paramref name="directory"/>. The other directory is
-    /// not restored, because the agent's pod no longer mounts it. Each step is one rename, so a crash loses nothing.
+    /// Sets the backups of another directory aside, and brings back those of <paramref name="directory"/>. Each step is one
+    /// rename, so a crash loses nothing.
     /// </summary>
     /// <returns>The other directory and the state path that now has its backups; null if there was no other directory.</returns>
     public static (string Directory, string StatePath)? SwitchTo(string directory, string statePath)
@@ -27,6 +27,25 @@ public static class HostsBackups
         }
 
         return earlier;
+    }
+
+    /// <summary>The directories that were switched away from, and still have files of ours.</summary>
+    /// <param name="statePath">The state path, as the host names it.</param>
+    /// <param name="root">The host; null for this process' own.</param>
+    public static IReadOnlyList<FormerHostsDirectory> FindFormer(string statePath, HostRoot? root = null)
+    {
+        root ??= HostRoot.Own;
+        var earlier = Path.Combine(Path.GetFullPath(statePath), "earlier");
+        var former = new List<FormerHostsDirectory>();
+        foreach (var state in root.FoldersIn(earlier).Order(StringComparer.Ordinal).Select(name => Path.Combine(earlier, name)))
+        {
+            if (HostsDirectory.Recorded(root.At(state)) is { } directory)
+            {
+                former.Add(new FormerHostsDirectory(root, directory, state));
+            }
+        }
+
+        return former;
     }
 
     private static string StatePathOf(string directory, string statePath) =>

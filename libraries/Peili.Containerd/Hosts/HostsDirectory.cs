@@ -10,6 +10,9 @@ public sealed class HostsDirectory
     /// <summary>The folder whose hosts.toml counts for every registry without a folder of its own.</summary>
     public const string Default = "_default";
 
+    /// <summary>The folder into which Spegel moves all others. containerd does not read it.</summary>
+    public const string SpegelBackup = "_backup";
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private readonly HostRoot _root;
@@ -17,7 +20,8 @@ public sealed class HostsDirectory
     private readonly string _path;
     private readonly string _state;
     private readonly string _backups;
-    private readonly string _further;
+    private readonly HostsTree _tree;
+    private readonly HostsRestorer _restorer;
     private readonly FileOperations _files;
     private readonly MadeFolders _made;
     private readonly AuthorityFiles _authorities;
@@ -39,7 +43,8 @@ public sealed class HostsDirectory
         _state = root.At(Path.GetFullPath(statePath));
         _backups = Path.Combine(_state, "hosts");
         _files = files;
-        _further = Path.Combine(_backups, ".further");
+        _tree = new HostsTree(root, _hostPath, _backups, files);
+        _restorer = new HostsRestorer(_tree, files);
         _made = new MadeFolders(_backups, root, files);
         _authorities = new AuthorityFiles(Path.GetFullPath(statePath), root, files);
     }
@@ -62,112 +67,45 @@ public sealed class HostsDirectory
     public HostsEdits Plan(HostsSettings settings)
     {
         RefuseOtherFolder();
-        settings = settings with
+        var dropped = _tree.FindDropped(settings.ReadFolders);
+        var further = _tree.ReadFurther().Union(settings.FurtherFolders.Select(HostsTree.Normal), StringComparer.Ordinal);
+        var completed = settings with
         {
             Hosts = [.. settings.Hosts.Select(_authorities.Name)],
-            FurtherFolders = [.. ReadFurther().Union(settings.FurtherFolders.Select(Normal), StringComparer.Ordinal).Where(folder => !_root.IsSame(folder, _hostPath))],
+            FurtherFolders = [.. further.Where(folder => !_root.IsSame(folder, _hostPath))],
         };
-        var registries = settings.Registries.Concat(settings.Hosts.SelectMany(host => host.Registries)).Concat(settings.Servers.Keys);
-        var warnings = new List<string>();
-        var skipped = new List<string>();
-        var planner = Planner(settings, warnings);
-        string[] obsolete = [];
-        if (settings.Registries.Contains(Default))
-        {
-            string[] roots = [_hostPath, .. settings.FurtherFolders];
-            string[] found = [.. roots.SelectMany(ExistingFolders).Select(HostsFile.RegistryOf)];
-            string[] aliases = [.. found.Select(registry => TryFindAlias(planner, registry, warnings)).OfType<string>()];
-            obsolete = [.. found.Except(aliases).Except(registries).Where(registry => IsUnusedAlias(registry, settings))];
-            registries = registries.Concat(found.ExceptBy(obsolete, FolderOf)).Concat(aliases);
-        }
-
-        // _default comes last: a registry's own file, as long as it does not name the agent, would hide it.
-        var edits = registries.Distinct(StringComparer.Ordinal).Select(FolderOf).Distinct(StringComparer.Ordinal).OrderBy(folder => folder == Default).Select(folder => TryPlan(planner, folder, skipped)).OfType<HostsEdit>();
-        HostsEdit[] files = [.. edits];
         var link = settings.IgnoredList is { } list ? new ConfigPathLink(_root, list, _hostPath) : null;
-        return new HostsEdits(_authorities.Missing(settings.Hosts), files, warnings)
+        return new DirectoryPlanner(_tree, completed, dropped).Plan() with
         {
-            Skipped = skipped,
-            ObsoleteFolders = obsolete,
+            Authorities = _authorities.Missing(completed.Hosts),
             Link = link is { Exists: false } && link.FindObstacle() is null ? link : null,
-            FurtherFolders = settings.FurtherFolders,
-            DefaultText = !settings.Registries.Contains(Default) ? null
-                : files is [.., var last] && last.Path == FileOf(Default) ? last.After
-                : FindMarked(Default)?.Text,
         };
     }
 
-    /// <summary>One file that cannot be edited is reported, and does not keep the others from being written.</summary>
-    private HostsEdit? TryPlan(HostsPlanner planner, string folder, List<string> skipped)
+    /// <summary>The files in which a mirror or a ban on the registry stays, because nobody knows which command wrote it.</summary>
+    public IEnumerable<HostsLeftover> FindLeftovers()
     {
-        try
+        foreach (var folder in _tree.BackedUpFolders().Where(folder => _tree.BackupOf(folder).Record?.Author == HostsAuthor.Unknown))
         {
-            var existing = Existing(folder);
-            EditedFile.RefuseDangling(_root, _hostPath, folder);
-            return planner.Plan(existing, $"{_hostPath}/{folder}");
-        }
-        catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            skipped.Add($"{exception.Message.TrimEnd('.')}; its registry is pulled as before");
-            return null;
+            if (UnrecordedHosts.Read(_tree, _tree.Existing(folder)).Leftover is { } leftover)
+            {
+                yield return leftover;
+            }
         }
     }
-
-    private static string? TryFindAlias(HostsPlanner planner, string registry, List<string> warnings)
-    {
-        try
-        {
-            return planner.FindAlias(registry);
-        }
-        catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            warnings.Add($"nerdctl does not use the settings of {registry}: {exception.Message}");
-            return null;
-        }
-    }
-
-    /// <summary>Whether we made the folder of a name with port 443, and it has nothing of anybody else.</summary>
-    private bool IsUnusedAlias(string registry, HostsSettings settings) =>
-        settings.PortAliases && PortAlias.RegistryOf(registry) is not null
-        && FindMarked(registry) is { IsMade: true, HadFolder: false }
-        && Directory.GetFileSystemEntries(PathOf(registry)).Length == 1
-        && !settings.FurtherFolders.SelectMany(ExistingFolders).Select(HostsFile.RegistryOf).Intersect([registry, Default]).Any();
-
-    /// <summary>A folder as it would be if we had never written to it.</summary>
-    private HostsFolder? WithoutUs(string path)
-    {
-        var folder = HostsFolder.Read(_root, path);
-        if (folder is null || !IsOurs(path))
-        {
-            return folder;
-        }
-
-        var existing = Existing(Path.GetFileName(path));
-        if (existing.IsMade)
-        {
-            return !existing.HadFolder && folder.Others.Count == 0 ? null : folder with { Toml = null };
-        }
-
-        return folder with { Toml = existing.IsOurs ? existing.Backup.Original!.Bytes : existing.Unmarked() };
-    }
-
-    private HostsPlanner Planner(HostsSettings settings, List<string> warnings) => new(
-        settings, (registry, release) => HostsInForce.Find([_hostPath, .. settings.FurtherFolders], registry, release, WithoutUs), IsUsable, warnings);
-
-    private bool IsUsable(string file, string wanted) => CertificateFiles.FindFault(_root, file, wanted) is null;
 
     /// <summary>The files that this folder lacks when containerd is to read it alone.</summary>
     /// <param name="dropped">The folders that containerd reads after it now.</param>
     /// <param name="release">The containerd release.</param>
     public IReadOnlyList<HostsCopy> CopiesFrom(IEnumerable<string> dropped, ReleaseNumber release)
     {
-        string[] others = [.. dropped.Select(Normal).Where(folder => !_root.IsSame(folder, _hostPath))];
-        var planner = Planner(new HostsSettings { Registries = [], Hosts = [], Releases = [release], FurtherFolders = others }, []);
+        string[] others = [.. dropped.Select(HostsTree.Normal).Where(folder => !_root.IsSame(folder, _hostPath))];
+        var planner = _tree.Planner(new HostsSettings { Registries = [], Hosts = [], Releases = [release], FurtherFolders = others }, []);
         return
         [
             .. others.SelectMany(_root.FoldersIn).Select(HostsFile.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
-                .Select(FolderOf).Where(folder => !Directory.Exists(PathOf(folder)))
-                .Select(folder => planner.Copy(Existing(folder), $"{_hostPath}/{folder}")).OfType<HostsCopy>(),
+                .Select(_tree.FolderOf).Where(folder => !Directory.Exists(_tree.PathOf(folder)))
+                .Select(folder => planner.Copy(_tree.Existing(folder), $"{_hostPath}/{folder}")).OfType<HostsCopy>(),
         ];
     }
 
@@ -177,10 +115,10 @@ public sealed class HostsDirectory
     /// <returns>Each registry with what counts for it.</returns>
     public IEnumerable<(string Registry, string Folder)> FindHidden(IReadOnlyList<string> folders, ReleaseNumber release)
     {
-        folders = [.. folders.Select(Normal)];
-        foreach (var registry in _root.FoldersIn(_hostPath).Where(folder => Existing(folder) is not { Current: not null, IsMade: true }).Select(HostsFile.RegistryOf).Order(StringComparer.Ordinal))
+        folders = [.. folders.Select(HostsTree.Normal)];
+        foreach (var registry in _root.FoldersIn(_hostPath).Where(folder => _tree.Existing(folder) is not { Current: not null, IsMade: true }).Select(HostsFile.RegistryOf).Order(StringComparer.Ordinal))
         {
-            if (HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path)).Folder is { } found && !IsOurs(found.Path))
+            if (HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path)).Folder is { } found && !_tree.IsOurs(found.Path))
             {
                 yield return (registry, found.Path);
             }
@@ -193,12 +131,12 @@ public sealed class HostsDirectory
     /// <returns>Each registry with the file of ours that counts for it.</returns>
     public IEnumerable<(string Registry, string File)> FindOutdated(IReadOnlyList<string> folders, ReleaseNumber release)
     {
-        folders = [.. folders.Select(folder => _root.IsSame(folder, _hostPath) ? _hostPath : Normal(folder))];
-        foreach (var registry in folders.SelectMany(_root.FoldersIn).Where(IsRegistry).Select(HostsFile.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        folders = [.. folders.Select(folder => _root.IsSame(folder, _hostPath) ? _hostPath : HostsTree.Normal(folder))];
+        foreach (var registry in folders.SelectMany(_root.FoldersIn).Where(HostsTree.IsRegistry).Select(HostsFile.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
             var now = HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path));
-            if (now is { Fault: null, Folder: { } folder } && IsOurs(folder.Path) && Existing(Path.GetFileName(folder.Path)).IsMade
-                && HostsInForce.Find(folders, registry, release, WithoutUs).Hosts.Any(host => !IsCovered(host, now.Hosts, registry)))
+            if (now is { Fault: null, Folder: { } folder } && _tree.IsOurs(folder.Path) && _tree.Existing(Path.GetFileName(folder.Path)).IsMade
+                && HostsInForce.Find(folders, registry, release, _tree.WithoutUs).Hosts.Any(host => !IsCovered(host, now.Hosts, registry)))
             {
                 yield return (registry, $"{folder.Path}/{HostsFolder.FileName}");
             }
@@ -208,11 +146,8 @@ public sealed class HostsDirectory
     /// <summary>The registry itself may be left out on purpose; where it is asked, it needs its certificates.</summary>
     private bool IsCovered(RegistryHost host, IReadOnlyList<RegistryHost> hosts, string registry) =>
         hosts.FirstOrDefault(other => other.Endpoint(registry) == host.Endpoint(registry)) is { } same
-            ? host.Contents.Where(wanted => IsUsable(wanted.File, wanted.Content)).All(wanted => same.Files.Contains(wanted.File))
+            ? host.Contents.Where(wanted => _tree.IsUsable(wanted.File, wanted.Content)).All(wanted => same.Files.Contains(wanted.File))
             : host.Is(registry);
-
-    /// <summary>Whether a registry's folder is one of this certs.d, and not of another that containerd reads.</summary>
-    private bool IsOurs(string folder) => Path.GetDirectoryName(folder)! is var parent && (parent == _hostPath || _root.IsSame(parent, _hostPath));
 
     /// <summary>Writes our hosts for each registry. A file that already is as it should be is not touched, nor one that cannot be edited.</summary>
     /// <param name="settings">What is to stand there.</param>
@@ -240,29 +175,32 @@ public sealed class HostsDirectory
             AtomicFile.Write(_files, RecordOf(_state), Encoding.UTF8.GetBytes(_hostPath), OwnerOnly);
         }
 
-        if (!edits.FurtherFolders.SequenceEqual(ReadFurther(), StringComparer.Ordinal))
+        if (!edits.FurtherFolders.SequenceEqual(_tree.ReadFurther(), StringComparer.Ordinal))
         {
-            AtomicFile.Write(_files, _further, Encoding.UTF8.GetBytes(string.Join('\n', edits.FurtherFolders)), OwnerOnly);
+            AtomicFile.Write(_files, _tree.FurtherList, Encoding.UTF8.GetBytes(string.Join('\n', edits.FurtherFolders)), OwnerOnly);
         }
 
-        _made.Make(_path);
+        if (edits.Files.Count > 0 || edits.Link is not null)
+        {
+            _made.Make(_path);
+        }
+
         var changes = edits.Authorities.Select(_authorities.Write).ToList();
         var failures = new List<Exception>();
         foreach (var (index, edit) in edits.Files.Index())
         {
-            try
-            {
-                changes.Add(Write(edit.File));
-            }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-            {
-                failures.Add(exception);
-            }
-
+            Attempt(() => Write(edit.File), changes, failures);
             progress?.Invoke(index + 1, edits.Files.Count);
         }
 
-        changes.AddRange(edits.ObsoleteFolders.Select(folder => Cleanup(folder)).OfType<HostsChange>());
+        changes.AddRange(edits.Records.Select(TrySave).OfType<HostsChange>());
+
+        // A file goes only after the one that takes over its registry is there.
+        foreach (var removal in failures.Count == 0 ? edits.Removals : [])
+        {
+            Attempt(() => _restorer.Restore(removal), changes, failures);
+        }
+
         if (edits.Link is { } link && failures.Count == 0)
         {
             // An earlier link belongs to another config_path.
@@ -271,6 +209,35 @@ public sealed class HostsDirectory
         }
 
         return failures.Count == 0 ? changes : throw new IOException(string.Join("; ", failures.Select(failure => failure.Message)), failures[0]);
+    }
+
+    private static void Attempt(Func<HostsChange?> step, List<HostsChange> changes, List<Exception> failures)
+    {
+        try
+        {
+            if (step() is { } change)
+            {
+                changes.Add(change);
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            failures.Add(exception);
+        }
+    }
+
+    /// <summary>The hosts file is already right, so a full disk is no failure. The next plan has the record again.</summary>
+    private static HostsChange? TrySave((ExistingHosts File, HostsRecord Record) update)
+    {
+        try
+        {
+            update.File.Backup.SaveRecord(update.Record);
+            return null;
+        }
+        catch (IOException exception)
+        {
+            return new HostsChange(update.File.File, HostsAction.Left, $"its author was not recorded: {exception.Message}");
+        }
     }
 
     private HostsChange Write(FileEdit edit)
@@ -301,7 +268,7 @@ public sealed class HostsDirectory
     public void ForgetReplacedFiles(Uri agent)
     {
         ArgumentNullException.ThrowIfNull(agent);
-        foreach (var existing in FoldersOf(_backups).Select(Existing))
+        foreach (var existing in _tree.BackedUpFolders().Select(_tree.Existing))
         {
             if (existing.Text is { } text && !HostsFile.HasSection(text) && text.Contains(agent.Authority, StringComparison.Ordinal))
             {
@@ -321,7 +288,7 @@ public sealed class HostsDirectory
         {
             try
             {
-                if (withdrawal.Apply(Existing(folder)) is { } change)
+                if (withdrawal.Apply(_tree.Existing(folder)) is { } change)
                 {
                     changes.Add(change);
                 }
@@ -345,84 +312,82 @@ public sealed class HostsDirectory
         RemoveLeftovers();
         ProbeFolder.DeleteAll(_path);
         var links = ConfigPathLink.DeleteAll(_root, _hostPath);
-        string[] folders = [.. FoldersOf(_backups).Union(_root.FoldersIn(_hostPath).Where(IsMarked), StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        string[] dropped = read?.Any(folder => _root.IsSame(folder, _hostPath)) == true ? [.. ReadFurther().Where(folder => !read.Any(other => _root.IsSame(folder, other)))] : [];
-        var planner = Planner(new HostsSettings { Registries = [], Hosts = [], FurtherFolders = dropped }, []);
+        var dropped = _tree.FindDropped(read);
 
         // Found before the first file goes: ours in the default counts for others.
-        var copies = (dropped.Length == 0 ? [] : folders).Select(Existing).Where(existing => existing is { Current: not null, IsMade: true })
-            .Select(existing => (existing.Folder, Copy: planner.Copy(existing, $"{_hostPath}/{existing.Folder}"))).Where(found => found.Copy is not null).ToDictionary(found => found.Folder, found => found.Copy!, StringComparer.Ordinal);
-        var changes = folders.Select((folder, index) => Counted(copies.TryGetValue(folder, out var copy) ? Keep(folder, copy) : Cleanup(folder), index, folders.Length, progress))
-            .OfType<HostsChange>().Concat(links).ToArray();
+        HostsRemoval[] removals = [.. _tree.WrittenFolders().Select(folder => _tree.PlanRemoval(folder, dropped))];
+        var changes = new List<HostsChange>();
+        foreach (var (index, removal) in removals.Index())
+        {
+            if (_restorer.Restore(removal) is { } change)
+            {
+                changes.Add(change);
+            }
+
+            progress?.Invoke(index + 1, removals.Length);
+        }
+
+        changes.AddRange(_restorer.DeleteStrayFile());
+        changes.AddRange(links);
         _made.Delete();
         if (changes.Any(change => change.Action == HostsAction.Left))
         {
             return changes;
         }
 
-        var authorities = _authorities.Delete();
-        _files.Delete(_further);
+        var authorities = DeleteUnusedAuthorities();
+        _files.Delete(_tree.FurtherList);
         _files.Delete(RecordOf(_state));
         return [.. changes, .. authorities];
     }
 
-    private static T Counted<T>(T done, int index, int total, Action<int, int>? progress)
+    /// <summary>Undoes what agents wrote. What <c>configure</c> wrote stays, and comes back where an agent has replaced it.</summary>
+    /// <param name="settings">
+    /// How containerd reads the files. Unless the agent is among its hosts, the node is to have none: every file that was written for
+    /// an agent goes too.
+    /// </param>
+    /// <returns>The files that were changed, and as <see cref="HostsAction.Left"/> those that could not be.</returns>
+    /// <exception cref="IOException">A file cannot be written.</exception>
+    /// <exception cref="InvalidDataException">The backups are those of another folder.</exception>
+    public IReadOnlyList<HostsChange> Release(HostsSettings settings)
     {
-        progress?.Invoke(index + 1, total);
-        return done;
-    }
-
-    private HostsChange Keep(string folder, HostsCopy copy)
-    {
-        var existing = Existing(folder);
-        AtomicFile.Write(_files, EditedFile.TargetOf(existing.File), copy.Content, copy.Mode);
-        existing.Backup.Delete();
-        return new HostsChange(existing.File, HostsAction.TakenOut, $"the rest is copied from {copy.Source}, which containerd does not read any more");
-    }
-
-    private HostsChange? Cleanup(string folder)
-    {
-        var existing = Existing(folder);
-        if (existing.Current is { } current && !existing.IsOurs)
+        var edits = Plan(settings with
         {
-            if (existing.IsMade)
-            {
-                var removed = EditedFile.Remove(_files, existing.File, existing.HadFolder);
-                existing.Backup.Delete();
-                return removed;
-            }
-
-            try
-            {
-                return TakeOut(existing, current);
-            }
-            catch (InvalidDataException exception)
-            {
-                return new HostsChange(existing.File, HostsAction.Left, exception.Message);
-            }
+            Author = HostsAuthor.Serve,
+            Registries = [],
+            Hosts = [.. settings.Hosts.Where(host => host.IsAgent)],
+            Servers = new Dictionary<string, HostEntry>(),
+            IgnoredList = null,
+        });
+        if (!edits.KeepsFiles)
+        {
+            return Cleanup(settings.ReadFolders);
         }
 
-        EditedFile.DeleteEmptyFolder(_files, existing.File, existing.Backup);
-        var change = existing.Current is null ? null : EditedFile.Restore(_files, existing.File, existing.Backup);
-        existing.Backup.Delete();
-        return change;
-    }
-
-    private HostsChange? TakeOut(ExistingHosts existing, FileContent current)
-    {
-        var text = current.Text(existing.File);
-        var (without, remark) = existing.Strip(text);
-        if (without != text)
+        if (!edits.IsEmpty)
         {
-            AtomicFile.Write(_files, EditedFile.TargetOf(existing.File), HostsFile.Encoding.GetBytes(without), existing.OwnMode(current));
+            ProbeFolder.DeleteAll(_path);
         }
 
-        existing.Backup.Delete();
-        return without == text ? null : new HostsChange(existing.File, HostsAction.TakenOut, remark);
+        var left = edits.Skipped.Select(reason => new HostsChange(_path, HostsAction.Left, reason));
+        return [.. Apply(edits), .. _restorer.DeleteStrayFile(), .. DeleteUnusedAuthorities(), .. left];
     }
 
-    /// <summary>What these folders have is in our files, and must stay there when <c>config_path</c> is made to name ours alone.</summary>
-    private string[] ReadFurther() => File.Exists(_further) ? [.. File.ReadAllLines(_further).Select(Normal)] : [];
+    /// <summary>Deletes our CA files that no hosts file names, or will name when it comes back.</summary>
+    public IReadOnlyList<HostsChange> DeleteUnusedAuthorities()
+    {
+        // The files of a former directory may be out of sight.
+        if (!Directory.Exists(_authorities.Folder) || HostsBackups.FindFormer(_state).Count > 0)
+        {
+            return [];
+        }
+
+        var folders = _tree.WrittenFolders();
+        var texts = folders.Select(folder => _tree.FindMarked(folder)?.Text).OfType<string>();
+        var configured = folders.SelectMany(folder => _tree.BackupOf(folder).Record?.Configured?.Mirrors ?? []);
+        string[] uses = [.. texts, .. configured.SelectMany(mirror => mirror.Authorities)];
+        return _authorities.Delete(name => !uses.Any(use => use.Contains(name, StringComparison.Ordinal)));
+    }
 
     private void RefuseOtherFolder()
     {
@@ -434,47 +399,9 @@ public sealed class HostsDirectory
 
     private static string RecordOf(string statePath) => Path.Combine(statePath, "hosts", ".directory");
 
-    private string FileOf(string folder) => _root.At($"{_hostPath}/{folder}/{HostsFolder.FileName}");
-
-    private ExistingHosts Existing(string folder)
-    {
-        var file = FileOf(folder);
-        return new ExistingHosts(folder, file, FileContent.Read(file), new FileBackup(Path.Combine(_backups, folder), _files));
-    }
-
-    /// <summary>containerd takes the first folder there is of <c>host_port_</c> and <c>host:port</c>.</summary>
-    private string FolderOf(string registry) =>
-        HostsInForce.Names(registry).First() is var folder && Directory.Exists(PathOf(folder)) ? folder : registry;
-
-    private string PathOf(string folder) => _root.At($"{_hostPath}/{folder}");
-
-    private static string Normal(string folder) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder, "/"));
-
-    private static bool IsRegistry(string folder) => !folder.StartsWith('.') && !IsLoopback(folder);
-
-    /// <summary>Whether a file has our marks, which is all that tells if the state path was lost.</summary>
-    private bool IsMarked(string folder) => FindMarked(folder) is { Backup.Exists: false };
-
-    private ExistingHosts? FindMarked(string folder)
-    {
-        try
-        {
-            return Existing(folder) is { Text: { } text } existing && HostsFile.HasSection(text) ? existing : null;
-        }
-        catch (Exception exception) when (exception is InvalidDataException or IOException)
-        {
-            // Too large for a file that we wrote, or links in a circle.
-            return null;
-        }
-    }
-
-    private static IEnumerable<string> FoldersOf(string path) => Directory.Exists(path) ? Directory.GetDirectories(path).Select(folder => Path.GetFileName(folder)) : [];
-
-    private IEnumerable<string> ExistingFolders(string folder) => _root.FoldersIn(folder).Where(IsRegistry).Order(StringComparer.Ordinal);
-
     private void RemoveLeftovers()
     {
-        string[] folders = [_path, .. _root.FoldersIn(_hostPath).Select(PathOf), _backups, .. FoldersOf(_backups).Select(folder => Path.Combine(_backups, folder)), _authorities.Folder];
+        string[] folders = [_path, .. _root.FoldersIn(_hostPath).Select(_tree.PathOf), _backups, .. _tree.BackedUpFolders().Select(folder => Path.Combine(_backups, folder)), _authorities.Folder];
         foreach (var folder in folders.Where(Directory.Exists))
         {
             EditedFile.RemoveLeftovers(_files, folder);

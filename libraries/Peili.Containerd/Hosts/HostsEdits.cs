@@ -16,10 +16,16 @@ public sealed record HostsEdits(IReadOnlyList<AuthorityFile> Authorities, IReadO
     public ConfigPathLink? Link { get; init; }
 
     /// <summary>True if there is nothing to write.</summary>
-    public bool IsEmpty => Files.Count + Authorities.Count + ObsoleteFolders.Count == 0 && Link is null;
+    public bool IsEmpty => Files.Count + Authorities.Count + Removals.Count + Records.Count == 0 && Link is null;
 
-    /// <summary>The folders to delete: each is a <see cref="PortAlias"/> of a registry that has no settings any more.</summary>
-    internal IReadOnlyList<string> ObsoleteFolders { get; init; } = [];
+    /// <summary>The files that are no longer wanted.</summary>
+    internal IReadOnlyList<HostsRemoval> Removals { get; init; } = [];
+
+    /// <summary>The files that are as they should be, but for the record of their author.</summary>
+    internal IReadOnlyList<(ExistingHosts File, HostsRecord Record)> Records { get; init; } = [];
+
+    /// <summary>Whether files stay that the settings do not ask for.</summary>
+    internal bool KeepsFiles { get; init; }
 
     /// <summary>The other folders that registries were looked up in.</summary>
     internal IReadOnlyList<string> FurtherFolders { get; init; } = [];

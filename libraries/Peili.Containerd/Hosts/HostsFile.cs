@@ -80,7 +80,9 @@ internal static class HostsFile
     /// <exception cref="InvalidDataException">Something of ours is in it, but it is not TOML.</exception>
     public static string WithoutUnmarked(string file, string text, IReadOnlyCollection<string> written)
     {
-        if (!written.Append(HostsText.Begin).Append(RegistrySecretFile.HeaderName).Any(sign => text.Contains(sign, StringComparison.Ordinal)))
+        // Without the first of our hosts, the owner has replaced the file, and may name the same mirror as we do.
+        var first = written.Take(1).Concat(written.Where(HostsWithdrawal.IsClosed));
+        if (!first.Append(HostsText.Begin).Append(RegistrySecretFile.HeaderName).Any(sign => text.Contains(sign, StringComparison.Ordinal)))
         {
             return text;
         }

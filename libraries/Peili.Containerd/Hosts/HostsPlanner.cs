@@ -19,7 +19,7 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
     public HostsEdit? Plan(ExistingHosts existing, string folder)
     {
         var registry = HostsFile.RegistryOf(existing.Folder);
-        RegistryHost[] ours = [.. settings.Hosts.Where(host => Serves(host, registry)).Select(host => host.ToHost())];
+        RegistryHost[] ours = [.. settings.HostsOf(registry).Select(host => host.ToHost())];
         var server = settings.Servers.GetValueOrDefault(registry)?.ToHost();
         if (ours.Length == 0 && server is null)
         {
@@ -67,7 +67,7 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
 
         // Written anew, it has no such syntax, so what it says counts from now on.
         warnings.AddRange(doubts.Length > 0 || found[^1] is not { Ignored: null, Folder: { Toml: { } before, Path: var from } } ? doubts : FindDoubts($"{from}/{HostsFolder.FileName}", before));
-        return Edit(existing, others, after, [.. ours.Select(host => host.Url)]);
+        return Edit(existing, others, after, [.. ours.Select(host => host.Url).Except(kept.Keys)]);
     }
 
     /// <summary>The <see cref="PortAlias"/> that a registry needs; null if it needs none. Warns of hosts that it may not have.</summary>
@@ -164,9 +164,6 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
 
         return text;
     }
-
-    private bool Serves(HostEntry host, string registry) =>
-        host.Registries.Count > 0 ? host.Registries.Contains(registry) : settings.Registries.Contains(registry) || !HostsDirectory.IsLoopback(registry);
 
     private static HostsEdit? Edit(ExistingHosts existing, string? others, string after, string[] notes)
     {

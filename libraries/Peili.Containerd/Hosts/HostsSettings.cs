@@ -34,4 +34,17 @@ public sealed record HostsSettings
 
     /// <summary>The value of <c>config_path</c> if it is a list that containerd takes for one path; otherwise null.</summary>
     public string? IgnoredList { get; init; }
+
+    /// <summary>All directories that containerd reads; null if they are unknown.</summary>
+    public IReadOnlyList<string>? ReadFolders { get; init; }
+
+    /// <summary>The command that has these settings.</summary>
+    public HostsAuthor Author { get; init; }
+
+    /// <summary>Our hosts for a registry's file.</summary>
+    internal IReadOnlyList<HostEntry> HostsOf(string registry)
+    {
+        var isCovered = Registries.Contains(registry) || !HostsDirectory.IsLoopback(registry);
+        return [.. Hosts.Where(host => host.Registries.Count > 0 ? host.Registries.Contains(registry) : isCovered)];
+    }
 }

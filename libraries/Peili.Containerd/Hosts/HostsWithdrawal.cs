@@ -15,6 +15,9 @@ internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
 
     private string ClosedUrl => $"{agent.Scheme}://{agent.Host}:{new string('0', $"{agent.Port}".Length)}";
 
+    /// <summary>Returns true for a URL with port 0.</summary>
+    public static bool IsClosed(string url) => ClosedPort().IsMatch($"{url}/");
+
     /// <summary>Returns true if an edit changes nothing but withdrawn ports. It then needs neither a backup nor room on the disk.</summary>
     public static bool OnlyRestoresPort(FileEdit edit)
     {

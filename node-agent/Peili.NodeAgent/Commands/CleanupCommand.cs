@@ -5,8 +5,10 @@ using Peili.Containerd.Hosts;
 using Peili.Containerd.Layers;
 using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Features.LoadedImages;
 using Peili.NodeAgent.Mirror.Names.Grants;
+using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Node.Layers;
 using Peili.Terminal;
 
@@ -35,6 +37,7 @@ internal static class CleanupCommand
             CommonOptions.StatePath,
             NodeOptions.HostRoot,
             NodeOptions.ContainerdSocket,
+            HostsOptions.KeepConfigured,
         };
         command.SetAction(RunAsync);
         return command;
@@ -50,10 +53,8 @@ internal static class CleanupCommand
         // Before the hosts files, with which an empty state path goes.
         GrantFiles.DeleteAll(root.At(statePath));
 
-        // First the drop-in, which stands in a folder that goes with the last of the others.
-        var dropIn = new K0sDropIn(root, statePath).Cleanup();
-        HostsChange[] changes = [.. dropIn is null ? [] : (HostsChange[])[dropIn], .. Cleanup(new HostsDirectory(folder, statePath, root), ConfigureCommand.Read(parsed, root, folder, release: null).Folders)];
-        changes = [.. changes, .. await RemoveLabelsAsync(parsed, root, root.At(statePath), cancellationToken)];
+        var restored = RestoreFiles(parsed, root, folder, statePath);
+        HostsChange[] changes = [.. restored, .. await RemoveLabelsAsync(parsed, root, root.At(statePath), cancellationToken)];
         ConfigureCommand.Print(changes, root);
         return changes.Any(change => change.Action == HostsAction.Left) ? ExitCodes.Failure : ExitCodes.Success;
     }
@@ -99,10 +100,24 @@ internal static class CleanupCommand
         }
     }
 
-    private static IReadOnlyList<HostsChange> Cleanup(HostsDirectory hosts, IReadOnlyList<string> read)
+    private static List<HostsChange> RestoreFiles(ParseResult parsed, HostRoot root, string folder, string statePath)
     {
         using var progress = Progress.Start();
         progress.Say("restoring hosts.toml files");
-        return hosts.Cleanup(read, progress.Count);
+        var hosts = new HostsDirectory(folder, statePath, root);
+        var former = new FormerDirectories(root, folder, statePath);
+        if (parsed.GetValue(HostsOptions.KeepConfigured))
+        {
+            // k0s' drop-in stays, as when an agent releases the node.
+            var reading = ConfigureCommand.Read(parsed, root, folder, release: null);
+            return [.. former.Release(), .. hosts.Release(HostsTarget.Nothing(reading))];
+        }
+
+        // First the drop-in, which stands in a folder that goes with the last of the others.
+        List<HostsChange> changes = new K0sDropIn(root, statePath).Cleanup() is { } dropIn ? [dropIn] : [];
+        var isFolderNamed = parsed.GetValue(CommonOptions.HostsDirectory) is not null;
+        changes.AddRange(isFolderNamed ? former.Release() : former.Cleanup());
+        changes.AddRange(hosts.Cleanup(ConfigureCommand.Read(parsed, root, folder, release: null).Folders, progress.Count));
+        return changes;
     }
 }

@@ -61,7 +61,7 @@ internal static class ConfigureCommand
         var statePath = parsed.GetRequiredValue(CommonOptions.StatePath);
         var place = HostsPlace.Find(parsed, root);
         RefuseMissing(wishes, root);
-        if (HostsTarget.IsReleased(root.At(statePath)))
+        if (wishes.Agent && HostsTarget.IsReleased(root.At(statePath)))
         {
             Console.WriteLine($"this node was released ({Path.Combine(statePath, "released")}); nothing is written");
             return ExitCodes.Success;

@@ -23,6 +23,11 @@ internal static class HostsOptions
         HelpName = "FILE",
     };
 
+    public static Option<bool> KeepConfigured { get; } = new("--keep-configured")
+    {
+        Description = "Keep what `configure --no-agent` wrote, and restore it where an agent has replaced it.",
+    };
+
     public static Option<bool> NoAgent { get; } = new("--no-agent")
     {
         Description = "Write only the hosts of --mirror and --registries-yaml, for a node that has no agent yet.",

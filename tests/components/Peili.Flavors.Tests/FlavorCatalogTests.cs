@@ -27,7 +27,7 @@ public sealed class FlavorCatalogTests
         Finding[] withoutStep =
         [
             Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported,
-            Finding.RegistryProbed,
+            Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused,
         ];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {

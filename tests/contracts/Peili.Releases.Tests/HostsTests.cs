@@ -53,6 +53,40 @@ public sealed class HostsTests
         ShouldBeAsBefore(host, release, name);
     }
 
+    [Theory]
+    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
+    public async Task Its_cache_stays_without_the_agent_where_todays_settings_omit_the_registry(string release)
+    {
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", "kubeadm", "after"));
+        var file = $"{host.Path}{HostsDirectory}/_default/hosts.toml";
+
+        await ServeAsync(host, "1.7", ["--registry", "docker.io"], folder: "docker.io");
+
+        File.ReadAllText(file).ShouldContain("http://10.0.0.10:5000");
+        File.ReadAllText(file).ShouldNotContain("127.0.0.1");
+        var (_, findings, _) = await ProgramRun.RunAsync("peili-agent", "check", "--host-root", host.Path, "--containerd-version", "1.7");
+        findings.ShouldContain("HostsLeftOver");
+        (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
+        ShouldBeAsBefore(host, release, "kubeadm");
+    }
+
+    [Theory]
+    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
+    public async Task What_it_wrote_without_an_agent_returns_when_an_agent_has_replaced_it_and_left(string release)
+    {
+        const string directory = "/etc/k0s/containerd.d/certs.d";
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", "k0s", "after"));
+        var file = $"{host.Path}{directory}/quay.io/hosts.toml";
+
+        await ServeAsync(host, "1.7", [], directory);
+        File.ReadAllText(file).ShouldNotContain("http://10.0.0.10:5000");
+        (await ProgramRun.RunAsync("peili-agent", "cleanup", "--keep-configured", "--host-root", host.Path)).Status.ShouldBe(0);
+
+        File.ReadAllText(file).ShouldContain("http://10.0.0.10:5000");
+        File.ReadAllText(file).ShouldNotContain("127.0.0.1");
+        File.ReadAllText(host.PathOf("etc/k0s/containerd.d/cri-registry.toml")).ShouldContain(directory);
+    }
+
     private static async Task<(int Status, string Errors)> ConfigureAsync(HostFolder host, string release, string name)
     {
         var arguments = (await File.ReadAllTextAsync(Recording.PathOf(release, "hosts", name, "arguments"), TestContext.Current.CancellationToken))
@@ -71,7 +105,8 @@ public sealed class HostsTests
     }
 
     /// <summary>`serve` has no --host-root, so the directory that the state names is translated before and after.</summary>
-    private static async Task ServeAsync(HostFolder host, string containerdRelease, string[] arguments)
+    private static async Task ServeAsync(
+        HostFolder host, string containerdRelease, string[] arguments, string directory = HostsDirectory, string folder = "_default")
     {
         var state = Directory.CreateDirectory(host.PathOf("var/lib/peili")).FullName;
         var recorded = Path.Combine(state, "hosts", ".directory");
@@ -81,9 +116,9 @@ public sealed class HostsTests
         }
 
         await using var containerd = await ContainerdProcess.StartAsync(release: containerdRelease);
-        await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + HostsDirectory, .. arguments]))
+        await using (var agent = await AgentRun.StartAsync(containerd, state, ["--hosts-dir", host.Path + directory, .. arguments]))
         {
-            var written = File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml");
+            var written = File.ReadAllText($"{host.Path}{directory}/{folder}/hosts.toml");
             written.ShouldContain($"http://{agent.Addresses.Registry}");
             written.ShouldNotContain("/upstream");
         }

@@ -9,9 +9,6 @@ internal static class HostsTarget
     /// <summary>The path of a second host of the agent, which the files of 0.2.0 to 0.4.0 have.</summary>
     public const string ReferralPath = "/upstream";
 
-    /// <summary>A listener on loopback accepts at once, or is not there.</summary>
-    private const string DialTimeout = "1s";
-
     /// <summary>A file of this name under the state path says that the node was given back, and that nothing is to be written.</summary>
     private const string Released = "released";
 
@@ -43,6 +40,7 @@ internal static class HostsTarget
         HostsWishes wishes, IReadOnlyCollection<string> registries, IPEndPoint registryAddress, string? secret, HostsReading reading) => new()
         {
             Releases = reading.Releases,
+            ReadFolders = reading.Folders,
             FurtherFolders = reading.FurtherFolders,
             IgnoredList = reading.IgnoredList,
             Registries = registries.Count > 0 || !wishes.Agent && wishes.Mirrors.Count == 0 ? registries : [HostsDirectory.Default],
@@ -58,6 +56,10 @@ internal static class HostsTarget
             PortAliases = true,
         };
 
+    /// <summary>The settings of a node that Peili leaves.</summary>
+    public static HostsSettings Nothing(HostsReading reading) =>
+        new() { Registries = [], Hosts = [], ReadFolders = reading.Folders, FurtherFolders = reading.FurtherFolders };
+
     /// <summary>The registry listener as this node's containerd reaches it.</summary>
     public static Uri AgentUrl(IPEndPoint registryAddress)
     {
@@ -71,5 +73,5 @@ internal static class HostsTarget
     private static string MarkOf(string statePath) => Path.Combine(statePath, Released);
 
     private static HostEntry Agent(IPEndPoint registryAddress, string? secret) =>
-        new(Authority(registryAddress)) { Secret = secret, DialTimeout = DialTimeout };
+        new(Authority(registryAddress)) { IsAgent = true, Secret = secret, DialTimeout = HostEntry.AgentDialTimeout };
 }

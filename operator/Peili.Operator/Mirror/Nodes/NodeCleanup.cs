@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Events;
@@ -42,6 +43,10 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
             if (pod is null && cache.AgentPodOn(node.Name) is null)
             {
                 var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, "--state-path=/var/lib/peili");
+
+                // As a variable, because the image may be of a release that would refuse the option.
+                var keepConfigured = new JsonObject { ["name"] = "PEILI_KEEP_CONFIGURED", ["value"] = "true" };
+                rendered["spec"]!["containers"]![0]!["env"] = new JsonArray(keepConfigured);
                 await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, owner), cancellationToken);
             }
             else if (pod?.LacksImage == true && image != options.AgentImage)
@@ -89,5 +94,6 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
         isWarning: true,
         "NotReleased",
         "Release",
-        $"{why}, so the hosts files of containerd were not restored. When the node is up again, run there: peili-agent cleanup");
+        $"{why}, so the hosts files of containerd were not restored. "
+        + "When the node is up again, run there: peili-agent cleanup --keep-configured");
 }

@@ -6,7 +6,7 @@ namespace Peili.Containerd.Tests.Hosts;
 /// <summary>A certs.d and a state path of a test's own.</summary>
 internal sealed class CertsDirectory : IDisposable
 {
-    public static readonly HostEntry Entry = new("http://127.0.0.1:29950") { DialTimeout = "1s" };
+    public static readonly HostEntry Entry = new("http://127.0.0.1:29950") { IsAgent = true, DialTimeout = "1s" };
     public static readonly HostEntry SecretEntry = Entry with { Secret = "c2VjcmV0" };
 
     private const UnixFileMode Usual = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -23,6 +23,12 @@ internal sealed class CertsDirectory : IDisposable
         Configure(new HostsSettings { Registries = registries.Length > 0 ? registries : [HostsDirectory.Default], Hosts = [entry ?? Entry] });
 
     public IReadOnlyList<HostsChange> Configure(HostsSettings settings) => Open().Configure(settings);
+
+    /// <summary>One pass of a running agent.</summary>
+    public IReadOnlyList<HostsChange> Serve(HostsSettings settings) => Configure(settings with { Author = HostsAuthor.Serve });
+
+    /// <summary>Peili leaves the node.</summary>
+    public IReadOnlyList<HostsChange> Release() => Open().Release(new HostsSettings { Registries = [], Hosts = [] });
 
     public HostsEdits Plan(HostsSettings settings) => Open().Plan(settings);
 

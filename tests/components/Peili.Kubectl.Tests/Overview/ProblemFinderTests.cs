@@ -39,6 +39,20 @@ public sealed class ProblemFinderTests
         problems.Any(problem => problem.IsWrong).ShouldBe(isWrong);
     }
 
+    [Theory]
+    [InlineData("HostsLeftOver", true)]
+    [InlineData("HostsDirectoryUnused", false)]
+    public void Hosts_files_from_the_past_of_ready_nodes_are_named_once(string reason, bool isWrong)
+    {
+        var finding = new NodeFinding { Reason = reason, Severity = FindingSeverity.Information, Message = "it stays", Remedy = "Do so." };
+        var one = Node("b", Verdict.Compatible, "True", "Mirroring");
+        one = one with { Status = one.Status! with { Findings = [finding] } };
+
+        var problems = Find(s_operator, [s_mirror], one, one with { Metadata = new ObjectMeta { Name = "a" } });
+
+        problems.ShouldHaveSingleItem().ShouldBe(new Problem(isWrong, "On a, b, it stays.", "Do so."));
+    }
+
     [Fact]
     public void An_operator_that_is_not_there_or_does_not_lead_comes_first()
     {

@@ -391,6 +391,17 @@ public sealed class ConfigureHostTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_was_given_back_gets_the_registry_of_its_site_and_keeps_it_in_a_cleanup_that_is_told_to()
+    {
+        Write("/var/lib/peili/released", "");
+
+        (await RunAsync("configure", "--hosts-dir", "/certs.d", "--no-agent", "--mirror", "https://site.test")).Status.ShouldBe(0);
+        (await RunAsync("cleanup", "--keep-configured")).Status.ShouldBe(0);
+
+        File.ReadAllText(_host.PathOf("certs.d/_default/hosts.toml")).ShouldContain("https://site.test");
+    }
+
+    [Fact]
     public async Task A_node_that_was_given_back_is_left_alone()
     {
         Write("/var/lib/peili/released", "");

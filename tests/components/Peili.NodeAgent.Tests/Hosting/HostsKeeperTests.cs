@@ -148,6 +148,42 @@ public sealed class HostsKeeperTests : IDisposable
         keeper.State.Step.ToString().ShouldBe(step);
     }
 
+    [Fact]
+    public void A_former_directory_is_restored()
+    {
+        var before = Written;
+        Acquire();
+
+        var (keeper, _) = Start(options => options with { HostsDirectory = _directory.PathOf("other.d") });
+
+        keeper.Release().ShouldBeEmpty();
+        Written.ShouldBe(before);
+    }
+
+    [Fact]
+    public void A_former_directory_that_is_not_mounted_is_named_and_keeps_its_backups()
+    {
+        var before = Written;
+        Acquire();
+        var other = _directory.PathOf("other.d");
+        Directory.Move(_directory.PathOf("certs.d"), _directory.PathOf("unmounted"));
+
+        var left = Start(options => options with { HostsDirectory = other }).Keeper.Release();
+
+        left.ShouldHaveSingleItem().ShouldContain($"cleanup --keep-configured --hosts-dir {_directory.PathOf("certs.d")} ");
+        Directory.Move(_directory.PathOf("unmounted"), _directory.PathOf("certs.d"));
+        Start(options => options with { HostsDirectory = other }).Keeper.Release().ShouldBeEmpty();
+        Written.ShouldBe(before);
+    }
+
+    private void Acquire()
+    {
+        var (keeper, time) = Start();
+        time.Advance(TimeSpan.FromMinutes(1));
+        keeper.Acquire();
+        Written.ShouldContain("127.0.0.1:29950");
+    }
+
     private (HostsKeeper Keeper, FakeTimeProvider Time) Start(Func<AgentOptions, AgentOptions>? change = null)
     {
         var time = new FakeTimeProvider();

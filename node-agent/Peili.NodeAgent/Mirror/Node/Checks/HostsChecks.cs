@@ -87,7 +87,7 @@ internal static class HostsChecks
 
     /// <summary>hosts.toml names single files, and has what another folder had when it was written. Without an agent that runs, nobody writes it anew.</summary>
     private static IEnumerable<NodeFinding> Outdated(NodeUnderCheck node, EffectiveConfiguration configuration) =>
-        node.StatePath is not { } statePath || !configuration.Images.ReadsHosts(configuration.Release) ? []
+        node.IsRunningAgent || node.StatePath is not { } statePath || !configuration.Images.ReadsHosts(configuration.Release) ? []
             : new HostsDirectory(node.HostsDirectory, statePath, node.Host).FindOutdated(configuration.Images.HostsDirectories, configuration.Release).Select(found => new NodeFinding(
                 Finding.HostsFileInvalid, FindingSeverity.Warning, $"mirrors or certificates for {found.Registry} were added after peili-agent wrote this file, and containerd does not use them", found.File,
                 "Run `peili-agent configure` again, with the same options. A running agent does that by itself."));

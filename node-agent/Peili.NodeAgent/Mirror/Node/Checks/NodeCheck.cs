@@ -83,9 +83,9 @@ internal static class NodeCheck
     {
         try
         {
-            return [.. HostsChecks.Find(node, configuration)];
+            return [.. HostsChecks.Find(node, configuration), .. LeftoverChecks.Find(node)];
         }
-        catch (Exception exception) when (node.ReportsUnreadableHosts
+        catch (Exception exception) when (node.IsRunningAgent
             && exception is IOException or UnauthorizedAccessException or InvalidDataException
             && exception is not (FileNotFoundException or DirectoryNotFoundException))
         {

@@ -61,10 +61,10 @@ internal sealed record NodeUnderCheck
     /// <summary>True if this process is a running agent that may write there, so that the platform's settings need not name it.</summary>
     public bool CanWriteHosts { get; init; }
 
-    /// <summary>True if a hosts file that cannot be read is a finding, as for a running agent. A command fails instead.</summary>
-    public bool ReportsUnreadableHosts { get; init; }
+    /// <summary>A running agent keeps its hosts files up to date, and reports one that it cannot read. A command fails instead.</summary>
+    public bool IsRunningAgent { get; init; }
 
-    /// <summary>Where the backups of these files are, by the host's path; null where an agent keeps them up to date.</summary>
+    /// <summary>Where the backups of these files are, by the host's path; null if that is unknown.</summary>
     public string? StatePath { get; init; }
 
     /// <summary>Whether the agent keeps the layers that containerd would discard.</summary>

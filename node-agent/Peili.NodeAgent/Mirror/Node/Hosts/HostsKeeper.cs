@@ -32,6 +32,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
     private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
 
+    private readonly FormerDirectories _former = new(HostRoot.Own, options.HostsDirectory!, options.StatePath);
     private readonly RevertedHosts _reverted = new(options.StatePath);
     private readonly Channel<HostsRevision> _revisions =
         Channel.CreateBounded<HostsRevision>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
@@ -132,7 +133,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             _state = new HostsState(HostsStep.Released, null);
             LogReleased(options.HostsDirectory!);
             var left = changes.Where(change => change.Action == HostsAction.Left).Select(change => $"{change.Path}: {change.Remark}");
-            return [.. left, .. FindPlatformEntries()];
+            var former = _former.FindUnrestored().Select(directory => $"{directory.Location}: {FormerDirectories.RemedyOf(directory)}");
+            return [.. left, .. former, .. FindPlatformEntries()];
         }
     }
 
@@ -197,6 +199,32 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 + $"Remove that mirror from the settings of {_flavor.Title}");
     }
 
+    private HostsSettings SettingsFor(HostsReading reading)
+    {
+        var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
+        return settings with { Author = HostsAuthor.Serve };
+    }
+
+    private void LogChanges(IReadOnlyList<HostsChange> changes)
+    {
+        foreach (var change in changes)
+        {
+            if (change.Action == HostsAction.Written)
+            {
+                Interlocked.Increment(ref _written);
+                LogWritten(change.Path);
+            }
+            else if (change.Action != HostsAction.Left)
+            {
+                LogTakenBack(change.Path);
+            }
+            else if (_warned.Add(change.Path))
+            {
+                LogWarning($"{change.Path}: {change.Remark}");
+            }
+        }
+    }
+
     private void LogWithdrawal(HostsChange change)
     {
         if (change.Action == HostsAction.Left)
@@ -212,7 +240,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         }
     }
 
-    private IReadOnlyList<HostsChange> Restore()
+    /// <summary>Undoes what agents wrote. With the settings of an inspection, the agent stays where `configure` put it.</summary>
+    private IReadOnlyList<HostsChange> Restore(HostsSettings? inspection = null)
     {
         _revision = null;
         OwnBackups();
@@ -221,15 +250,20 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             _hosts.ForgetReplacedFiles(HostsTarget.AgentUrl(options.RegistryAddress));
         }
 
-        return _hosts.Cleanup(Read(HostRoot.Own, _release).Folders);
+        return _hosts.Release(inspection ?? HostsTarget.Nothing(Read(HostRoot.Own, _release)));
     }
 
     /// <summary>An earlier agent may have had another <c>--hosts-dir</c>. Only once, so that two agents never take turns.</summary>
     private void OwnBackups()
     {
-        if (!_ownsBackups && HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath) is { } earlier)
+        if (!_ownsBackups)
         {
-            LogSwitched(earlier.Directory, earlier.StatePath);
+            HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath);
+            LogChanges(_former.Release());
+            foreach (var former in _former.FindUnrestored())
+            {
+                LogSwitched(former.Location, former.StatePath);
+            }
         }
 
         _ownsBackups = true;
@@ -352,7 +386,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             OwnBackups();
             if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
             {
-                Restore();
+                LogChanges(Restore(SettingsFor(Read(HostRoot.Own, release).On(options.Flavor))));
             }
 
             if (!options.Inspect)
@@ -362,7 +396,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
             var host = new ObservedHost();
             var reading = Read(host, release).On(options.Flavor);
-            var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
+            var settings = SettingsFor(reading);
             var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
             if (options.Inspect)
             {
@@ -383,10 +417,10 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 LogWarning(warning);
             }
 
-            foreach (var change in _hosts.Apply(edits))
+            LogChanges(_hosts.Apply(edits));
+            if (!edits.IsEmpty && edits.Skipped.Count == 0)
             {
-                Interlocked.Increment(ref _written);
-                LogWritten(change.Path);
+                LogChanges(_hosts.DeleteUnusedAuthorities());
             }
 
             foreach (var reason in edits.Skipped.Where(_warned.Add))
@@ -415,6 +449,9 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
     [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
     private partial void LogWritten(string path);
+
+    [LoggerMessage(EventId = 1390, Level = LogLevel.Information, Message = "Undid the changes to {Path}")]
+    private partial void LogTakenBack(string path);
 
     [LoggerMessage(EventId = 1304, Level = LogLevel.Information, Message = "Removed the registry port from {Path}")]
     private partial void LogWithdrawn(string path);

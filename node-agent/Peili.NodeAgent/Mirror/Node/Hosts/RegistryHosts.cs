@@ -19,7 +19,8 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
     public static IReadOnlyList<RegistryHosts> ReadAll(HostRoot host, IReadOnlyList<string> directories, ReleaseNumber release) =>
     [
         .. directories.SelectMany(host.FoldersIn)
-            .Where(folder => !folder.StartsWith('.')).Select(HostsDirectory.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(MaxFolders)
+            .Where(folder => !folder.StartsWith('.') && folder != HostsDirectory.SpegelBackup)
+            .Select(HostsDirectory.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(MaxFolders)
             .Select(registry => Read(registry, HostsInForce.Find(directories, registry, release, path => HostsFolder.Read(host, path)))),
     ];
 

@@ -1,0 +1,31 @@
+namespace Peili.Containerd.Hosts;
+
+/// <summary>Settings of an unknown author that the agent does not ask for. They stay: a mirror may be a node's only source.</summary>
+/// <param name="File">The hosts.toml, as the host names it.</param>
+/// <param name="Registry">Its registry, or <see cref="HostsDirectory.Default"/>.</param>
+/// <param name="Mirrors">The URLs of the mirrors.</param>
+/// <param name="BansUpstream">Whether containerd never asks the registry itself.</param>
+public sealed record HostsLeftover(string File, string Registry, IReadOnlyList<string> Mirrors, bool BansUpstream)
+{
+    /// <summary>What the file does, for the log and the status.</summary>
+    public string Message
+    {
+        get
+        {
+            var registry = Registry == HostsDirectory.Default ? "registries without a directory of their own" : Registry;
+            var effects = Mirrors.Select(mirror => $"asks {mirror}").Concat(BansUpstream ? ["never asks the registry"] : []);
+            return $"{File} is left from earlier settings: for {registry}, containerd {string.Join(" and ", effects)}";
+        }
+    }
+
+    /// <summary>An agent that mirrors the registry becomes the file's author, and so takes it back afterwards.</summary>
+    public string Remedy
+    {
+        get
+        {
+            var step = Registry == HostsDirectory.Default ? "mirror all registries" : $"mirror {Registry}";
+            return $"If the node needs that, put it into the spec. To remove it, {step} once (spec.registries, or --registry), "
+                + "and return to your settings after the rollout.";
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace Peili.Containerd.Hosts;
+
+/// <summary>Takes our hosts out of single files, and gives each back to its owner.</summary>
+internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
+{
+    /// <summary>Returns null if there was only a backup to forget.</summary>
+    public HostsChange? Restore(HostsRemoval removal) => removal.Copy is { } copy ? Keep(removal.Folder, copy) : Cleanup(removal.Folder);
+
+    /// <summary>Agents up to 0.6.0 wrote <c>_backup/hosts.toml</c>, which Spegel's removal moves up into certs.d.</summary>
+    public IReadOnlyList<HostsChange> DeleteStrayFile()
+    {
+        if (tree.FindMarked(".") is not { IsMade: true } stray)
+        {
+            return [];
+        }
+
+        files.Delete(stray.File);
+        return [new HostsChange(Path.GetFullPath(stray.File), HostsAction.Removed)];
+    }
+
+    private HostsChange Keep(string folder, HostsCopy copy)
+    {
+        var existing = tree.Existing(folder);
+        AtomicFile.Write(files, EditedFile.TargetOf(existing.File), copy.Content, copy.Mode);
+        existing.Backup.Delete();
+        return new HostsChange(existing.File, HostsAction.TakenOut, $"the rest is copied from {copy.Source}, which containerd does not read any more");
+    }
+
+    private HostsChange? Cleanup(string folder)
+    {
+        var existing = tree.Existing(folder);
+        if (existing.Current is { } current && !existing.IsOurs)
+        {
+            if (existing.IsMade)
+            {
+                var removed = EditedFile.Remove(files, existing.File, existing.HadFolder);
+                existing.Backup.Delete();
+                return removed;
+            }
+
+            try
+            {
+                return TakeOut(existing, current);
+            }
+            catch (InvalidDataException exception)
+            {
+                return new HostsChange(existing.File, HostsAction.Left, exception.Message);
+            }
+        }
+
+        EditedFile.DeleteEmptyFolder(files, existing.File, existing.Backup);
+        var change = existing.Current is null ? null : EditedFile.Restore(files, existing.File, existing.Backup);
+        existing.Backup.Delete();
+        return change;
+    }
+
+    private HostsChange? TakeOut(ExistingHosts existing, FileContent current)
+    {
+        var text = current.Text(existing.File);
+        var (without, remark) = existing.Strip(text);
+        if (without != text)
+        {
+            AtomicFile.Write(files, EditedFile.TargetOf(existing.File), HostsFile.Encoding.GetBytes(without), existing.OwnMode(current));
+        }
+
+        existing.Backup.Delete();
+        return without == text ? null : new HostsChange(existing.File, HostsAction.TakenOut, remark);
+    }
+}
