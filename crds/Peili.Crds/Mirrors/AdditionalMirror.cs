@@ -7,10 +7,19 @@ namespace Peili.Crds;
 [Rule("!has(self.credentialsSecretRef) || self.url.startsWith('https://')", Messages.HttpsWithCredentials)]
 public sealed record AdditionalMirror
 {
-    /// <summary>URL of the mirror, such as <c>https://cache.example.com/docker</c>. containerd appends /v2. At most 1024 characters.</summary>
+    /// <summary>
+    /// URL of the mirror, such as <c>https://cache.example.com/docker</c>. containerd appends /v2, unless the path ends with it or
+    /// overridePath is true. At most 1024 characters.
+    /// </summary>
     [Length(1024, Min = 1)]
     [Pattern(Patterns.HttpUrl, Patterns.HttpUrlMessage)]
     public required string Url { get; init; }
+
+    /// <summary>
+    /// Uses the path of url as the root of the registry API, as override_path in containerd's hosts.toml does. Set it for a cache such as
+    /// <c>https://harbor.example.com/v2/hub</c>. If unset, containerd appends /v2.
+    /// </summary>
+    public bool? OverridePath { get; init; }
 
     /// <summary>
     /// Registries that this mirror serves. Each must be one of the registries of the RegistryMirror. If unset, the mirror serves all of them. At most 32, each of at most 260

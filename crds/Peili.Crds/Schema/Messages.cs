@@ -11,7 +11,9 @@ internal static class Messages
 
     public const string NoExecuteWithSeconds = "must have the effect NoExecute if tolerationSeconds is set";
 
-    public const string NoPeiliVariables = "must not begin with PEILI_: these names are reserved for the operator";
+    public const string NoPeiliVariables = "must not begin with PEILI_, except PEILI_LOG_FORMAT: these names are reserved for the operator";
+
+    public const string LogFormat = "must have the value json or logfmt if the name is PEILI_LOG_FORMAT";
 
     public const string ValueOrSource = "must not have both value and valueFrom";
 

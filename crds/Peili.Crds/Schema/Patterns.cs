@@ -78,6 +78,8 @@ internal static class Patterns
     public const string EnvironmentName = "^[-._A-Za-z][-._A-Za-z0-9]*$";
     public const string EnvironmentNameMessage = "must be the name of a variable: letters, digits, underscores, dashes and dots, and no digit first";
 
+    public const string LogFormat = "^(?i:json|logfmt)?$";
+
     public const string DecimalNumber = "^[0-9]+$";
     public const string DecimalNumberMessage = "must be a decimal number";
 

@@ -34,7 +34,9 @@ internal static class AgentValidation
     private static void Check(FieldCheck check, string path, EnvVar variable)
     {
         check.Matches($"{path}.name", variable.Name, Patterns.EnvironmentName, Patterns.EnvironmentNameMessage);
-        check.Holds(path, !variable.Name.StartsWith("PEILI_", StringComparison.Ordinal), Messages.NoPeiliVariables);
+        var isLogFormat = variable.Name == EnvVar.LogFormat;
+        check.Holds(path, isLogFormat || !variable.Name.StartsWith("PEILI_", StringComparison.Ordinal), Messages.NoPeiliVariables);
+        check.Holds(path, !isLogFormat || FieldCheck.Matches(Patterns.LogFormat, variable.Value ?? ""), Messages.LogFormat);
         check.Holds(path, string.IsNullOrEmpty(variable.Value) || variable.ValueFrom is null, Messages.ValueOrSource);
         if (variable.ValueFrom is not { } source)
         {

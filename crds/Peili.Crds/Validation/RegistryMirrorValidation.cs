@@ -9,9 +9,12 @@ namespace Peili.Crds;
 public static class RegistryMirrorValidation
 {
     private const int MaxName = 40;
-    private static readonly string[] s_dockerHub = ["index.docker.io", "registry-1.docker.io", "hub.docker.com", "registry.hub.docker.com"];
     private static readonly string[] s_ownLabels = ["peili.dev/mirror", "peili.dev/flavor"];
     private static readonly TimeSpan s_maxWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Hosts of Docker Hub that are mistaken for its name, docker.io.</summary>
+    public static IReadOnlyList<string> DockerHubAliases { get; } =
+        ["index.docker.io", "registry-1.docker.io", "hub.docker.com", "registry.hub.docker.com"];
 
     /// <summary>What is not as it must be; nothing where all is well.</summary>
     public static IReadOnlyList<ValidationError> Validate(RegistryMirror mirror)
@@ -36,7 +39,8 @@ public static class RegistryMirrorValidation
         check.Holds(
             "spec", spec.Registries.Count == 0 || spec.AdditionalMirrors.All(mirror => mirror.Registries.All(spec.Registries.Contains)), Messages.RegistriesOfMirrors);
         check.AllMatch("spec.registries", spec.Registries, Patterns.RegistryHost, Patterns.RegistryHostMessage);
-        FieldCheck.Each("spec.registries", spec.Registries, (path, host) => check.Holds(path, !s_dockerHub.Contains(host), Messages.DockerHub));
+        FieldCheck.Each(
+            "spec.registries", spec.Registries, (path, host) => check.Holds(path, !DockerHubAliases.Contains(host), Messages.DockerHub));
         FieldCheck.Each("spec.filters", spec.Filters, (path, filter) =>
         {
             check.Holds(path, IsFilter(filter), Messages.Filter);

@@ -222,12 +222,18 @@ spec:
                   properties:
                     url:
                       description: >-
-                        URL of the mirror, such as https://cache.example.com/docker. containerd appends /v2. At most 1024 characters.
+                        URL of the mirror, such as https://cache.example.com/docker. containerd appends /v2, unless the path ends with it or overridePath
+                        is true. At most 1024 characters.
                       type: string
                       minLength: 1
                       maxLength: 1024
                       pattern: >-
                         ^https?://([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[^\s?#]*)?$
+                    overridePath:
+                      description: >-
+                        Uses the path of url as the root of the registry API, as override_path in containerd's hosts.toml does. Set it for a cache
+                        such as https://harbor.example.com/v2/hub. If unset, containerd appends /v2.
+                      type: boolean
                     registries:
                       description: >-
                         Registries that this mirror serves. Each must be one of the registries of the RegistryMirror. If unset, the mirror serves
@@ -477,7 +483,8 @@ spec:
                       properties:
                         name:
                           description: >-
-                            Name of the variable, such as HTTPS_PROXY. Names that begin with PEILI_ are reserved. At most 256 characters.
+                            Name of the variable, such as HTTPS_PROXY. Names that begin with PEILI_ are reserved, except PEILI_LOG_FORMAT, which
+                            is json or logfmt. At most 256 characters.
                           type: string
                           minLength: 1
                           maxLength: 256

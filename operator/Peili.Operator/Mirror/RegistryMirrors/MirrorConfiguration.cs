@@ -13,6 +13,9 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// <summary>The Secret with the additional mirrors of a RegistryMirror, as the agent's <c>--config</c> reads them: YAML that is JSON.</summary>
 internal static class MirrorConfiguration
 {
+    /// <summary>The annotation of the pods that mount the Secret. Its value changes with the content, which starts a rollout.</summary>
+    public const string HashAnnotation = "peili.dev/configuration";
+
     private const string CaKey = "ca.crt";
 
     /// <summary>Its name.</summary>
@@ -42,6 +45,11 @@ internal static class MirrorConfiguration
         JsonNode Entry(AdditionalMirror each)
         {
             var entry = new JsonObject { ["url"] = each.Url };
+            if (each.OverridePath == true)
+            {
+                entry["override-path"] = true;
+            }
+
             if (each.Registries.Count > 0)
             {
                 entry["registries"] = new JsonArray([.. each.Registries.Select(registry => JsonValue.Create(registry))]);

@@ -154,7 +154,19 @@ public static class RuleCases
         new(
             Messages.NoPeiliVariables,
             ["""{"agent":{"env":[{"name":"HTTPS_PROXY","value":"http://proxy:3128"},{"name":"MY_PEILI_X"}]}}"""],
-            ["""{"agent":{"env":[{"name":"PEILI_NODE_NAME","value":"x"}]}}"""]),
+            [
+                """{"agent":{"env":[{"name":"PEILI_NODE_NAME","value":"x"}]}}""",
+                """{"agent":{"env":[{"name":"PEILI_LOG_LEVEL","value":"Debug"}]}}""",
+                """{"agent":{"env":[{"name":"PEILI_LOG_FORMAT_","value":"json"}]}}""",
+            ]),
+        new(
+            Messages.LogFormat,
+            [
+                """{"agent":{"env":[{"name":"PEILI_LOG_FORMAT","value":"json"}]}}""",
+                """{"agent":{"env":[{"name":"PEILI_LOG_FORMAT","value":"Logfmt"}]}}""",
+                """{"agent":{"env":[{"name":"PEILI_LOG_FORMAT","valueFrom":{"configMapKeyRef":{"name":"logs","key":"format"}}}]}}""",
+            ],
+            ["""{"agent":{"env":[{"name":"PEILI_LOG_FORMAT","value":"text"}]}}"""]),
         new(
             Messages.ValueOrSource,
             ["""{"agent":{"env":[{"name":"A","value":"","valueFrom":{"fieldRef":{"fieldPath":"status.hostIP"}}}]}}"""],
