@@ -120,6 +120,14 @@ internal static class MirrorReasons
     /// <remarks>The message names a setting or an image, and the remedy (<see href="../outages.md#start-from-peers">setup</see>).</remarks>
     public const string BootstrapUnavailable = nameof(BootstrapUnavailable);
 
+    /// <summary><c>Degraded</c> is true: the spec is applied, but a registry's name or a cache's path in it cannot work.</summary>
+    /// <remarks>The message names the field and <see href="../configure.md#settings-without-effect">its correction</see>.</remarks>
+    public const string IneffectiveSetting = nameof(IneffectiveSetting);
+
+    /// <summary><c>Degraded</c> is false, but a field belongs to a feature that is turned off.</summary>
+    /// <remarks>Turn the feature on as the message describes, or remove the field.</remarks>
+    public const string UnusedSetting = nameof(UnusedSetting);
+
     /// <summary><c>Conflicted</c> is false: no other RegistryMirror of the same priority owns a selected node.</summary>
     public const string NoConflict = nameof(NoConflict);
 

@@ -23,7 +23,7 @@ internal static class ProblemFinder
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. features.SelectMany(feature => feature.Problems),
             .. OfNodes([.. isJoining[false]], mirrors), .. JoiningNodes.Note(isJoining[true]),
-            .. OfFullDisks(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes)];
+            .. OfFullDisks(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes), .. UnusedSettingNotes.Find(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 

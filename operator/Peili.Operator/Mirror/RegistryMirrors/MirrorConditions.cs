@@ -25,6 +25,7 @@ internal static class MirrorConditions
         var (progressing, conflicted, security) = (ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
         var upstream = RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
+        degraded = AddSettingsWithoutEffect(degraded, seen.Mirror.Spec);
         if (seen.Loss is { } loss)
         {
             // The loss of an API server causes other problems, which must not hide it.
@@ -214,6 +215,26 @@ internal static class MirrorConditions
         return !awaitsDigest && BootstrapImages.FindProblem(seen.Mirror.Spec, seen.AgentImage, seen.Bootstrap) is { } obstacle
             ? Make(Degraded, "True", "BootstrapUnavailable", $"New nodes cannot start from their peers. {obstacle}")
             : Make(Degraded, "False", "AsExpected", "No problems.");
+    }
+
+    /// <summary>Another problem keeps its reason, but does not hide these settings: one of them may be its cause.</summary>
+    private static Condition AddSettingsWithoutEffect(Condition degraded, RegistryMirrorSpec spec)
+    {
+        var ineffective = IneffectiveSettings.Find(spec).ToArray();
+        var message = string.Join(' ', ineffective.Concat(UnusedSettings.Find(spec)));
+        if (message.Length == 0 || degraded.Reason == MirrorReasons.InvalidSpec)
+        {
+            return degraded;
+        }
+
+        if (degraded.Status == "True")
+        {
+            return Make(Degraded, "True", degraded.Reason, $"{degraded.Message} {message}");
+        }
+
+        return ineffective.Length > 0
+            ? Make(Degraded, "True", MirrorReasons.IneffectiveSetting, message)
+            : Make(Degraded, "False", MirrorReasons.UnusedSetting, message);
     }
 
     private static Condition ConflictedOf(MirrorObservation seen) =>

@@ -268,6 +268,17 @@ public sealed class ProblemFinderTests
             "docs/reference/alerts.md, PeiliUpstreamDown"));
     }
 
+    [Theory]
+    [InlineData("True", "IneffectiveSetting", true)]
+    [InlineData("False", "UnusedSetting", false)]
+    public void Setting_without_effect_is_named(string status, string reason, bool isWrong)
+    {
+        var problem = Find(s_operator, [Mirror(("Degraded", status, reason))]).ShouldHaveSingleItem();
+
+        problem.IsWrong.ShouldBe(isWrong);
+        problem.What.ShouldBe($"RegistryMirror default, {reason}: said of Degraded");
+    }
+
     private static IReadOnlyList<Problem> Find(OperatorOverview @operator, RegistryMirror[] mirrors, params NodeMirrorStatus[] nodes) =>
         ProblemFinder.Find("peili-system", @operator, [], mirrors, [], nodes, s_now);
 
