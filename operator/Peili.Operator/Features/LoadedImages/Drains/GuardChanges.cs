@@ -84,6 +84,11 @@ internal sealed class GuardChanges
         Delete.AddRange(pods.Where(pod => HasEnded(pod) && !IsRecentlyRejected(pod)));
         var live = pods.FindAll(pod => !HasEnded(pod));
 
+        // A guard with former settings, such as a mistyped image, may never start.
+        var stuck = live.FindAll(pod => !node.Node.IsLeaving && !pod.IsReady && GuardPod.IsOutdated(pod, node.Mirror.Spec.Agent));
+        Delete.AddRange(stuck);
+        live.RemoveAll(stuck.Contains);
+
         // A running drain waits only for the pods that it has listed, so the guard of a leaving node is never replaced.
         if (!node.Node.IsLeaving && live is [var old, { IsReady: true } successor] && GuardPod.RuleOf(successor) == decision.Rule)
         {
@@ -92,7 +97,7 @@ internal sealed class GuardChanges
         }
 
         Keep.AddRange(live.Where(pod => pod.IsReady).Select(pod => (pod, decision.Rule)));
-        var needsPod = live.Count == 0 || (!node.Node.IsLeaving && live is [{ IsReady: true } only] && IsDue(only, node.Timeout));
+        var needsPod = live.Count == 0 || (!node.Node.IsLeaving && live is [{ IsReady: true } only] && IsDue(only, node));
         var freeName = GuardPod.NamesOn(node.Name).FirstOrDefault(name => !pods.Exists(pod => pod.Key.Name == name));
         if (needsPod && freeName is not null && lifetime is not null && !pods.Exists(IsRecentlyRejected))
         {
@@ -100,8 +105,10 @@ internal sealed class GuardChanges
         }
     }
 
-    private bool IsDue(Pod pod, TimeSpan timeout) =>
-        _now - pod.Metadata.CreationTimestamp >= timeout / 3 || pod.Spec?.ActiveDeadlineSeconds != GuardPod.SecondsOf(timeout);
+    private bool IsDue(Pod pod, DrainNode node) =>
+        _now - pod.Metadata.CreationTimestamp >= node.Timeout / 3
+        || pod.Spec?.ActiveDeadlineSeconds != GuardPod.SecondsOf(node.Timeout)
+        || GuardPod.IsOutdated(pod, node.Mirror.Spec.Agent);
 
     private bool IsRecentlyRejected(Pod pod) =>
         pod.Status is { Phase: "Failed", Reason: not "DeadlineExceeded" } && _now - pod.Metadata.CreationTimestamp < s_rejectionBackoff;

@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Delivery.Pipes;
+using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Manifests;
 
 namespace Peili.Operator.Features.LoadedImages.Drains;
@@ -21,6 +23,9 @@ internal static class GuardPod
 
     /// <summary>The time at which the rule changed from <see cref="DrainRule.OneAtATime"/> to <see cref="DrainRule.Blocked"/>.</summary>
     private const string BlockedAtAnnotation = "peili.dev/blocked-at";
+
+    /// <summary>A hash of the fields of spec.agent that the pod was created with. Admission may have changed the pod's own.</summary>
+    private const string SettingsAnnotation = "peili.dev/settings";
 
     public static bool IsGuard(Pod pod) => pod.Metadata.Labels?.GetValueOrDefault(NameLabel) == Name;
 
@@ -40,6 +45,10 @@ internal static class GuardPod
         var text = pod.Metadata.Annotations?.GetValueOrDefault(BlockedAtAnnotation);
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : null;
     }
+
+    /// <summary>Returns true if the pod was created with other settings. Guards of earlier releases have no record of theirs.</summary>
+    public static bool IsOutdated(Pod pod, AgentSpec agent) =>
+        pod.Metadata.Annotations?.GetValueOrDefault(SettingsAnnotation) is { } hash && hash != HashSettings(agent);
 
     /// <summary>Renders the merge patch that changes a pod's rule.</summary>
     public static JsonObject RenderRule(Pod pod, DrainRule rule, DateTimeOffset now)
@@ -77,6 +86,7 @@ internal static class GuardPod
         var agent = mirror.Spec.Agent;
         var pod = Manifest.Read("guard.yaml").Named(inNamespace, guard.Name, (NameLabel, Name), (Node.MirrorLabel, mirror.Key.Name));
         AgentPod.Fill(pod, agent);
+        pod["metadata"]!["annotations"]![SettingsAnnotation] = HashSettings(agent);
 
         // kubectl drain refuses a pod without a controller, and Cluster Autoscaler one whose controller it does not know.
         var owner = ReferenceTo(mirror);
@@ -103,4 +113,17 @@ internal static class GuardPod
         ["name"] = mirror.Key.Name,
         ["uid"] = mirror.Metadata.Uid,
     };
+
+    private static string HashSettings(AgentSpec agent)
+    {
+        var used = new AgentSpec
+        {
+            Image = agent.Image,
+            ImagePullSecrets = agent.ImagePullSecrets,
+            Resources = agent.Resources,
+            Labels = agent.Labels,
+            Annotations = agent.Annotations,
+        };
+        return AppliedObjects.HashOf(JsonSerializer.SerializeToNode(used, CrdJson.Default.AgentSpec)!.AsObject());
+    }
 }

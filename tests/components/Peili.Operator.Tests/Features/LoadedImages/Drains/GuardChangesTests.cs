@@ -34,6 +34,26 @@ public sealed class GuardChangesTests
     }
 
     [Fact]
+    public void Guard_with_former_settings_is_replaced_even_if_it_never_starts()
+    {
+        var former = s_node.With(new RegistryMirrorSpec { Agent = new AgentSpec { Image = "mistyped:1" } });
+        var rendered = GuardPod.Render(new NewGuard(former, s_names[0], former.Timeout), "peili-system", "agent:1");
+        var annotations = rendered["metadata"]!["annotations"].Deserialize<Dictionary<string, string>>();
+        var guard = Guard(0, minutes: 1);
+        var running = guard with { Metadata = guard.Metadata with { Annotations = annotations } };
+        var pending = running with { Status = new PodStatus { Phase = "Pending" } };
+
+        Compare(former, pending).Delete.ShouldBeEmpty();
+        Compare(former, running).Create.ShouldBeEmpty();
+        Compare(s_node.Cordoned(), pending).Delete.ShouldBeEmpty();
+
+        Compare(s_node, pending).Delete.ShouldHaveSingleItem();
+        Compare(s_node, pending).Create.ShouldHaveSingleItem();
+        Compare(s_node, running).Delete.ShouldBeEmpty();
+        Compare(s_node, running).Create.ShouldHaveSingleItem();
+    }
+
+    [Fact]
     public void Timeout_counts_from_the_cordon()
     {
         Compare(s_node.Cordoned(minutesAgo: 25)).Create.ShouldHaveSingleItem().Lifetime.ShouldBe(TimeSpan.FromMinutes(5));
