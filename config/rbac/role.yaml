@@ -14,6 +14,11 @@ rules:
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [list, watch, create, patch]
+# This Service exists only while a RegistryMirror has spec.metrics.mode Node.
+- apiGroups: [""]
+  resources: [services]
+  resourceNames: [peili-agent-metrics]
+  verbs: [delete]
 # Agents are looked at; remediation pods are made.
 - apiGroups: [""]
   resources: [pods]

@@ -49,6 +49,14 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - services
+  resourceNames:
+  - peili-agent-metrics
+  verbs:
+  - delete
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - get

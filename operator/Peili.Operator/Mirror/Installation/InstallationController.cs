@@ -87,6 +87,11 @@ internal sealed partial class InstallationController(
         {
             yield return KeepMetricsServiceAsync;
         }
+        else if (cache.Mirrors.Items.Values.All(MirrorState.MayChange))
+        {
+            // The agents of a paused or invalid RegistryMirror keep their settings, and may still serve metrics.
+            yield return DeleteMetricsServiceAsync;
+        }
     }
 
     private Task<ApiObject> KeepServiceAccountAsync(CancellationToken cancellationToken) => applied.KeepAsync(
@@ -99,6 +104,15 @@ internal sealed partial class InstallationController(
     {
         var service = Manifest.Read("metricsservice.yaml").Named(options.Namespace, null, ("app.kubernetes.io/component", "agent-metrics"));
         return applied.KeepAsync(Kinds.Service, service, cache.Services, cancellationToken);
+    }
+
+    private async Task DeleteMetricsServiceAsync(CancellationToken cancellationToken)
+    {
+        var key = new NamespacedName(options.Namespace, "peili-agent-metrics");
+        if (cache.Services.Items.ContainsKey(key))
+        {
+            await writer.DeleteAsync(Kinds.Service, key, cancellationToken);
+        }
     }
 
     /// <summary>Keeps CA and keys, gives the agents theirs, and rotates them.</summary>

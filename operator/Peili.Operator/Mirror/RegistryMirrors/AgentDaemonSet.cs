@@ -66,7 +66,7 @@ internal static class AgentDaemonSet
         template["metadata"]!["labels"] = Manifest.Labels(labels);
         if (configuration is not null)
         {
-            template["metadata"]!["annotations"]!["peili.dev/configuration"] = configuration;
+            template["metadata"]!["annotations"]![MirrorConfiguration.HashAnnotation] = configuration;
         }
 
         AgentPod.Fill(template.AsObject(), spec.Agent);

@@ -52,6 +52,10 @@ internal sealed class MirrorAgents(
         {
             await DeleteUnusedAsync(pass.Name, needed, cancellationToken);
             pass.WantedDaemonSets = needed.Length;
+            if (configuration is null)
+            {
+                await DeleteUnusedConfigurationAsync(pass, cancellationToken);
+            }
         }
     }
 
@@ -135,6 +139,20 @@ internal sealed class MirrorAgents(
 
         AgentDaemonSet.LeaveOutProbeGrace(rendered);
         return await applied.KeepAsync(Kinds.DaemonSet, rendered, cache.DaemonSets, cancellationToken);
+    }
+
+    /// <summary>The Secret has the credentials of former additional mirrors. It stays only while an agent may need it to start.</summary>
+    private async Task DeleteUnusedConfigurationAsync(MirrorPass pass, CancellationToken cancellationToken)
+    {
+        var key = new NamespacedName(options.Namespace, MirrorConfiguration.NameOf(pass.Name));
+        var isOurs = cache.Secrets.Items.GetValueOrDefault(key)?.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == pass.Name;
+        var hasOldTemplate = DaemonSetsOf(pass.Name).Any(set => !pass.Applied.ContainsKey(set.Key));
+        var isMounted = pass.AgentPods.Any(pod =>
+            pod.Metadata.DeletionTimestamp is null && pod.Metadata.Annotations?.ContainsKey(MirrorConfiguration.HashAnnotation) == true);
+        if (isOurs && !hasOldTemplate && !isMounted)
+        {
+            await writer.DeleteAsync(Kinds.Secret, key, cancellationToken);
+        }
     }
 
     /// <summary>A DaemonSet stays until the last node of its flavor is released, and loses its label.</summary>
