@@ -102,9 +102,11 @@ internal static class ChartFiles
     {
         var text = new TemplateText();
         files["templates/hook-release.yaml"] = Document(".Values.uninstall.hook", [.. DeletingHook.Release(deployment, text).Select(Edited)]);
-        files["templates/hook-sync.yaml"] = Document("include \"peili.needsSync\" .", [.. DeletingHook.Sync(deployment, text).Select(Edited)]);
-        files["templates/hook-wait.yaml"] = Document(
-            "include \"peili.mirrorsAreHooks\" .", Edited(HookJob.Create(deployment, "wait", "post-install,post-upgrade", "peili-operator", "wait", "--timeout=2m")));
+        files["templates/hook-prepare.yaml"] =
+            Document(DeletingHook.UpgradeNeedsJobs, [.. DeletingHook.Prepare(deployment, text).Select(Edited)]);
+        files["templates/hook-sync.yaml"] = Document(
+            $"or ({DeletingHook.JobCreatesMirrors}) ({DeletingHook.UpgradeNeedsJobs})",
+            [.. DeletingHook.Sync(deployment, text).Select(Edited)]);
 
         string Edited(JsonObject manifest)
         {

@@ -5,6 +5,9 @@ namespace Peili.Chart.Generator;
 /// <summary>A Job of Helm's that may delete and change RegistryMirrors, with rights of its own: the operator itself may not.</summary>
 internal static class DeletingHook
 {
+    public const string JobCreatesMirrors = "include \"peili.jobCreatesMirrors\" .";
+    public const string UpgradeNeedsJobs = "include \"peili.upgradeNeedsJobs\" .";
+
     private const int BeforeTheJob = -1;
 
     /// <summary>
@@ -13,30 +16,39 @@ internal static class DeletingHook
     /// </summary>
     public static IReadOnlyList<JsonObject> Release(JsonObject deployment, TemplateText text)
     {
-        var objects = Create(deployment, "release", "pre-delete", ["list", "delete"], $"--timeout={text.Inline(".Values.uninstall.timeout")}", ReleaseOption(text));
+        string[] arguments = ["release", $"--timeout={text.Inline(".Values.uninstall.timeout")}", ReleaseOption(text)];
+        var objects = Create(deployment, "release", "pre-delete", ["list", "delete"], arguments);
 
         // Where Helm keeps its records, by which the Job knows that Helm made it.
         return [.. objects, .. Rights(objects[0], "Role", "", ["secrets", "configmaps"], ["get", "list"])];
     }
 
-    /// <summary>
-    /// Completes an upgrade, or a rollback to the revision whose hook created the RegistryMirrors: _helpers.tpl says why.
-    /// </summary>
+    /// <summary>Prepares the RegistryMirrors for an upgrade. _mirrors.tpl has the reasons.</summary>
+    public static IReadOnlyList<JsonObject> Prepare(JsonObject deployment, TemplateText text) =>
+        Create(deployment, "prepare", "pre-upgrade", ["list", "patch"], [.. SyncCommand(text), "--prepare"]);
+
+    /// <summary>Completes an upgrade, or creates the RegistryMirrors of the revision that installs their CRD.</summary>
     public static IReadOnlyList<JsonObject> Sync(JsonObject deployment, TemplateText text) => Create(
         deployment,
         "sync",
-        text.Inline("ternary \"post-upgrade\" \"post-rollback\" (empty (include \"peili.mirrorsAreHooks\" .))"),
+        text.Inline($"ternary \"post-upgrade\" \"post-install,post-upgrade,post-rollback\" (empty ({JobCreatesMirrors}))"),
         ["list", "create", "patch", "delete"],
+        [.. SyncCommand(text), text.Item(JobCreatesMirrors, "--create")]);
+
+    private static string[] SyncCommand(TemplateText text) =>
+    [
+        "sync",
         ReleaseOption(text),
-        text.Inline("include \"peili.syncMirrors\" . | quote"),
-        text.Item("include \"peili.mirrorsAreHooks\" .", "--rollback"));
+        text.Inline("""include "peili.argument" (print "--registry-mirrors=" (include "peili.mirrorSpecs" .))"""),
+        text.Inline("""include "peili.argument" (print "--metadata=" (include "peili.mirrorMetadata" .))"""),
+    ];
 
     private static string ReleaseOption(TemplateText text) => $"--helm-release={text.Inline(".Release.Namespace")}/{text.Inline(".Release.Name")}";
 
-    private static IReadOnlyList<JsonObject> Create(JsonObject deployment, string command, string hook, string[] verbs, params string[] arguments)
+    private static IReadOnlyList<JsonObject> Create(JsonObject deployment, string task, string hook, string[] verbs, string[] arguments)
     {
-        var name = $"peili-{command}";
-        var job = HookJob.Create(deployment, command, hook, name, [command, .. arguments]);
+        var name = $"peili-{task}";
+        var job = HookJob.Create(deployment, task, hook, name, arguments);
         var account = new JsonObject
         {
             ["apiVersion"] = "v1",

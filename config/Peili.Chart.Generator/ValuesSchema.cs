@@ -31,6 +31,9 @@ internal static class ValuesSchema
 
         // What a chart that has this one inside tells all its parts.
         root["properties"]!["global"] = new JsonObject { ["type"] = "object" };
+
+        // Helm passes on the value of a parent chart's `condition: peili.enabled`.
+        root["properties"]!["enabled"] = Schemas.Switch;
         return root.ToJsonString(s_options) + "\n";
     }
 

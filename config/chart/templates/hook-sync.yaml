@@ -1,5 +1,5 @@
 {{- /* Made by `make chart` from the kustomizations below config; do not edit. */ -}}
-{{- if include "peili.needsSync" . }}
+{{- if or (include "peili.jobCreatesMirrors" .) (include "peili.upgradeNeedsJobs" .) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -13,7 +13,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
+    helm.sh/hook: {{ ternary "post-upgrade" "post-install,post-upgrade,post-rollback" (empty (include "peili.jobCreatesMirrors" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -33,7 +33,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
+    helm.sh/hook: {{ ternary "post-upgrade" "post-install,post-upgrade,post-rollback" (empty (include "peili.jobCreatesMirrors" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -63,7 +63,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
+    helm.sh/hook: {{ ternary "post-upgrade" "post-install,post-upgrade,post-rollback" (empty (include "peili.jobCreatesMirrors" .)) }}
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -92,7 +92,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   annotations:
-    helm.sh/hook: {{ ternary "post-upgrade" "post-rollback" (empty (include "peili.mirrorsAreHooks" .)) }}
+    helm.sh/hook: {{ ternary "post-upgrade" "post-install,post-upgrade,post-rollback" (empty (include "peili.jobCreatesMirrors" .)) }}
     helm.sh/hook-weight: "0"
     helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"
     helm.sh/hook-output-log-policy: hook-failed
@@ -134,9 +134,10 @@ spec:
         args:
         - sync
         - "--helm-release={{ .Release.Namespace }}/{{ .Release.Name }}"
-        - {{ include "peili.syncMirrors" . | quote }}
-        {{- with include "peili.mirrorsAreHooks" . }}
-        - --rollback
+        - {{ include "peili.argument" (print "--registry-mirrors=" (include "peili.mirrorSpecs" .)) }}
+        - {{ include "peili.argument" (print "--metadata=" (include "peili.mirrorMetadata" .)) }}
+        {{- with include "peili.jobCreatesMirrors" . }}
+        - --create
         {{- end }}
         {{- with .Values.resources }}
         resources:

@@ -86,7 +86,9 @@ public sealed class ReleaseTests(SharedControlPlane shared)
         await using var scene = await OperatorScene.StartAsync(shared);
         var confirmation = new UninstallConfirmation(scene.Client);
         await CreateAsync("Secret", "sh.helm.release.v1.peili.v1", """{"owner":"helm","name":"peili","status":"deployed","version":"1"}""");
-        (await Should.ThrowAsync<IOException>(() => confirmation.RequireAsync("peili-system/peili", Cancellation))).Message.ShouldContain("uninstall.hook=false");
+        var refusal = await Should.ThrowAsync<IOException>(() => confirmation.RequireAsync("peili-system/peili", Cancellation));
+        refusal.Message.ShouldContain("uninstall.hook=false");
+        refusal.Message.ShouldContain("storageNamespace: peili-system");
 
         // Helm does so before it makes the Job.
         await scene.KubectlAsync("label", "secret", "sh.helm.release.v1.peili.v1", "-n", OperatorScene.Namespace, "status=uninstalling", "--overwrite");

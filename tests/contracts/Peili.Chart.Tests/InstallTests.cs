@@ -24,7 +24,7 @@ public sealed class InstallTests(ITestOutputHelper output)
         // Definition and RegistryMirror with one command, though the second cannot be before the first.
         await cluster.HelmAsync("install", "peili", ChartCluster.Folder, "--create-namespace", "--set-json", Mirror);
         (await cluster.KubectlAsync("get", "registrymirror", "-o", "name")).ShouldBe("registrymirror.peili.dev/default\n");
-        cluster.Jobs.ShouldBe(["peili-wait wait --timeout=2m 0"]);
+        cluster.Jobs.ShouldBe(["peili-sync 0"]);
         (await cluster.KubectlAsync("get", "jobs", "-A", "-o", "name")).ShouldBeEmpty();
         var uid = await UidAsync(cluster);
         (await cluster.HelmAsync("get", "manifest", "peili")).ShouldNotContain("templates/registrymirrors.yaml");
@@ -34,22 +34,24 @@ public sealed class InstallTests(ITestOutputHelper output)
         (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.resolveTags}")).ShouldBe("Always");
         (await UidAsync(cluster)).ShouldBe(uid);
         (await cluster.HelmAsync("get", "manifest", "peili")).ShouldContain("templates/registrymirrors.yaml");
-        cluster.Jobs.Skip(1).ShouldBe(["""peili-sync sync --helm-release=peili-system/peili --registry-mirrors={"default":{"resolveTags":"Always"}} 0"""]);
+        cluster.Jobs.Skip(1).ShouldBe(["peili-prepare 0", "peili-sync 0"]);
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set-json", Mirror);
         (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.resolveTags}")).ShouldBe("WhenUpstreamDown");
-        cluster.Jobs.Count.ShouldBe(2, "nothing is left for a Job to do");
+        var jobs = cluster.Jobs.Count;
+        await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set", "registryMirrors.default.priority=1");
+        cluster.Jobs.Count.ShouldBe(jobs, "nothing is left for a Job to do");
 
         // One that somebody else applied goes as well: nobody would look after it.
         await cluster.ApplyMirrorAsync("by-hand");
         await cluster.HelmAsync("uninstall", "peili");
-        cluster.Jobs.Skip(2).ShouldBe(["peili-release release --timeout=10m --helm-release=peili-system/peili 0"]);
+        cluster.Jobs.Skip(jobs).ShouldBe(["peili-release 0"]);
         (await cluster.KubectlAsync("get", "registrymirrors", "-o", "name")).ShouldBeEmpty("and their definition is still there");
         (await cluster.KubectlAsync("get", "deployments,services,serviceaccounts,networkpolicies,poddisruptionbudgets,roles,rolebindings,jobs", "-n", "peili-system", "-o", "name")).ShouldNotContain("peili");
         (await cluster.KubectlAsync("get", "clusterroles,clusterrolebindings", "-o", "name")).ShouldNotContain("peili");
 
         // What was kept is the release's again, and RegistryMirrors need no hook.
         await cluster.HelmAsync("install", "peili", ChartCluster.Folder, "--set-json", Mirror);
-        cluster.Jobs.Count.ShouldBe(3);
+        cluster.Jobs.Count.ShouldBe(jobs + 1);
         (await cluster.HelmAsync("get", "manifest", "peili")).ShouldContain("templates/registrymirrors.yaml");
     }
 
@@ -67,7 +69,11 @@ public sealed class InstallTests(ITestOutputHelper output)
         (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/default\n");
         (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.resolveTags}")).ShouldBe("WhenUpstreamDown");
 
-        // The first revision does not have it: a hook created it. A failed upgrade with --atomic ends here, too.
+        // A list in the values replaces the default list, which Helm 4 would extend.
+        await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set", "registryMirrors.default.loadedImages.prefixes={a.test}");
+        (await cluster.KubectlAsync("get", "registrymirrors", "-o", "jsonpath={..spec.loadedImages.prefixes[*]}")).ShouldBe("a.test");
+
+        // The first revision does not have it: a Job created it. A failed upgrade with --atomic ends here, too.
         await cluster.HelmAsync("rollback", "peili", "1");
         (await UidAsync(cluster)).ShouldBe(uid);
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set", "registryMirrors.default.resolveTags=Always");
@@ -102,12 +108,12 @@ public sealed class InstallTests(ITestOutputHelper output)
         (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\nregistrymirror.peili.dev/second\nregistrymirror.peili.dev/third\n");
         (await cluster.KubectlAsync("get", "registrymirror", "second", "-o", "jsonpath={.spec.priority}")).ShouldBe("0");
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--set-json", """registryMirrors={"third":{}}""");
-        cluster.Jobs.Count.ShouldBe(3);
+        cluster.Jobs.Count.ShouldBe(5);
 
         // What came later is Helm's alone.
         await cluster.HelmAsync("upgrade", "peili", ChartCluster.Folder, "--reset-values");
         (await MirrorsAsync(cluster)).ShouldBe("registrymirror.peili.dev/copy\n");
-        cluster.Jobs.Count.ShouldBe(3);
+        cluster.Jobs.Count.ShouldBe(5);
 
         await cluster.HelmAsync("rollback", "peili", "1");
         (await MirrorsAsync(cluster))

@@ -22,7 +22,7 @@ public sealed class KustomizeTests
         }
 
         // One that is made no longer would be applied all the same.
-        string[] written = ["templates/NOTES.txt", "templates/_helpers.tpl", "templates/registrymirrors.yaml"];
+        string[] written = ["templates/NOTES.txt", "templates/_helpers.tpl", "templates/_mirrors.tpl", "templates/registrymirrors.yaml"];
         var chart = Checkout.PathOf("config", "chart");
         Directory.EnumerateFiles(chart, "*", SearchOption.AllDirectories).Select(path => Path.GetRelativePath(chart, path)).ShouldBe([.. files.Keys, .. written], ignoreOrder: true);
     }

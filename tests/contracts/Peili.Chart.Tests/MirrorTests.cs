@@ -43,28 +43,21 @@ public sealed class MirrorTests
     {
         var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors, "--no-hooks", "--api-versions", Served);
 
-        chart["RegistryMirror default"]["metadata"]!.ToJsonString().ShouldBe("""{"name":"default","labels":{"app.kubernetes.io/part-of":"peili"},"annotations":{"argocd.argoproj.io/sync-wave":"1"}}""");
+        chart["RegistryMirror default"]["metadata"]!.ToJsonString().ShouldBe(
+            """{"name":"default","labels":{"app.kubernetes.io/part-of":"peili"},"annotations":"""
+            + """{"argocd.argoproj.io/sync-wave":"1","peili.dev/helm-values":"{}"}}""");
     }
 
     [Theory]
     [ClassData(typeof(Helms))]
-    public async Task Where_they_are_not_served_yet_they_are_created_after_their_definition_and_nothing_deletes_them_first(string helm)
+    public async Task Where_they_are_not_served_yet_only_a_Job_names_them(string helm)
     {
-        var without = await Rendered.ChartAsync(new Helm(helm), s_mirrors, "--no-hooks");
-        without.Keys.ShouldNotContain("RegistryMirror default");
-
         var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors);
-        var wait = chart["Job peili-wait"];
-        var mirror = chart["RegistryMirror default"]["metadata"]!;
-        wait["metadata"]!["annotations"]!["helm.sh/hook"]!.ToString().ShouldBe("post-install,post-upgrade");
-        mirror["annotations"]!["helm.sh/hook"]!.ToString().ShouldBe("post-install,post-upgrade");
-        Weight(wait["metadata"]!).ShouldBeLessThan(Weight(mirror));
-        mirror["annotations"]!["helm.sh/hook-delete-policy"]!.ToString().ShouldBe("hook-failed");
 
-        // By these, Helm takes it for its own at the next upgrade.
-        mirror["labels"]!["app.kubernetes.io/managed-by"]!.ToString().ShouldBe("Helm");
-        mirror["annotations"]!["meta.helm.sh/release-name"]!.ToString().ShouldBe("peili");
-        mirror["annotations"]!["meta.helm.sh/release-namespace"]!.ToString().ShouldBe("peili-system");
+        // Flux caches the kinds that it has seen, so it could not even create a hook of a new kind.
+        chart.Keys.ShouldNotContain("RegistryMirror default");
+        chart["Job peili-sync"]["metadata"]!["annotations"]!["helm.sh/hook"]!.ToString()
+            .ShouldBe("post-install,post-upgrade,post-rollback");
     }
 
     [Theory]

@@ -54,6 +54,15 @@ public sealed partial class ValueTests
         }
     }
 
+    [Theory]
+    [ClassData(typeof(Helms))]
+    public async Task Values_that_a_parent_chart_passes_on_are_accepted(string helm)
+    {
+        var chart = await Rendered.ChartAsync(new Helm(helm), At("enabled", "true", At("global.site", "1")));
+
+        chart.Keys.ShouldContain("Deployment peili-operator");
+    }
+
     [Fact]
     public void Every_value_has_an_example() => ValueExamples.All.Select(example => example.Path).ShouldBe(Paths(s_schema), ignoreOrder: true);
 
@@ -146,7 +155,8 @@ public sealed partial class ValueTests
     }
 
     /// <summary>The values as users name them: what has a description is one, and all else is on the way to one.</summary>
-    private static IEnumerable<string> Paths(JsonObject schema, string parent = "") => schema["properties"]!.AsObject().Where(value => value.Key != "global").SelectMany(value =>
+    private static IEnumerable<string> Paths(JsonObject schema, string parent = "") => schema["properties"]!.AsObject()
+        .Where(value => $"{parent}{value.Key}" is not ("global" or "enabled")).SelectMany(value =>
         value.Value!["description"] is null ? Paths(value.Value.AsObject(), $"{parent}{value.Key}.") : [$"{parent}{value.Key}"]);
 
     private static JsonObject At(string path, string value, JsonObject? among = null)

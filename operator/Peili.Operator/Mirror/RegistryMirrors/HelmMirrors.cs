@@ -6,84 +6,107 @@ using Peili.Kubernetes.Rest;
 
 namespace Peili.Operator.Mirror.RegistryMirrors;
 
-/// <summary>
-/// The RegistryMirrors that a hook of the Helm chart created, because their definition came with the same release. The first revision does not have them, and a rollback to it
-/// would give their nodes back, so Helm is told to keep them. What Helm does not do then is done here, after an upgrade or that rollback.
-/// </summary>
+/// <summary>Makes the RegistryMirrors of a release match its values where Helm cannot. The chart's _mirrors.tpl has the reasons.</summary>
 /// <param name="client">The cluster.</param>
-/// <param name="inNamespace">The release's namespace.</param>
-/// <param name="name">Its name.</param>
-internal sealed class HelmMirrors(ApiClient client, string inNamespace, string name)
+/// <param name="values">The values of the new revision.</param>
+/// <param name="output">Gets a line for each change.</param>
+internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWriter output)
 {
-    private const string Hook = "helm.sh/hook";
-    private const string Policy = "helm.sh/resource-policy";
-    private const string ReleaseName = "meta.helm.sh/release-name";
-    private const string ReleaseNamespace = "meta.helm.sh/release-namespace";
-
-    /// <summary>Only on what somebody applied with kubectl: a copy of one of ours, or one that is not Helm's alone any more.</summary>
-    private const string AppliedByHand = "kubectl.kubernetes.io/last-applied-configuration";
+    private const int MaxAttempts = 10;
 
     private static readonly ResourceKind<ApiObject> s_mirrors =
         ResourceKinds.Any(
             CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
 
-    /// <summary>
-    /// Deletes those that left the values, and gives the others the spec of the values: when Helm 3 adopts one, it misses what changed.
-    /// </summary>
-    /// <param name="wanted">The values: specs by name.</param>
-    /// <param name="isRollback">True after a rollback to the revision whose hook created them. Missing ones are created again.</param>
-    /// <param name="output">Gets a line for each change.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task SyncAsync(JsonObject wanted, bool isRollback, TextWriter output, CancellationToken cancellationToken)
+    /// <summary>Runs before an upgrade. It changes only metadata, because the CRD and the operator are still the old ones.</summary>
+    public async Task PrepareAsync(CancellationToken cancellationToken)
     {
-        var mirrors = (await client.ListAsync(s_mirrors, new ListOptions(), cancellationToken)).Items.Select(mirror => mirror.Metadata)
-            .ToList();
-        var missing = wanted.Select(entry => entry.Key).Where(key => isRollback && !mirrors.Exists(mirror => mirror.Name == key))
-            .Select(key => new ObjectMeta
-            {
-                Name = key,
-                Labels = new Dictionary<string, string> { ["app.kubernetes.io/managed-by"] = "Helm" },
-                Annotations = new Dictionary<string, string> { [ReleaseName] = name, [ReleaseNamespace] = inNamespace },
-            });
-        foreach (var mirror in mirrors.Where(IsOwn).Concat(missing))
+        var mirrors = await ListAsync(cancellationToken);
+        foreach (var name in mirrors.Where(mirror => mirror.BelongsTo(values)).Select(mirror => mirror.Name).Where(values.Contains))
         {
-            if (wanted.TryGetPropertyValue(mirror.Name!, out var spec))
+            await EditAsync(name, mirror => mirror.PrepareUpgrade(values.Render(name)), cancellationToken);
+            await output.WriteLineAsync($"RegistryMirror {name} is prepared for the upgrade");
+        }
+    }
+
+    /// <summary>Runs after Helm. Updates those in the values, and deletes those that left the values.</summary>
+    /// <param name="createsMirrors">True for the revision that installs the CRD, whose manifest has no RegistryMirrors.</param>
+    /// <param name="cancellationToken">Cancels the requests.</param>
+    public async Task SyncAsync(bool createsMirrors, CancellationToken cancellationToken)
+    {
+        var mirrors = await ListAsync(cancellationToken);
+        foreach (var mirror in mirrors.Where(mirror => mirror.BelongsTo(values)))
+        {
+            if (values.Contains(mirror.Name))
             {
-                await WriteAsync(mirror, spec ?? new JsonObject(), isRollback, cancellationToken);
+                await EditAsync(mirror.Name, current => Update(current, createsMirrors), cancellationToken);
                 await output.WriteLineAsync($"RegistryMirror {mirror.Name} matches the chart's values");
             }
-            else
+            else if (mirror.IsDeletedByJob)
             {
-                await client.DeleteAsync(s_mirrors, new NamespacedName(null, mirror.Name!), cancellationToken);
+                await client.DeleteAsync(s_mirrors, new NamespacedName(null, mirror.Name), cancellationToken);
                 await output.WriteLineAsync(
                     $"deleted RegistryMirror {mirror.Name}, which is not in the values; the operator restores its nodes");
             }
         }
-    }
 
-    private async Task WriteAsync(ObjectMeta mirror, JsonNode spec, bool isRollback, CancellationToken cancellationToken)
-    {
-        // The hook's annotation marks one that the current revision does not contain: the next upgrade runs this command again.
-        var annotations = new JsonObject { [Policy] = "keep", [Hook] = isRollback ? "post-install" : null };
-
-        // Applied as Helm, or Helm 4 would report conflicts with the fields that change here. Helm 3 does not apply, so the spec is
-        // replaced too.
-        var applied = new ApiObject
+        if (createsMirrors)
         {
-            Metadata = new ObjectMeta { Name = mirror.Name, Labels = mirror.Labels, Annotations = mirror.Annotations },
-            Unknown = new Dictionary<string, JsonElement> { ["spec"] = JsonElement.Parse(spec.ToJsonString()) },
-        };
-        await client.ApplyAsync(s_mirrors, applied, "helm", cancellationToken);
-        var replace = new JsonObject { ["op"] = "add", ["path"] = "/spec", ["value"] = spec.DeepClone() };
-        await client.PatchAsync(s_mirrors, applied.Key, Patch.Json(new JsonArray(replace)), cancellationToken);
-        var mark = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
-        await client.PatchAsync(s_mirrors, applied.Key, Patch.Merge(mark), cancellationToken);
+            foreach (var name in values.Names.Except(mirrors.Select(mirror => mirror.Name), StringComparer.Ordinal))
+            {
+                await CreateAsync(name, cancellationToken);
+            }
+        }
     }
 
-    private bool IsOwn(ObjectMeta mirror) =>
-        mirror.Annotations is { } annotations
-        && annotations.GetValueOrDefault(ReleaseName) == name
-        && annotations.GetValueOrDefault(ReleaseNamespace) == inNamespace
-        && (annotations.ContainsKey(Hook) || annotations.ContainsKey(Policy))
-        && !annotations.ContainsKey(AppliedByHand);
+    private static JsonObject Replace(HelmMirror mirror, string field) =>
+        new() { ["op"] = "add", ["path"] = $"/{field}", ["value"] = mirror.Json[field]?.DeepClone() };
+
+    private void Update(HelmMirror mirror, bool awaitsAdoption)
+    {
+        mirror.Update(values.Render(mirror.Name));
+        if (awaitsAdoption)
+        {
+            mirror.MarkForAdoption();
+        }
+    }
+
+    private async Task CreateAsync(string name, CancellationToken cancellationToken)
+    {
+        var mirror = new HelmMirror(values.Render(name));
+        mirror.MarkForAdoption();
+
+        // Applied under Helm's name, so that Helm 4 finds its own fields in the next upgrade.
+        await client.ApplyAsync(s_mirrors, mirror.Json.Deserialize(s_mirrors.TypeInfo)!, "helm", cancellationToken);
+        await output.WriteLineAsync($"created RegistryMirror {name}");
+    }
+
+    /// <summary>Edits in one write, so that agents never get half of a change.</summary>
+    private async Task EditAsync(string name, Action<HelmMirror> edit, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var mirrors = await ListAsync(cancellationToken);
+            var mirror = mirrors.Find(one => one.Name == name) ?? throw new IOException($"the RegistryMirror {name} was deleted meanwhile");
+            edit(mirror);
+
+            // The metadata has the resourceVersion, so the patch cannot undo another change.
+            var patch = Patch.Json(new JsonArray(Replace(mirror, "metadata"), Replace(mirror, "spec")));
+            try
+            {
+                await client.PatchAsync(s_mirrors, new NamespacedName(null, name), patch, cancellationToken);
+                return;
+            }
+            catch (ApiException changed) when (changed.IsConflict && attempt < MaxAttempts)
+            {
+                await output.WriteLineAsync($"RegistryMirror {name} changed meanwhile, retrying");
+            }
+        }
+    }
+
+    private async Task<List<HelmMirror>> ListAsync(CancellationToken cancellationToken)
+    {
+        var list = await client.ListAsync(s_mirrors, new ListOptions(), cancellationToken);
+        return [.. list.Items.Select(item => new HelmMirror(JsonSerializer.SerializeToNode(item, s_mirrors.TypeInfo)!.AsObject()))];
+    }
 }

@@ -30,7 +30,9 @@ internal sealed class UninstallConfirmation(ApiClient client)
             && await client.GetAsync(Kinds.ConfigMap, new NamespacedName(inNamespace, ConfigMap), cancellationToken) is null)
         {
             throw new IOException(
-                $"nothing is deleted: Helm is not uninstalling the release {release}. This Job came from a rendered chart; leave it out with the value uninstall.hook=false. "
+                $"nothing is deleted: the namespace {inNamespace} has no record that Helm is uninstalling the release {name}. "
+                + $"With Flux, the HelmRelease needs storageNamespace: {inNamespace}. "
+                + "If this Job came from a rendered chart, leave it out with the value uninstall.hook=false. "
                 + $"To release all nodes anyway, run kubectl -n {inNamespace} create configmap {ConfigMap}, and run the Job again");
         }
     }

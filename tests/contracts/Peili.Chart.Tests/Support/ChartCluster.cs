@@ -29,7 +29,7 @@ internal sealed class ChartCluster : IAsyncDisposable
 
     public static string Folder => Checkout.PathOf("config", "chart");
 
-    /// <summary>The Jobs that were run: name, arguments, exit status.</summary>
+    /// <summary>The Jobs that were run: name and exit status.</summary>
     public IReadOnlyList<string> Jobs => [.. _jobs];
 
     /// <summary>What the last of them wrote.</summary>
@@ -101,7 +101,7 @@ internal sealed class ChartCluster : IAsyncDisposable
         var result = await Command.RunAsync(s_program, [.. arguments, "--kubeconfig", _server.KubeConfig], "", cancellationToken);
         Said = result.Output + result.Error;
         _output.WriteLine($"{name}: {Said}");
-        _jobs.Add($"{name} {string.Join(' ', arguments)} {result.ExitCode}");
+        _jobs.Add($"{name} {result.ExitCode}");
 
         // Servers since 1.31 want to be told all that the controller of Jobs would write.
         var isDone = result.ExitCode == 0;

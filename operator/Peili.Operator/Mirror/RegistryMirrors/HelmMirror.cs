@@ -1,0 +1,89 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Peili.Operator.Mirror.RegistryMirrors;
+
+/// <summary>A RegistryMirror as JSON, with the edits that the Helm chart's Jobs make to it.</summary>
+internal sealed class HelmMirror(JsonObject json)
+{
+    public const string ReleaseName = "meta.helm.sh/release-name";
+    public const string ReleaseNamespace = "meta.helm.sh/release-namespace";
+
+    /// <summary>The part of the spec that the values name, as JSON.</summary>
+    public const string Values = "peili.dev/helm-values";
+
+    /// <summary>The fields that earlier values named. While this annotation exists, each upgrade runs the Jobs.</summary>
+    private const string FormerValues = "peili.dev/helm-former-values";
+
+    /// <summary>Charts before 0.7.0 created the RegistryMirrors of their first revision as hooks.</summary>
+    private const string Hook = "helm.sh/hook";
+
+    private const string Policy = "helm.sh/resource-policy";
+
+    /// <summary>Only on what somebody applied with kubectl: a copy of one of ours, or one that is not Helm's alone any more.</summary>
+    private const string AppliedByHand = "kubectl.kubernetes.io/last-applied-configuration";
+
+    public JsonObject Json => json;
+
+    public string Name => (string)json["metadata"]!["name"]!;
+
+    /// <summary>True if the Job deletes it when it leaves the values, because Helm does not.</summary>
+    public bool IsDeletedByJob =>
+        (Annotations.ContainsKey(Hook) || Annotations.ContainsKey(Policy)) && !Annotations.ContainsKey(AppliedByHand);
+
+    private JsonObject Annotations => json["metadata"]!["annotations"]?.AsObject() ?? [];
+
+    public bool BelongsTo(HelmValues values) =>
+        (string?)Annotations[ReleaseName] == values.Release && (string?)Annotations[ReleaseNamespace] == values.Namespace;
+
+    /// <summary>Saves the former values before Helm overwrites them, and prevents conflicts. The spec stays as it is.</summary>
+    public void PrepareUpgrade(JsonObject wanted)
+    {
+        Annotations[FormerValues] = FindFormerFields().ToJsonString();
+        HelmFieldOwners.YieldToHelm(json, wanted);
+    }
+
+    /// <summary>Sets the fields that the values name, removes those that only former values named, and keeps all others.</summary>
+    public void Update(JsonObject wanted)
+    {
+        FieldTree.Remove(json, new JsonObject { ["spec"] = FindFormerFields() });
+        FieldTree.Merge(json, wanted);
+        Annotations.Remove(FormerValues);
+        if (Annotations.Remove(Hook))
+        {
+            Annotations[Policy] = "keep";
+        }
+    }
+
+    /// <summary>Marks it as missing from the revision's manifest: a rollback must keep it, and the next upgrade must adopt it.</summary>
+    public void MarkForAdoption()
+    {
+        Annotations[Policy] = "keep";
+        Annotations[FormerValues] = "{}";
+    }
+
+    private JsonObject FindFormerFields()
+    {
+        var fields = ReadAnnotation(FormerValues);
+        FieldTree.Merge(fields, ReadAnnotation(Values));
+        if (Annotations.ContainsKey(Hook))
+        {
+            FieldTree.Merge(fields, HelmFieldOwners.FindHelmFields(json));
+        }
+
+        return fields;
+    }
+
+    private JsonObject ReadAnnotation(string key)
+    {
+        var problem = $"the annotation {key} is not a JSON object. Remove it with: kubectl annotate registrymirror {Name} {key}-";
+        try
+        {
+            return JsonNode.Parse((string?)Annotations[key] ?? "{}") as JsonObject ?? throw new IOException(problem);
+        }
+        catch (JsonException exception)
+        {
+            throw new IOException(problem, exception);
+        }
+    }
+}
