@@ -12,7 +12,7 @@ namespace Peili.Kubectl.Commands;
 internal static class ClusterOptions
 {
     /// <summary>The namespace of an installation with default settings.</summary>
-    public const string DefaultNamespace = "peili-system";
+    public const string DefaultNamespace = Installation.DefaultNamespace;
 
     private static readonly Option<string?> s_kubeConfig = new("--kubeconfig")
     {

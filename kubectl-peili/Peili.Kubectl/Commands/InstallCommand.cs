@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Peili.AgentApi.Arguments;
 using Peili.Crds;
 using Peili.Kubectl.Common;
+using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.Install;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
@@ -95,11 +96,11 @@ internal static partial class InstallCommand
         }
 
         progress.Dispose();
-        WriteVerdicts(watch.Last!);
+        WriteVerdicts(watch.Last!, installation.Namespace);
         return isSettled && watch.Last!.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
     }
 
-    private static void WriteVerdicts(Rollout rollout)
+    private static void WriteVerdicts(Rollout rollout, string inNamespace)
     {
         var report = TextReport.ForStandardOutput();
         report.Line();
@@ -123,7 +124,7 @@ internal static partial class InstallCommand
         // An offer switches the mode too.
         if (offers.Count == 0 && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
         {
-            report.Line("The agents only report. To mirror, run this command again with --mode Mirror");
+            report.Line($"The agents only report. To mirror, run: {MirrorAdvice.TurnOnWithPlugin(inNamespace)}");
         }
 
         Console.Write(report);

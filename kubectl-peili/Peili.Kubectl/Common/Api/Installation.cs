@@ -12,6 +12,9 @@ namespace Peili.Kubectl.Common.Api;
 /// <param name="kubectl">What kubectl has to be told to reach the same cluster as the same user.</param>
 internal sealed class Installation(ApiClient client, Uri server, string inNamespace, IReadOnlyList<string> kubectl) : IDisposable
 {
+    public const string DefaultNamespace = "peili-system";
+    public const string FieldManager = "kubectl-peili";
+
     /// <summary>What the operator's Deployment and its Lease are called.</summary>
     public const string OperatorName = "peili-operator";
 

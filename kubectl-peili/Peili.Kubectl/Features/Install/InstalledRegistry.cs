@@ -33,7 +33,7 @@ internal static class InstalledRegistry
 
     private static bool IsAppliedByPlugin(Deployment deployment) =>
         deployment.Metadata.Unknown is { } fields && fields.TryGetValue("managedFields", out var entries)
-        && entries.EnumerateArray().Any(entry => entry.Text("manager") == Manifest.FieldManager);
+        && entries.EnumerateArray().Any(entry => entry.Text("manager") == Installation.FieldManager);
 
     /// <summary>Admission may have rewritten the image of the container.</summary>
     private static string? ImageOf(Pod pod) =>

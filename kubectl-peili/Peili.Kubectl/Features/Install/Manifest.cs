@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.Kubectl.Common.Api;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 
@@ -8,8 +9,6 @@ namespace Peili.Kubectl.Features.Install;
 /// <summary>One object of an installation.</summary>
 internal sealed record Manifest(JsonObject Json)
 {
-    public const string FieldManager = "kubectl-peili";
-
     public NamespacedName Key => new((string?)Json["metadata"]!["namespace"], (string)Json["metadata"]!["name"]!);
 
     /// <summary>All kinds that Peili installs have regular plurals.</summary>
@@ -26,7 +25,7 @@ internal sealed record Manifest(JsonObject Json)
 
     /// <summary>Server-side apply, which also takes over the fields of an earlier <c>kubectl apply</c>.</summary>
     public Task<ApiObject> ApplyAsync(ApiClient client, CancellationToken cancellationToken) =>
-        client.ApplyAsync(Kind, Json.Deserialize(Kind.TypeInfo)!, FieldManager, cancellationToken);
+        client.ApplyAsync(Kind, Json.Deserialize(Kind.TypeInfo)!, Installation.FieldManager, cancellationToken);
 
     public override string ToString() => $"{Kind.Kind} {Key}";
 }

@@ -63,10 +63,7 @@ internal sealed class LoadLimits
         var refused = FindRefused(images.Select(image => image.Name!));
         foreach (var mirror in refused.Count > 0 ? _mirrors : [])
         {
-            foreach (var prefix in await AddPrefixesAsync(installation.Client, mirror, refused, cancellationToken))
-            {
-                writeLine($"RegistryMirror {mirror.Key.Name}: allowed {prefix}");
-            }
+            await AddPrefixesAsync(installation.Client, mirror, refused, writeLine, cancellationToken);
         }
     }
 
@@ -82,28 +79,46 @@ internal sealed class LoadLimits
         }
     }
 
-    /// <summary>Returns the prefixes that it has added.</summary>
-    private static async Task<IReadOnlyList<string>> AddPrefixesAsync(
-        ApiClient client, RegistryMirror mirror, List<ImageReference> refused, CancellationToken cancellationToken)
+    private static async Task AddPrefixesAsync(
+        ApiClient client,
+        RegistryMirror mirror,
+        List<ImageReference> refused,
+        Action<string> writeLine,
+        CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
             var lacking = refused.FindAll(name => !LoadedImageNames.IsAllowed(mirror.Spec.LoadedImages.Prefixes, name.ToString()));
             var added = FindPrefixes(mirror, lacking);
-            var patch = PatchOf("prefixes", ListOf(mirror, added));
+            var patch = new JsonObject { ["spec"] = SpecOf("prefixes", ListOf(mirror, added)) };
 
             // The patch replaces the list, and must not undo another change. Each status of the operator is a conflict too.
             patch["metadata"] = new JsonObject { ["resourceVersion"] = mirror.Metadata.ResourceVersion };
             try
             {
                 await client.PatchAsync(CrdKinds.RegistryMirror, mirror.Key, Patch.Merge(patch), cancellationToken);
-                return added;
+                ReportPrefixes(mirror, added, writeLine);
+                return;
             }
             catch (ApiException changed) when (changed.IsConflict && attempt < MaxPatchAttempts)
             {
                 mirror = await client.GetAsync(CrdKinds.RegistryMirror, mirror.Key, cancellationToken)
                     ?? throw new LoadException($"the RegistryMirror {mirror.Key.Name} was deleted meanwhile");
             }
+        }
+    }
+
+    private static void ReportPrefixes(RegistryMirror mirror, IReadOnlyList<string> added, Action<string> writeLine)
+    {
+        foreach (var prefix in added)
+        {
+            writeLine($"RegistryMirror {mirror.Key.Name}: allowed {prefix}");
+        }
+
+        if (HelmAdvice.MayResetPrefixes(mirror))
+        {
+            var advice = HelmAdvice.SetValues(mirror, SpecOf("prefixes", ListOf(mirror, added)));
+            writeLine($"warning: prefixes in Helm's values replace these in the next upgrade. {advice}");
         }
     }
 
@@ -124,8 +139,7 @@ internal sealed class LoadLimits
     private static JsonArray ListOf(RegistryMirror mirror, IEnumerable<string> added) =>
         [.. mirror.Spec.LoadedImages.Prefixes.Concat(added).Select(prefix => (JsonNode)prefix)];
 
-    private static JsonObject PatchOf(string field, JsonNode value) =>
-        new() { ["spec"] = new JsonObject { ["loadedImages"] = new JsonObject { [field] = value } } };
+    private static JsonObject SpecOf(string field, JsonNode value) => new() { ["loadedImages"] = new JsonObject { [field] = value } };
 
     private static string? ExplainCount(LoadForecast forecast) => forecast.Names > LoadedImageNames.MaxNames
         ? $"the cluster would have {forecast.Names} loaded names, and can have {LoadedImageNames.MaxNames}. Unload others, or load fewer"
@@ -141,8 +155,7 @@ internal sealed class LoadLimits
     private List<ImageReference> FindRefused(IEnumerable<ImageReference> names) =>
         [.. names.Where(name => !LoadedImageNames.IsAllowed(_prefixes, name.ToString()))];
 
-    private string CommandFor(RegistryMirror mirror, JsonObject patch) =>
-        $"\n  {_options.Kubectl} patch registrymirror {mirror.Key.Name} --type=merge -p '{patch.ToJsonString()}'";
+    private string AdviceFor(RegistryMirror mirror, JsonObject spec) => $"\n  {MirrorAdvice.Change(mirror, spec, _options.Kubectl)}";
 
     private string? ExplainNames(IReadOnlyList<ImageReference> names)
     {
@@ -160,8 +173,8 @@ internal sealed class LoadLimits
         }
 
         message += "\nTo keep the name, add --allow-names, or allow it as follows. Whoever may load can then replace it on every node:";
-        var patches = _mirrors.Select(mirror => CommandFor(mirror, PatchOf("prefixes", ListOf(mirror, FindPrefixes(mirror, refused)))));
-        return message + string.Concat(patches);
+        var changes = _mirrors.Select(mirror => AdviceFor(mirror, SpecOf("prefixes", ListOf(mirror, FindPrefixes(mirror, refused)))));
+        return message + string.Concat(changes);
     }
 
     private string? ExplainBudget(LoadForecast forecast)
@@ -171,8 +184,8 @@ internal sealed class LoadLimits
             return null;
         }
 
-        var patches = forecast.TooSmall.Select(mirror => CommandFor(mirror, PatchOf("maxSize", forecast.SuggestedMaxSize)));
+        var changes = forecast.TooSmall.Select(mirror => AdviceFor(mirror, SpecOf("maxSize", forecast.SuggestedMaxSize)));
         return $"the loaded images would need {ByteCount.Format(forecast.Bytes)}, but spec.loadedImages.maxSize is "
-            + $"{first.Spec.LoadedImages.MaxSize} (OverBudget). Unload images, or raise it:{string.Concat(patches)}";
+            + $"{first.Spec.LoadedImages.MaxSize} (OverBudget). Unload images, or raise it:{string.Concat(changes)}";
     }
 }

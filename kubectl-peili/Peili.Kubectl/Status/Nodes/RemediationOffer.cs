@@ -1,10 +1,12 @@
+using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Kubectl.Common.Api;
 using FindingSeverity = Peili.Crds.FindingSeverity;
 
 namespace Peili.Kubectl.Status.Nodes;
 
-/// <summary>The command that has the operator repair a node.</summary>
+/// <summary>The command or the Helm values that have the operator repair a node.</summary>
 internal static class RemediationOffer
 {
     public const string Explanation =
@@ -14,7 +16,7 @@ internal static class RemediationOffer
 
     private static readonly Lazy<FlavorCatalog> s_flavors = new(FlavorCatalog.Load);
 
-    /// <summary>Returns the command; null if remediation cannot repair the node, or its RegistryMirror has it on already.</summary>
+    /// <summary>Returns the advice; null if remediation cannot repair the node, or its RegistryMirror has it on already.</summary>
     public static string? For(NodeMirrorStatus node, IEnumerable<RegistryMirror> mirrors)
     {
         var mirror = mirrors.FirstOrDefault(one => one.Key.Name == node.Status?.Mirror);
@@ -29,9 +31,14 @@ internal static class RemediationOffer
         }
 
         // Nothing is remediated in the mode Inspect.
-        var mode = mirror.Spec.Mode == MirrorMode.Inspect ? "\"mode\":\"Mirror\"," : "";
-        var patch = "{\"spec\":{" + mode + "\"containerd\":{\"remediation\":\"Restart\"}}}";
-        return $"kubectl patch registrymirror {mirror.Key.Name} --type=merge -p '{patch}'";
+        var spec = new JsonObject();
+        if (mirror.Spec.Mode == MirrorMode.Inspect)
+        {
+            spec["mode"] = nameof(MirrorMode.Mirror);
+        }
+
+        spec["containerd"] = new JsonObject { ["remediation"] = nameof(RemediationMode.Restart) };
+        return MirrorAdvice.Change(mirror, spec);
     }
 
     /// <summary>Returns true if remediation can repair one of the findings on a node of this flavor.</summary>

@@ -22,8 +22,9 @@ internal static class ProblemFinder
         var isJoining = nodes.ToLookup(node => JoiningNodes.Contains(node, mirrors, now));
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. features.SelectMany(feature => feature.Problems),
-            .. OfNodes([.. isJoining[false]], mirrors), .. JoiningNodes.Note(isJoining[true]),
-            .. OfFullDisks(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes), .. UnusedSettingNotes.Find(mirrors)];
+            .. OfNodes(inNamespace, [.. isJoining[false]], mirrors), .. JoiningNodes.Note(isJoining[true]),
+            .. OfFullDisks(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes),
+            .. UnusedSettingNotes.Find(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
@@ -135,13 +136,15 @@ internal static class ProblemFinder
         }
     }
 
-    private static IEnumerable<Problem> OfNodes(IReadOnlyList<NodeMirrorStatus> nodes, IReadOnlyList<RegistryMirror> mirrors)
+    private static IEnumerable<Problem> OfNodes(
+        string inNamespace, IReadOnlyList<NodeMirrorStatus> nodes, IReadOnlyList<RegistryMirror> mirrors)
     {
         var groups = nodes.Where(node => !NodeRow.IsReady(node))
             .GroupBy(node => (
                 Verdict: node.Status?.Verdict ?? Verdict.Unknown,
                 Reason: NodeRow.ReadyOf(node)?.Reason ?? "NotSeenYet",
-                Offer: RemediationOffer.For(node, mirrors)))
+                Offer: RemediationOffer.For(node, mirrors),
+                TurnOn: AdviseTurningOn(inNamespace, node, mirrors)))
             .OrderByDescending(group => group.Count());
         foreach (var group in groups)
         {
@@ -162,12 +165,22 @@ internal static class ProblemFinder
                 continue;
             }
 
+            if (group.Key is { Reason: "HostsNotWritten", Verdict: not Verdict.Unsupported })
+            {
+                yield return new(false, $"{count} not mirror yet{of}.{message}", group.Key.TurnOn ?? "kubectl get nodemirrorstatus");
+                continue;
+            }
+
             yield return group.Key.Verdict == Verdict.Unsupported
                 ? new(false, $"{count} not support mirroring{of}.{message}", "")
-                : group.Key.Reason == "HostsNotWritten" ? new(false, $"{count} not mirror yet{of}.{message}",
-                    "kubectl get nodemirrorstatus")
                 : new(true, $"{count} not mirror{of}, {group.Key.Reason}.{message}", $"kubectl peili check {names[0]}");
         }
+    }
+
+    private static string? AdviseTurningOn(string inNamespace, NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors)
+    {
+        var mirror = mirrors.FirstOrDefault(one => one.Key.Name == node.Status?.Mirror);
+        return mirror is { Spec.Mode: MirrorMode.Inspect } ? MirrorAdvice.TurnOn(mirror, inNamespace) : null;
     }
 
     private static bool IsWrong(Condition condition) => condition is { Type: "Degraded" or "Conflicted", Status: "True" } or { Type: "PodSecurityReady", Status: "False" };

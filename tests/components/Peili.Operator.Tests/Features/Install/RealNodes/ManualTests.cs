@@ -54,12 +54,12 @@ public sealed class ManualTests
     private static async Task InstallWithPluginAsync(RealCluster cluster, ManualReader reader)
     {
         (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +unknown +Compatible +False");
-        await reader.RunAsync(Install, "kubectl peili install");
+        await reader.RunAsync(Install, "install --mode Inspect");
         (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
 
-        await reader.RunAsync(Readme, "kubectl apply");
-        await reader.RunAsync(Install, """{"spec":{"mode":"Mirror"}}""");
-        await WaitUntilMirroringAsync(cluster);
+        (await reader.RunAsync(Readme, "install --mode Mirror")).ShouldNotContain("warning");
+        await AssertMirroringAsync(cluster);
+        await reader.RunAsync(Install, "install --mode Mirror");
 
         (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch("FROM PEERS[^$]*team/app");
         (await reader.RunAsync(Upgrade, "kubectl describe")).ShouldContain("Progressing");
@@ -81,16 +81,21 @@ public sealed class ManualTests
     {
         reader.Save(".config/containers/registries.conf", $"[[registry]]\nlocation = \"{UpstreamRegistry.Host}\"\ninsecure = true\n");
         await reader.RunAsync(Install, "skopeo copy", cluster.Kubernetes.ControlPlaneMachine);
-        reader.SaveBlock("values.yaml", Install, "imageRegistry");
+        reader.SaveBlock("values.yaml", Install, "mode: Inspect");
 
         await reader.RunAsync(Install, "helm upgrade --install");
 
         await RealCluster.IsTrueAsync(
             async () => await cluster.KubectlAsync("get", "nodemirrorstatus", "-o", "jsonpath={..status.verdict}") == "Compatible Compatible",
             "both nodes are inspected");
+
+        reader.SaveBlock("values.yaml", Install, "remediation: Restart");
+        await reader.RunAsync(Install, "helm upgrade peili");
+        await AssertMirroringAsync(cluster);
+        (await cluster.KubectlAsync("get", "registrymirrors", "-o", "jsonpath={..spec.containerd.remediation}")).ShouldBe("Restart");
     }
 
-    private static Task WaitUntilMirroringAsync(RealCluster cluster) => RealCluster.IsTrueAsync(
-        async () => await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.status.nodes.ready}") == "2",
-        "both nodes mirror");
+    /// <summary>Does not wait, because the manual's commands must do that.</summary>
+    private static async Task AssertMirroringAsync(RealCluster cluster) =>
+        (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.status.nodes.ready}")).ShouldBe("2");
 }

@@ -34,8 +34,12 @@ public sealed class LoadBundleTests(SharedRealCluster shared)
             (await scene.PluginAsync(1, "load", folder)).ShouldContain("--allow-names");
             (await cluster.KubectlAsync("get", "loadedimages", "-o", "name")).ShouldBeEmpty();
 
+            const string HelmValues = """peili.dev/helm-values={"loadedImages":{"prefixes":["local.peili.invalid"]}}""";
+            await cluster.KubectlAsync("annotate", "registrymirror", "default", HelmValues);
+
             var output = await scene.PluginAsync(3, "load", folder, "--allow-names");
 
+            output.ShouldMatch("Set registryMirrors.default.loadedImages.prefixes to .*local.peili.invalid.*quay.invalid/cilium/cilium");
             output.ShouldContain("RegistryMirror default: allowed quay.invalid/cilium/cilium\n");
             output.ShouldNotContain("allowed k8s.invalid/pause");
             output.ShouldContain("k8s.invalid/broken:1: its config has a wrong diff ID");
@@ -51,6 +55,7 @@ public sealed class LoadBundleTests(SharedRealCluster shared)
         }
         finally
         {
+            await cluster.KubectlAsync("annotate", "registrymirror", "default", "peili.dev/helm-values-");
             await ResetLimitsAsync(cluster);
         }
     }
