@@ -105,7 +105,7 @@ public class HostRoot
         !IsMounted && !Path.Exists(named) && Resolve(folder) is { } place && MountTable.Read().IsMountedFrom(place, Path.TrimEndingDirectorySeparator(named));
 
     /// <summary>Where a path leads; null if its links go round in circles.</summary>
-    private string? Resolve(string path)
+    internal string? Resolve(string path)
     {
         if (NodeOf(path) is { } node)
         {

@@ -42,6 +42,7 @@ internal sealed record ConfiguredHosts
     /// <summary>The settings for the registry's file, with the agent and the further directories of today.</summary>
     public HostsSettings ToSettings(string registry, HostsSettings today) => today with
     {
+        Author = HostsAuthor.Configure,
         Registries = [registry, HostsDirectory.Default],
         Hosts = [.. today.Hosts.Where(host => HasAgent && host.IsAgent), .. Mirrors],
         Servers = Server is null ? [] : new Dictionary<string, HostEntry> { [registry] = Server },

@@ -32,7 +32,9 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
 
         if (IsServing)
         {
-            foreach (var folder in tree.WrittenFolders(except: wanted))
+            // A shared file is planned once, under the name that has its backup.
+            var others = tree.WrittenFolders(except: wanted).OrderByDescending(folder => tree.BackupOf(folder).Exists);
+            foreach (var folder in others.ExceptBy(wanted.Select(tree.TargetOf), tree.TargetOf))
             {
                 TryPlan(folder, PlanUnwanted);
             }
@@ -120,6 +122,8 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
         }
         catch (Exception exception) when (IsFileFault(exception))
         {
+            // A file that cannot be read at the moment may be one of `configure`.
+            _keepsFiles |= exception is not InvalidDataException;
             _skipped.Add($"{exception.Message.TrimEnd('.')}; its registry is pulled as before");
         }
     }

@@ -116,9 +116,11 @@ public sealed class HostsDirectory
     public IEnumerable<(string Registry, string Folder)> FindHidden(IReadOnlyList<string> folders, ReleaseNumber release)
     {
         folders = [.. folders.Select(HostsTree.Normal)];
-        foreach (var registry in _root.FoldersIn(_hostPath).Where(folder => _tree.Existing(folder) is not { Current: not null, IsMade: true }).Select(HostsFile.RegistryOf).Order(StringComparer.Ordinal))
+        var owned = _root.FoldersIn(_hostPath).Where(folder => _tree.Existing(folder) is not { Current: not null, IsMade: true });
+        foreach (var registry in owned.Select(HostsFile.RegistryOf).Order(StringComparer.Ordinal))
         {
-            if (HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path)).Folder is { } found && !_tree.IsOurs(found.Path))
+            if (HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path)).Folder is { } found
+                && !_tree.IsOurs(found.Path))
             {
                 yield return (registry, found.Path);
             }
@@ -132,10 +134,12 @@ public sealed class HostsDirectory
     public IEnumerable<(string Registry, string File)> FindOutdated(IReadOnlyList<string> folders, ReleaseNumber release)
     {
         folders = [.. folders.Select(folder => _root.IsSame(folder, _hostPath) ? _hostPath : HostsTree.Normal(folder))];
-        foreach (var registry in folders.SelectMany(_root.FoldersIn).Where(HostsTree.IsRegistry).Select(HostsFile.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        var registries = folders.SelectMany(_tree.RegistryFolders).Select(HostsFile.RegistryOf);
+        foreach (var registry in registries.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
             var now = HostsInForce.Find(folders, registry, release, path => HostsFolder.Read(_root, path));
-            if (now is { Fault: null, Folder: { } folder } && _tree.IsOurs(folder.Path) && _tree.Existing(Path.GetFileName(folder.Path)).IsMade
+            if (now is { Fault: null, Folder: { } folder } && _tree.IsOurs(folder.Path)
+                && _tree.Existing(Path.GetFileName(folder.Path)).IsMade
                 && HostsInForce.Find(folders, registry, release, _tree.WithoutUs).Hosts.Any(host => !IsCovered(host, now.Hosts, registry)))
             {
                 yield return (registry, $"{folder.Path}/{HostsFolder.FileName}");
@@ -401,7 +405,8 @@ public sealed class HostsDirectory
 
     private void RemoveLeftovers()
     {
-        string[] folders = [_path, .. _root.FoldersIn(_hostPath).Select(_tree.PathOf), _backups, .. _tree.BackedUpFolders().Select(folder => Path.Combine(_backups, folder)), _authorities.Folder];
+        var backups = _tree.BackedUpFolders().Select(folder => Path.Combine(_backups, folder));
+        string[] folders = [_path, .. _root.FoldersIn(_hostPath).Select(_tree.PathOf), _backups, .. backups, _authorities.Folder];
         foreach (var folder in folders.Where(Directory.Exists))
         {
             EditedFile.RemoveLeftovers(_files, folder);

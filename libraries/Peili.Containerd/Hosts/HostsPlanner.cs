@@ -67,7 +67,10 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
 
         // Written anew, it has no such syntax, so what it says counts from now on.
         warnings.AddRange(doubts.Length > 0 || found[^1] is not { Ignored: null, Folder: { Toml: { } before, Path: var from } } ? doubts : FindDoubts($"{from}/{HostsFolder.FileName}", before));
-        return Edit(existing, others, after, [.. ours.Select(host => host.Url).Except(kept.Keys)]);
+
+        // If the marks get lost, only the agent's entry tells its mirrors from the same ones of the owner.
+        var isAmbiguous = settings.Author == HostsAuthor.Serve && !settings.HostsOf(registry).Any(host => host.IsAgent);
+        return Edit(existing, others, after, isAmbiguous ? [] : [.. ours.Select(host => host.Url).Except(kept.Keys)]);
     }
 
     /// <summary>The <see cref="PortAlias"/> that a registry needs; null if it needs none. Warns of hosts that it may not have.</summary>

@@ -23,7 +23,8 @@ internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
         var existing = tree.Existing(folder);
         AtomicFile.Write(files, EditedFile.TargetOf(existing.File), copy.Content, copy.Mode);
         existing.Backup.Delete();
-        return new HostsChange(existing.File, HostsAction.TakenOut, $"the rest is copied from {copy.Source}, which containerd does not read any more");
+        var remark = $"the rest is copied from {copy.Source}, which containerd does not read any more";
+        return new HostsChange(existing.File, HostsAction.TakenOut, remark);
     }
 
     private HostsChange? Cleanup(string folder)

@@ -25,6 +25,9 @@ internal sealed class HostsTree(HostRoot root, string hostPath, string backups, 
 
     public string FileOf(string folder) => PathOf($"{folder}/{HostsFolder.FileName}");
 
+    /// <summary>Where a folder's hosts.toml leads. Through links, several registries can share one file.</summary>
+    public string TargetOf(string folder) => root.Resolve($"{hostPath}/{folder}/{HostsFolder.FileName}") ?? folder;
+
     public FileBackup BackupOf(string folder) => new(Path.Combine(backups, folder), files);
 
     /// <summary>containerd takes the first folder there is of <c>host_port_</c> and <c>host:port</c>.</summary>

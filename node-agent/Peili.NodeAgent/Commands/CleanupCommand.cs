@@ -110,14 +110,15 @@ internal static class CleanupCommand
         {
             // k0s' drop-in stays, as when an agent releases the node.
             var reading = ConfigureCommand.Read(parsed, root, folder, release: null);
-            return [.. former.Release(), .. hosts.Release(HostsTarget.Nothing(reading))];
+            return [.. former.Release(reading.Folders), .. hosts.Release(HostsTarget.Nothing(reading))];
         }
 
         // First the drop-in, which stands in a folder that goes with the last of the others.
         List<HostsChange> changes = new K0sDropIn(root, statePath).Cleanup() is { } dropIn ? [dropIn] : [];
         var isFolderNamed = parsed.GetValue(CommonOptions.HostsDirectory) is not null;
-        changes.AddRange(isFolderNamed ? former.Release() : former.Cleanup());
-        changes.AddRange(hosts.Cleanup(ConfigureCommand.Read(parsed, root, folder, release: null).Folders, progress.Count));
+        var read = ConfigureCommand.Read(parsed, root, folder, release: null).Folders;
+        changes.AddRange(isFolderNamed ? former.Release(read) : former.Cleanup(read));
+        changes.AddRange(hosts.Cleanup(read, progress.Count));
         return changes;
     }
 }

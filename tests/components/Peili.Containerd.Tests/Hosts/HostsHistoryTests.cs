@@ -147,6 +147,19 @@ public sealed class HostsHistoryTests : IDisposable
     }
 
     [Fact]
+    public void A_link_to_the_folder_of_a_mirrored_registry_does_not_take_the_agent_out_of_it()
+    {
+        _certs.Write("docker.io/hosts.toml", OwnersFile);
+        Directory.CreateSymbolicLink(_certs.File("registry-1.docker.io"), "docker.io");
+        _certs.Serve(s_hub);
+
+        _certs.Serve(s_hub).ShouldBeEmpty();
+
+        _certs.Release();
+        _certs.Read("docker.io/hosts.toml").ShouldBe(OwnersFile);
+    }
+
+    [Fact]
     public void The_backup_of_Spegel_is_no_registry_and_loses_our_hosts()
     {
         _certs.Write("quay.io/hosts.toml", OwnersFile);

@@ -15,10 +15,12 @@ internal sealed class FormerDirectories(HostRoot host, string current, string st
     public IEnumerable<FormerHostsDirectory> FindUnrestored() => FindAll().Where(former => former.HasAgentFiles);
 
     /// <summary>Undoes what agents wrote there.</summary>
-    public IReadOnlyList<HostsChange> Release() => Restore(hosts => hosts.Release(new HostsSettings { Registries = [], Hosts = [] }));
+    /// <param name="read">The directories that containerd reads.</param>
+    public IReadOnlyList<HostsChange> Release(IReadOnlyList<string> read) =>
+        Restore(hosts => hosts.Release(new HostsSettings { Registries = [], Hosts = [], ReadFolders = read }));
 
     /// <summary>Also undoes what <c>configure</c> wrote there.</summary>
-    public IReadOnlyList<HostsChange> Cleanup() => Restore(hosts => hosts.Cleanup());
+    public IReadOnlyList<HostsChange> Cleanup(IReadOnlyList<string> read) => Restore(hosts => hosts.Cleanup(read));
 
     private IEnumerable<FormerHostsDirectory> FindAll() =>
         HostsBackups.FindFormer(statePath, host).Where(former => !host.IsSame(former.Location, current));

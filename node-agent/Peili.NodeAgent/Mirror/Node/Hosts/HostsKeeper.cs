@@ -259,7 +259,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         if (!_ownsBackups)
         {
             HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath);
-            LogChanges(_former.Release());
+            LogChanges(_former.Release(Read(HostRoot.Own, _release).Folders));
             foreach (var former in _former.FindUnrestored())
             {
                 LogSwitched(former.Location, former.StatePath);
