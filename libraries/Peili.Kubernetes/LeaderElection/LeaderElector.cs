@@ -155,20 +155,32 @@ public sealed class LeaderElector
     /// <summary>Says that nobody has it, so that the next leader need not wait. Where that fails, it only has to wait.</summary>
     private async Task ReleaseAsync()
     {
-        if (_observed is not { } lease || Leader != _options.Identity)
-        {
-            return;
-        }
-
         using var limit = new CancellationTokenSource(_options.RetryPeriod, _time);
         try
         {
-            var released = lease with { Spec = lease.Spec with { HolderIdentity = "", LeaseDurationSeconds = 1, RenewTime = _time.GetUtcNow() } };
-            Observe(await _client.ReplaceAsync(Lease.ResourceKind, released, limit.Token));
+            try
+            {
+                await ClearHolderAsync(limit.Token);
+            }
+            catch (ApiException exception) when (exception.IsConflict)
+            {
+                // A renewal that the stop has cancelled may still have reached the server.
+                Observe(await _client.GetAsync(Lease.ResourceKind, _options.Lease, limit.Token));
+                await ClearHolderAsync(limit.Token);
+            }
         }
         catch (Exception exception) when (exception is ApiException or KubeConfigException or OperationCanceledException)
         {
             _options.Failed?.Invoke(exception);
+        }
+    }
+
+    private async Task ClearHolderAsync(CancellationToken cancellationToken)
+    {
+        if (_observed is { } lease && Leader == _options.Identity)
+        {
+            var spec = lease.Spec with { HolderIdentity = "", LeaseDurationSeconds = 1, RenewTime = _time.GetUtcNow() };
+            Observe(await _client.ReplaceAsync(Lease.ResourceKind, lease with { Spec = spec }, cancellationToken));
         }
     }
 

@@ -27,6 +27,33 @@ public sealed class ServerLeaseTests(SharedApiServer shared) : ServerTest(shared
         await second.Run;
     }
 
+    [Theory]
+    [InlineData("first", "")]
+    [InlineData("another", "another")]
+    public async Task A_Lease_that_changed_unseen_is_given_up_only_by_its_holder(string holder, string holderAfterwards)
+    {
+        var neverRenewing = new LeaderElectionOptions
+        {
+            Lease = Key("leader"),
+            Identity = "first",
+            LeaseDuration = TimeSpan.FromHours(3),
+            RenewDeadline = TimeSpan.FromHours(2),
+            RetryPeriod = TimeSpan.FromHours(1),
+        };
+
+        await new LeaderElector(Client, neverRenewing).RunAsync(
+            async token =>
+            {
+                var lease = (await Client.GetAsync(Lease.ResourceKind, Key("leader"), token))!;
+                var renewed = lease.Spec with { HolderIdentity = holder, RenewTime = lease.Spec.RenewTime + TimeSpan.FromSeconds(2) };
+                await Client.ReplaceAsync(Lease.ResourceKind, lease with { Spec = renewed }, token);
+            },
+            Cancellation);
+
+        var final = await Client.GetAsync(Lease.ResourceKind, Key("leader"), Cancellation);
+        (final!.Spec.HolderIdentity ?? "").ShouldBe(holderAfterwards);
+    }
+
     private async Task<(TaskCompletionSource End, Task<bool> Run)> LeadAsync(string name)
     {
         var (begin, end) = (new TaskCompletionSource(), new TaskCompletionSource());
