@@ -50,9 +50,20 @@ public sealed class MirrorTests
 
     [Theory]
     [ClassData(typeof(Helms))]
-    public async Task Where_they_are_not_served_yet_only_a_Job_names_them(string helm)
+    public async Task Without_a_cluster_they_are_rendered_as_hooks_that_nothing_deletes_first(string helm)
     {
         var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors);
+
+        var annotations = chart["RegistryMirror default"]["metadata"]!["annotations"]!;
+        annotations["helm.sh/hook"]!.ToString().ShouldBe("post-install,post-upgrade");
+        annotations["helm.sh/hook-delete-policy"]!.ToString().ShouldBe("hook-failed");
+    }
+
+    [Theory]
+    [ClassData(typeof(Helms))]
+    public async Task Where_they_are_not_served_yet_only_a_Job_names_them(string helm)
+    {
+        var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors, "--api-versions", "apps/v1/Deployment");
 
         // Flux caches the kinds that it has seen, so it could not even create a hook of a new kind.
         chart.Keys.ShouldNotContain("RegistryMirror default");

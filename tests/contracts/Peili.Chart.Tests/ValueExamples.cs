@@ -14,6 +14,7 @@ internal static class ValueExamples
     public static IReadOnlyList<(string Path, string Example, string[] Changes)> All { get; } =
     [
         ("registryMirrors", """{"edge":{"resolveTags":"Always"}}""", [
+            "RegistryMirror edge",
             "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
         ]),
         ("replicas", "3", [Operator]),
