@@ -20,6 +20,9 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
 
     private bool HasAgent => settings.Hosts.Any(host => host.IsAgent);
 
+    /// <summary>False for an agent that inspects or leaves the node.</summary>
+    private bool IsMirroring => settings.Registries.Count > 0;
+
     private bool CoversAll => settings.Registries.Contains(HostsDirectory.Default);
 
     public HostsEdits Plan()
@@ -144,7 +147,7 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
             _keepsFiles = true;
 
             // An agent that mirrors keeps the file up to date. Any other only undoes its own changes, such as a withdrawn port.
-            var mayEdit = settings.Registries.Count > 0 || record.Author != HostsAuthor.Configure || configured.HasAgent;
+            var mayEdit = IsMirroring || record.Author != HostsAuthor.Configure || configured.HasAgent;
             if (mayEdit && !HostsTree.IsOfSpegel(existing.Folder))
             {
                 PlanWrite(existing, configured.ToSettings(registry, settings), record with { Author = HostsAuthor.Configure });
@@ -154,7 +157,7 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
                 PlanRecord(existing, record);
             }
         }
-        else if (record?.Author == HostsAuthor.Unknown && MayBeNeeded(existing.Folder)
+        else if (record?.Author == HostsAuthor.Unknown && MayBeNeeded(existing)
             && UnrecordedHosts.Read(tree, existing) is { Leftover: { } leftover } found)
         {
             _keepsFiles = true;
@@ -167,8 +170,13 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
         }
     }
 
-    /// <summary>A file of an unknown author goes with the agent that it named, and where today's settings cover its registry.</summary>
-    private bool MayBeNeeded(string folder) => HasAgent && !HostsTree.IsOfSpegel(folder) && !(CoversAll && HostsTree.IsRegistry(folder));
+    /// <summary>A file of an unknown author goes when the node stops mirroring, and where today's settings cover its registry.</summary>
+    private bool MayBeNeeded(ExistingHosts existing)
+    {
+        var isAliasOfCovered = existing.IsMade && settings.Registries.Contains(PortAlias.RegistryOf(existing.Folder));
+        var isCovered = isAliasOfCovered || (CoversAll && HostsTree.IsRegistry(existing.Folder));
+        return IsMirroring && !isCovered && !HostsTree.IsOfSpegel(existing.Folder);
+    }
 
     private void PlanWrite(ExistingHosts existing, HostsSettings wanted, HostsRecord record)
     {

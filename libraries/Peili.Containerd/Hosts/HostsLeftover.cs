@@ -13,7 +13,8 @@ public sealed record HostsLeftover(string File, string Registry, IReadOnlyList<s
         get
         {
             var registry = Registry == HostsDirectory.Default ? "registries without a directory of their own" : Registry;
-            var effects = Mirrors.Select(mirror => $"asks {mirror}").Concat(BansUpstream ? ["never asks the registry"] : []);
+            const string ban = "never asks the registry, so the pull fails if no mirror has the image";
+            var effects = Mirrors.Select(mirror => $"asks {mirror}").Concat(BansUpstream ? [ban] : []);
             return $"{File} is left from earlier settings: for {registry}, containerd {string.Join(" and ", effects)}";
         }
     }
@@ -24,8 +25,8 @@ public sealed record HostsLeftover(string File, string Registry, IReadOnlyList<s
         get
         {
             var step = Registry == HostsDirectory.Default ? "mirror all registries" : $"mirror {Registry}";
-            return $"If the node needs that, put it into the spec. To remove it, {step} once (spec.registries, or --registry), "
-                + "and return to your settings after the rollout.";
+            return $"If the node needs that, add it to your settings. To remove it, {step} once (spec.registries, or --registry), "
+                + "and change back when the agents have restarted.";
         }
     }
 }

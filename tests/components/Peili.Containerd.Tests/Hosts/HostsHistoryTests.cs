@@ -112,6 +112,31 @@ public sealed class HostsHistoryTests : IDisposable
     }
 
     [Fact]
+    public void An_upgrade_that_also_stops_mirroring_lifts_the_ban()
+    {
+        _certs.Serve(s_all with { Upstream = false });
+        Age("unrecorded");
+
+        _certs.Open().Release(s_all);
+
+        _certs.Snapshot().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void The_remedy_for_one_registry_also_removes_its_copy_for_nerdctl()
+    {
+        _certs.Write("quay.io/hosts.toml", OwnersFile);
+        _certs.Serve(s_all with { Upstream = false });
+        Age("unrecorded");
+        _certs.Serve(s_hub);
+
+        _certs.Serve(s_hub with { Registries = ["quay.io"] });
+        _certs.Serve(s_hub);
+
+        _certs.Open().FindLeftovers().ShouldHaveSingleItem().Registry.ShouldBe(HostsDirectory.Default);
+    }
+
+    [Fact]
     public void An_upgrade_with_the_same_settings_rewrites_nothing_and_makes_the_agent_the_author()
     {
         var cached = s_all with { Hosts = [.. s_all.Hosts, s_cache] };
