@@ -115,4 +115,13 @@ public enum Finding
 
     /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>
     RegistryProbed,
+
+    /// <summary>A drop-in of k0s has the format of containerd 1, which k0s 1.36 refuses.</summary>
+    DropInOutdated,
+
+    /// <summary>The agent of another node writes into the same hosts directory.</summary>
+    HostsDirectoryShared,
+
+    /// <summary>The hosts directory is on a read-only file system.</summary>
+    HostsDirectoryReadOnly,
 }

@@ -21,20 +21,13 @@ internal static class NodeConditions
     private const string DiskFullMessage = "containerd discards layers, and the disk is too full for the agent to keep them. Other nodes "
         + "cannot get these images from here. Free disk space, or give the node a larger disk.";
 
-    private const string RestartMessage = "containerd's configuration is repaired, and takes effect at the next reboot. The operator does "
-        + "not restart containerd on the only control plane, because that can stop the API server. To mirror sooner, restart it yourself.";
-
     /// <summary>What an agent says of a registry whose hosts it has written.</summary>
     public const string Mirrored = "Mirrored";
 
     /// <summary>All of them, on top of those there were.</summary>
     public static IReadOnlyList<Condition> Of(NodeObservation seen, Verdict verdict, IReadOnlyList<NodeFinding> findings, IReadOnlyList<Condition>? before, DateTimeOffset now)
     {
-        var awaitsRestart = seen.IsRestartDeferred && verdict == Verdict.NeedsConfiguration
-            && findings.Any(finding => finding.Reason == nameof(Flavors.Finding.EditedSinceStart));
-        var containerd = awaitsRestart
-            ? False(ContainerdCompatible, NodeReasons.RestartPending, RestartMessage)
-            : Containerd(verdict, findings);
+        var containerd = ContainerdCondition.Of(seen, verdict, findings);
         Condition[] parts = seen.Assignment.HasAgent ? [Agent(seen, before), Peers(seen), containerd] : [containerd];
 
         // Such a node still pulls through its agent, so it stays ready.
@@ -105,17 +98,6 @@ internal static class NodeConditions
         _ => Unknown(PeersReachable, "AgentUnreachable", "The agent does not respond."),
     };
 
-    private static Condition Containerd(Verdict verdict, IReadOnlyList<NodeFinding> findings)
-    {
-        var (reason, message) = findings.Count > 0 ? (findings[0].Reason, $"{findings[0].Message.TrimEnd('.')}. {findings[0].Remedy}".TrimEnd()) : (verdict.ToString(), "The configuration of containerd allows mirroring.");
-        return verdict switch
-        {
-            Verdict.Compatible => True(ContainerdCompatible, nameof(Verdict.Compatible), "The configuration of containerd allows mirroring."),
-            Verdict.Unknown => Unknown(ContainerdCompatible, "NotChecked", "The agent has not checked containerd yet."),
-            _ => False(ContainerdCompatible, reason, message),
-        };
-    }
-
     private static Condition Overall(NodeObservation seen, Condition[] parts)
     {
         if (seen.Report is { IsReachable: true, Reply: { NotReady.Length: > 0 } reply })
@@ -138,9 +120,9 @@ internal static class NodeConditions
             : True(Ready, "Mirroring", "The node mirrors images.");
     }
 
-    private static Condition True(string type, string reason, string message) => new() { Type = type, Status = "True", Reason = reason, Message = message };
+    public static Condition True(string type, string reason, string message) => new() { Type = type, Status = "True", Reason = reason, Message = message };
 
-    private static Condition False(string type, string reason, string message) => new() { Type = type, Status = "False", Reason = reason, Message = message };
+    public static Condition False(string type, string reason, string message) => new() { Type = type, Status = "False", Reason = reason, Message = message };
 
-    private static Condition Unknown(string type, string reason, string message) => new() { Type = type, Status = "Unknown", Reason = reason, Message = message };
+    public static Condition Unknown(string type, string reason, string message) => new() { Type = type, Status = "Unknown", Reason = reason, Message = message };
 }
