@@ -65,7 +65,7 @@ internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
             Zone = node.Zone,
             IsLeaving = node.IsLeaving,
             IsReachable = report?.IsReachable == true,
-            IsReady = reply?.NotReady == "",
+            IsReady = reply is not null && LoadNode.CanStore(reply),
             IsMirroring = reply is not null && MirrorNodes.IsMirroring(reply),
             IsReleased = reply?.Released == true,
             AgentVersion = reply?.Version,

@@ -1,6 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Flavors;
 using Peili.Oci;
 
 namespace Peili.Operator.Features.LoadedImages;
@@ -29,7 +30,7 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
 
     public bool IsReachable => Silence is null;
 
-    /// <summary>False if the agent responds, but does not serve.</summary>
+    /// <summary>False if the agent responds, but cannot store images; see <see cref="CanStore"/>.</summary>
     public bool IsReady { get; init; } = true;
 
     /// <summary>True if its copies need no replacement.</summary>
@@ -37,6 +38,10 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
 
     /// <summary>The time until the copies of a silent node are replaced; null if it responds, or that time is over.</summary>
     public TimeSpan? RemainingGrace => Silence < s_grace ? s_grace - Silence : null;
+
+    /// <summary>Returns true if the agent serves, and sees containerd's content store.</summary>
+    public static bool CanStore(StatusReply reply) =>
+        reply.NotReady == "" && reply.Check?.Findings.Any(finding => finding.Reason == nameof(Finding.ContentPathNotMounted)) != true;
 
     public LoadedCopy? CopyOf(string digest) => _copies.GetValueOrDefault(digest);
 

@@ -88,7 +88,7 @@ internal sealed class LoadPlanner(
             if (report?.Reply is { Loading: { } status, Released: false } reply)
             {
                 var silence = now - report.UnreachableSince;
-                nodes.Add(new LoadNode(node, mirror.Spec.LoadedImages, status, silence) { IsReady = reply.NotReady == "" });
+                nodes.Add(new LoadNode(node, mirror.Spec.LoadedImages, status, silence) { IsReady = LoadNode.CanStore(reply) });
             }
         }
 

@@ -18,7 +18,7 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
     public int Count { get; private set; }
 
     /// <summary>True if containerd sends its pulls to the agent of this reply.</summary>
-    public static bool IsMirroring(StatusReply reply) => reply.NotReady.Length == 0
+    public static bool IsMirroring(StatusReply reply) => LoadNode.CanStore(reply)
         && reply.Check?.Verdict != nameof(Verdict.NeedsConfiguration) && reply.Registries.All(registry => registry.State == "Mirrored");
 
     /// <summary>The time until the first node that is starting counts as broken; null if none is starting.</summary>

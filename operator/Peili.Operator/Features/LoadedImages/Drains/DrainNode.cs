@@ -50,7 +50,7 @@ internal sealed record DrainNode(Node Node, RegistryMirror Mirror, AgentReport? 
             return true;
         }
 
-        return reply.NotReady == "" || now - DateTimeOffset.FromUnixTimeMilliseconds(reply.Since) < s_restartTime;
+        return LoadNode.CanStore(reply) || now - DateTimeOffset.FromUnixTimeMilliseconds(reply.Since) < s_restartTime;
     }
 
     /// <summary>Returns false if the agent reports less room, or cannot measure its disk.</summary>

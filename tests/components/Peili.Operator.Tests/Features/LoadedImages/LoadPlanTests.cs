@@ -35,6 +35,16 @@ public sealed class LoadPlanTests
         EntriesFor(plan, node).Length.ShouldBe(refusal is null ? 2 : 0);
     }
 
+    [Theory]
+    [InlineData("ContentPathNotMounted", false)]
+    [InlineData("ConfigPathUnset", true)]
+    public void A_node_can_store_images_unless_its_agent_cannot_see_the_content_store(string finding, bool canStore)
+    {
+        var reply = new StatusReply { Check = new() { Findings = { new CheckFinding { Reason = finding, Severity = "Error" } } } };
+
+        LoadNode.CanStore(reply).ShouldBe(canStore);
+    }
+
     [Fact]
     public void Second_object_for_a_name_is_ignored()
     {
