@@ -16,7 +16,7 @@ registryAuth: none
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - finding: RuntimeNotContainerd
-  text: 'None. Exclude these nodes from the RegistryMirror.'
+  text: 'Exclude these nodes from the RegistryMirror.'
 confidence: Documented
 sources:
 - https://github.com/cri-o/cri-o

@@ -82,6 +82,17 @@ steps:
               discard_unpacked_layers = false
             [plugins."io.containerd.cri.v1.images".registry]
               config_path = "/etc/containerd/certs.d"
+- finding: ConfigPathUnset
+  text: 'Set config_path to "{hosts}" in {config}. Add its table if the file has none. Do the same in the user data, from which nodeadm writes that file at each boot. Then, one node at a time: {restart}.{remediate}'
+  snippets:
+  - config: 2
+    text: |
+      [plugins."io.containerd.grpc.v1.cri".registry]
+        config_path = "{hosts}"
+  - config: 3
+    text: |
+      [plugins."io.containerd.cri.v1.images".registry]
+        config_path = "{hosts}"
 - finding: LazySnapshotter
   text: 'Disable the feature gate FastImagePull. The SOCI snapshotter keeps no layers in the content store.'
 # remediate writes this snippet, with its own number, to a file beside bootFile.

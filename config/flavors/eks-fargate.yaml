@@ -13,7 +13,7 @@ registryAuth: none
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - finding: AgentNotAdmitted
-  text: 'None. Exclude these nodes from the RegistryMirror.'
+  text: 'Exclude these nodes from the RegistryMirror.'
 confidence: Unconfirmed
 sources:
 - https://docs.aws.amazon.com/eks/latest/userguide/fargate.html

@@ -23,12 +23,16 @@ registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Add config_path to the configuration of a new cluster, with the plugin names of version 2. On an existing node, edit {config} and restart containerd.{remediate}'
-  snippet: |
-    containerdConfigPatches:
-    - |-
+  text: 'Set config_path to "{hosts}" in {config}. Add its table if the file has none. Then, in the node''s container: {restart}.{remediate} For a new cluster, put these lines under containerdConfigPatches.'
+  snippets:
+  - config: 2
+    text: |
       [plugins."io.containerd.grpc.v1.cri".registry]
-        config_path = "/etc/containerd/certs.d"
+        config_path = "{hosts}"
+  - config: 3
+    text: |
+      [plugins."io.containerd.cri.v1.images".registry]
+        config_path = "{hosts}"
 - finding: LayersDiscarded
   text: 'Add discard_unpacked_layers to the configuration of a new cluster, with the plugin names of version 2. On an existing node, edit {config} and restart containerd.{remediate}'
   snippet: |

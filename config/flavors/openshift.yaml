@@ -16,7 +16,7 @@ registryAuth: none
 podSecurity: 'Security context constraints. The agent does not run on OpenShift.'
 steps:
 - finding: RuntimeNotContainerd
-  text: 'None. Exclude these nodes from the RegistryMirror. OpenShift has its own mirror settings, ImageDigestMirrorSet and ImageTagMirrorSet.'
+  text: 'Exclude these nodes from the RegistryMirror. OpenShift has its own mirror settings, ImageDigestMirrorSet and ImageTagMirrorSet.'
 confidence: Documented
 sources:
 - https://docs.openshift.com/

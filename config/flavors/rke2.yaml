@@ -30,12 +30,21 @@ registryAuth: header
 podSecurity: 'Not enforced by default. With the profile cis, the default level is restricted, and the namespace needs the level privileged.'
 steps:
 - finding: EmbeddedRegistry
-  text: 'Disable embedded-registry. Both mirrors would write the same hosts.toml files.'
+  text: 'Disable embedded-registry on the servers. Then, on each node in turn: {restart}.'
 - finding: HostsDirectoryOwned
   text: 'No action is required: RKE2 rewrites the hosts.toml file at each start, and the agent then adds itself again. To avoid this, remove the registry from registries.yaml.'
-- finding: ConfigPathUnset
-  text: 'Update to a release of February 2024 or later (1.26.14, 1.27.11, 1.28.7, 1.29.2). These releases set config_path.'
-- findings: [ConfigPathList, LayersDiscarded, LegacyMirrors]
+- findings: [ConfigPathUnset, LegacyMirrors, LegacyTls]
+  text: 'Update a release from before February 2024 (1.26.14, 1.27.11, 1.28.7, 1.29.2). If you have a template or drop-in in the directory of {config}, move its registry.mirrors and registry.configs to /etc/rancher/rke2/registries.yaml. A template that does not include the base template also needs these lines. Then run {restart}.'
+  snippets:
+  - config: 2
+    text: |
+      [plugins."io.containerd.grpc.v1.cri".registry]
+        config_path = "{hosts}"
+  - config: 3
+    text: |
+      [plugins."io.containerd.cri.v1.images".registry]
+        config_path = "{hosts}"
+- findings: [ConfigPathList, LayersDiscarded]
   text: 'Remove the setting from your template or drop-in in the directory of {config}. Then run {restart}.'
 confidence: SourceRead
 sources:

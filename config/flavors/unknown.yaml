@@ -48,14 +48,8 @@ steps:
     text: |
       [plugins."io.containerd.cri.v1.images"]
         discard_unpacked_layers = false
-- finding: LegacyMirrors
-  text: 'Delete the registry.mirrors tables when you set config_path, because containerd does not load the CRI plugin with both. Add these mirrors to spec.additionalMirrors of the RegistryMirror, or to --mirror of the agent.'
-- finding: LegacyTls
-  text: 'Move the settings of registry.configs."HOST".tls to {hosts}/HOST/hosts.toml and delete the table. containerd 1.x does not load the CRI plugin with both.'
-  snippet: |
-    server = "https://HOST"
-    ca = "/path/to/ca.pem"
-    client = [["/path/to/client.pem", "/path/to/client.key"]]
+- findings: [LegacyMirrors, LegacyTls]
+  text: 'Write the hosts files that the finding prints, which replace these tables. Delete the tables when you set config_path, because containerd does not load the CRI plugin with both.'
 - finding: HostsDirectoryElsewhere
   text: 'Set spec.containerd.hostsPath of the RegistryMirror, or --hosts-dir of the agent, to the directory in config_path.'
 - finding: DefaultHidden
@@ -67,9 +61,9 @@ steps:
 - finding: LazySnapshotter
   text: 'Use the snapshotter overlayfs. A lazy snapshotter does not keep layers in the content store, so the node cannot share them.'
 - finding: RuntimeNotContainerd
-  text: 'None. Exclude these nodes from the RegistryMirror.'
+  text: 'Exclude these nodes from the RegistryMirror.'
 - finding: AgentNotAdmitted
-  text: 'None. Exclude these nodes from the RegistryMirror.'
+  text: 'Exclude these nodes from the RegistryMirror.'
 - finding: ContainerdUnreachable
   text: 'Check that containerd is running. If its socket is elsewhere, set spec.containerd.socketPath of the RegistryMirror, or --containerd-socket of the agent.'
 - finding: ContainerdTooOld

@@ -116,6 +116,9 @@ public enum Finding
     /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>
     RegistryProbed,
 
+    /// <summary>containerd's configuration on k0s is the owner's own, so a drop-in cannot set <c>config_path</c>.</summary>
+    ConfigurationUnmanaged,
+
     /// <summary>A drop-in of k0s has the format of containerd 1, which k0s 1.36 refuses.</summary>
     DropInOutdated,
 

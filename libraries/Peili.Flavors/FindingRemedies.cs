@@ -13,11 +13,17 @@ public static partial class FindingRemedies
 
     /// <summary>Returns true if <c>peili-agent remediate</c>, as the operator runs it, repairs the finding.</summary>
     public static bool IsRemediable(this Finding finding) => finding
-        is Finding.ConfigPathUnset or Finding.ConfigPathList or Finding.LayersDiscarded or Finding.CriDisabled or Finding.EditedSinceStart;
+        is Finding.ConfigPathUnset or Finding.ConfigPathList or Finding.LayersDiscarded or Finding.CriDisabled or Finding.EditedSinceStart
+        or Finding.VersionMixing;
 
-    /// <summary>Returns true if remediation refuses to edit a configuration that has the finding.</summary>
-    public static bool PreventsRemediation(this Finding finding) => finding
-        is Finding.LegacyMirrors or Finding.LegacyTls or Finding.ConfigurationInvalid or Finding.ConfigurationNotVisible;
+    /// <summary>Returns true if another finding's remedy can take containerd down while the configuration has this one.</summary>
+    public static bool EndangersRestart(this Finding finding) => finding
+        is Finding.LegacyMirrors or Finding.LegacyTls or Finding.ConfigurationInvalid;
+
+    /// <summary>Returns true if a person must remove the finding first, because other remedies harm or fail beside it.</summary>
+    public static bool IsObstacle(this Finding finding) => finding.EndangersRestart() || finding
+        is Finding.ConfigurationNotVisible or Finding.ConfigurationUnmanaged or Finding.ContentPathNotMounted
+        or Finding.HostsDirectoryShared or Finding.HostsDirectoryReadOnly;
 
     /// <summary>Removes the advice to run <c>peili-agent remediate</c>, for users of kubectl: their nodes lack that program.</summary>
     public static string WithoutAgentCommand(string remedy) => AgentCommand().Replace(remedy, "");

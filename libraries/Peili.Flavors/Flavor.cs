@@ -70,4 +70,10 @@ public sealed record Flavor
     /// <summary>The step for a finding, this flavor's own or the one that holds everywhere; null when the finding cannot occur here.</summary>
     public FlavorStep? StepFor(Finding finding) =>
         StepTemplates.Concat(CommonStepTemplates).FirstOrDefault(step => step.Finding == finding)?.For(this);
+
+    /// <summary>Returns true if this flavor answers the finding in its own way.</summary>
+    public bool HasOwnStepFor(Finding finding) => StepTemplates.Any(step => step.Finding == finding);
+
+    /// <summary>The same flavor with the common steps only, for a node whose owner has replaced the platform's configuration.</summary>
+    public Flavor WithoutOwnSteps() => this with { StepTemplates = [] };
 }

@@ -20,11 +20,11 @@ public sealed record FlavorStatus
     [Length(64)]
     public string Reason { get; init => field = Bounded.Text(value, 64); } = "";
 
-    /// <summary>Description of the finding.</summary>
+    /// <summary>Description of that finding, and of the others on the first node that has it.</summary>
     [Length(2048)]
     public string Message { get; init => field = Bounded.Text(value, 2048); } = "";
 
-    /// <summary>Remedy for the finding. Empty if nothing has to be done.</summary>
+    /// <summary>Steps for these nodes, or where to find them if the nodes differ. Empty if nothing has to be done.</summary>
     [Length(4096)]
     public string Remedy { get; init => field = Bounded.Text(value, 4096); } = "";
 }

@@ -41,7 +41,7 @@ internal static class CheckCommand
         var name = parsed.GetRequiredValue(s_node);
         progress.Say($"reading NodeMirrorStatus {name}");
         var status = await installation.Client.GetAsync(CrdKinds.NodeMirrorStatus, new NamespacedName(null, name), cancellationToken)
-            ?? throw new IOException($"NodeMirrorStatus {name} not found: no RegistryMirror selects this node, or the operator has not reconciled it yet. Run kubectl peili nodes for a list of nodes");
+            ?? throw await ExplainAbsenceAsync(installation, name, cancellationToken);
         Pod? pod = null;
         CheckReport? live = null;
         string? whyNot = null;
@@ -57,7 +57,7 @@ internal static class CheckCommand
         }
         catch (AgentException exception)
         {
-            whyNot = exception.Message;
+            whyNot = pod?.Trouble is null ? exception.Message : "the agent does not run";
         }
         catch (ApiException exception)
         {
@@ -66,6 +66,19 @@ internal static class CheckCommand
 
         var check = new NodeCheckup(status, pod, live, whyNot);
         return new Answer(JsonSerializer.SerializeToUtf8Bytes(check.ToResult(), CheckupJson.Readable().CheckupResult), report => CheckupTable.Write(report, check, DateTimeOffset.UtcNow), StatusOf(check));
+    }
+
+    /// <exception cref="IOException">Peili is not installed.</exception>
+    private static async Task<IOException> ExplainAbsenceAsync(Installation installation, string name, CancellationToken cancellationToken)
+    {
+        if (await installation.ReadMirrorsAsync(cancellationToken) is [])
+        {
+            return new IOException($"there is no RegistryMirror, so no agent checks {name}. To create one: {Advice.CreateMirror}");
+        }
+
+        return new IOException(
+            $"NodeMirrorStatus {name} not found: no RegistryMirror selects this node, or the operator has not reconciled it yet. "
+            + "Run kubectl peili nodes for a list of nodes");
     }
 
     private static int StatusOf(NodeCheckup check) => check.Verdict switch

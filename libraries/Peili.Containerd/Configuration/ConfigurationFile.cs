@@ -22,6 +22,9 @@ public sealed record ConfigurationFile(string Path, TomlDocument Document)
     /// <summary>Where the version is written; the first line without one.</summary>
     public SettingSource VersionSource => new(Path, Find("version")?.Position.Line ?? 1);
 
+    /// <summary>The paths and patterns that it imports, as they are written.</summary>
+    public IEnumerable<string> Imports => Strings("imports").Select(import => import.Value);
+
     /// <summary>The tables of its plugins, by name.</summary>
     internal IEnumerable<KeyValuePair<string, TomlTable>> Plugins =>
         (Find("plugins") as TomlTable ?? new TomlTable())

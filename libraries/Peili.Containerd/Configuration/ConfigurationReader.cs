@@ -19,9 +19,9 @@ public static class ConfigurationReader
         var plugins = MergedPlugins.Merge(files, release, isPlatforms);
         var isOld = !release.HasCriImagesPlugin;
         var isVersion1 = isOld && plugins.Version == 1;
-        var images = isOld
-            ? ImageSettings.FromCri(plugins[isVersion1 ? PluginNames.CriVersion1 : PluginNames.Cri])
-            : ImageSettings.FromImages(plugins[PluginNames.CriImages]);
+        var criPlugin = isVersion1 ? PluginNames.CriVersion1 : PluginNames.Cri;
+        var imageTable = plugins[isOld ? criPlugin : PluginNames.CriImages];
+        var images = isOld ? ImageSettings.FromCri(imageTable) : ImageSettings.FromImages(imageTable);
         images = WithDefaultConfigPath(images, release);
         var metadata = plugins[isVersion1 ? PluginNames.MetadataVersion1 : PluginNames.Metadata];
         return new EffectiveConfiguration
@@ -30,6 +30,7 @@ public static class ConfigurationReader
             Files = files,
             Version = plugins.Version,
             Images = images,
+            LegacyRegistries = new LegacyRegistries(imageTable?.Table("registry"), release),
             IgnoredConfigPaths = [.. files.SelectMany(ConfigPathsIn).Where(found => found.Source != images.ConfigPath.Source)],
             DisabledPlugins = [.. files.SelectMany(file => file.Strings("disabled_plugins"))],
             SharingPolicy = metadata?.Text("content_sharing_policy") is { Value: { Length: > 0 } policy, Source: var source } ? new(policy, source) : new("shared", null),

@@ -18,6 +18,9 @@ public sealed record EffectiveConfiguration
     /// <summary>What is done with images.</summary>
     public required ImageSettings Images { get; init; }
 
+    /// <summary>The deprecated tables that <c>config_path</c> excludes.</summary>
+    public required LegacyRegistries LegacyRegistries { get; init; }
+
     /// <summary>Every value of <c>config_path</c> that stands in a file and does not count.</summary>
     public required IReadOnlyList<Setting<string>> IgnoredConfigPaths { get; init; }
 

@@ -93,6 +93,12 @@ internal static class RemediateCommand
                 ConcurrentUnpacks = parsed.GetValue(ConcurrentUnpacks),
             };
             var plan = planner.Make();
+            var unmanaged = report.Findings.FirstOrDefault(finding => finding.Reason == Finding.ConfigurationUnmanaged);
+            if (plan.Refusal is null && unmanaged is not null)
+            {
+                return Refuse(report, unmanaged.Message);
+            }
+
             if (parsed.GetValue(NoRestart) && plan.Refusal is null && (plan.Edits.Count > 0 || IsStale(report)))
             {
                 return EditOnly(parsed, node, planner, plan, report);

@@ -27,7 +27,8 @@ public sealed class FlavorCatalogTests
         Finding[] withoutStep =
         [
             Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported,
-            Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused,
+            Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused, Finding.ConfigurationUnmanaged,
+            Finding.DropInOutdated, Finding.HostsDirectoryShared, Finding.HostsDirectoryReadOnly,
         ];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {

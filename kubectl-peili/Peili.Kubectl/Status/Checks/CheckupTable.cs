@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Kubectl.Status.Nodes;
+using Peili.Kubernetes.Models;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Status.Checks;
@@ -31,19 +32,32 @@ internal static class CheckupTable
                 ["CONDITION", "STATUS", "SINCE", "REASON", "MESSAGE"],
                 .. status.Conditions.OrderBy(condition => condition.Type == "Ready" ? 0 : 1).Select(condition => new Cell[]
                 {
-                    condition.Type, NodeRow.StatusOf(condition), Age.Of(condition.LastTransitionTime, now), condition.Reason, condition.Message.Split('\n')[0],
+                    condition.Type, NodeRow.StatusOf(condition), Age.Of(condition.LastTransitionTime, now), condition.Reason,
+                    MessageOf(check, condition),
                 }),
             ]);
         }
 
+        var remedies = new HashSet<string>(StringComparer.Ordinal);
         foreach (var finding in check.Findings)
         {
-            WriteFinding(report, finding);
+            var isRepeated = finding.Remedy.Length > 0 && !remedies.Add(finding.Remedy);
+            WriteFinding(report, isRepeated ? finding with { Remedy = "as above." } : finding);
         }
 
         report.Line();
         report.Paragraph(NextOf(check));
     }
+
+    /// <summary>The reason why the node is not ready is printed once, in full, below the table.</summary>
+    private static string MessageOf(NodeCheckup check, Condition condition)
+    {
+        var isBelow = IsReasonBelow(check) && condition.Message == NodeRow.ReadyOf(check.Node)?.Message;
+        return isBelow ? "see below" : condition.Message.Split('\n')[0];
+    }
+
+    private static bool IsReasonBelow(NodeCheckup check) =>
+        check is { IsReady: false, Verdict: Verdict.Compatible or Verdict.Unknown } && NodeRow.ReadyOf(check.Node) is { Message.Length: > 0 };
 
     private static void WriteFinding(TextReport report, NodeFinding finding)
     {
@@ -68,20 +82,33 @@ internal static class CheckupTable
         }
     }
 
-    private static Cell AgentOf(NodeCheckup check, NodeMirrorStatusStatus status) =>
-        check.Pod is not { } pod ? "no pod"
-        : pod.IsReady ? $"{status.Agent?.Version ?? "of unknown version"}, pod {pod.Metadata.Name}, ready"
-        : new Cell($"pod {pod.Metadata.Name} is not ready{(pod.Trouble is { } trouble ? $": {trouble}" : "")}", Tint.Red);
+    private static Cell AgentOf(NodeCheckup check, NodeMirrorStatusStatus status)
+    {
+        if (check.Pod is not { } pod)
+        {
+            return "no pod";
+        }
+
+        if (pod.IsReady)
+        {
+            return $"{status.Agent?.Version ?? "of unknown version"}, pod {pod.Metadata.Name}, ready";
+        }
+
+        // The trouble is the pod's state, such as CrashLoopBackOff, and then its cause, which a condition may have too.
+        var cause = pod.Trouble?.Split(": ", 2)[^1];
+        var isNews = cause is not null && !status.Conditions.Any(condition => condition.Message.Contains(cause, StringComparison.Ordinal));
+        return new Cell($"pod {pod.Metadata.Name} is not ready{(isNews ? $": {pod.Trouble}" : "")}", Tint.Red);
+    }
 
     private static string NextOf(NodeCheckup check) => check switch
     {
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",
         { Verdict: Verdict.Unsupported } => "Nodes of this flavor do not support mirroring. They pull from upstream, as without Peili.",
         { Verdict: Verdict.NeedsConfiguration, Node.Status: { } status } when RemediationOffer.CanRepair(status.Flavor, check.Findings) =>
-            "Apply the remedies above on the node, or let the operator do it: "
+            "Take the steps above on the node, in that order, or let the operator do it: "
             + "set spec.containerd.remediation: Restart in the RegistryMirror.",
-        { Verdict: Verdict.NeedsConfiguration } => "Apply the remedies above. The operator's remediation cannot repair this node.",
-        { IsReady: false } when NodeRow.ReadyOf(check.Node) is { Message.Length: > 0 } ready => $"Reason: {ready.Message}",
+        { Verdict: Verdict.NeedsConfiguration } => "Take the steps above, in that order. The operator's remediation cannot repair this node.",
+        _ when IsReasonBelow(check) => $"Reason: {NodeRow.ReadyOf(check.Node)!.Message.Split('\n')[0]}",
         _ => "The status is not known yet. Try again in a minute, then run kubectl peili status.",
     };
 }

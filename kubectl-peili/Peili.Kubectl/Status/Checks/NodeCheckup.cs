@@ -21,18 +21,16 @@ internal sealed record NodeCheckup(NodeMirrorStatus Node, Pod? Pod, LiveReport? 
     public bool IsReady => NodeRow.IsReady(Node);
 
     /// <summary>The agent's findings, else those that the operator was told last.</summary>
-    public IReadOnlyList<NodeFinding> Findings => Live is null ? Node.Status?.Findings ?? [] :
-    [
-        .. Live.Findings.Select(finding => new NodeFinding
-        {
-            Reason = finding.Reason.ToString(),
-            Severity = Enum.Parse<FindingSeverity>(finding.Severity.ToString()),
-            Message = finding.Message,
-            Evidence = finding.Evidence ?? "",
-            Remedy = Flavors.FindingRemedies.WithoutAgentCommand(
-                string.Join('\n', new[] { finding.Remedy, finding.Snippet }.OfType<string>())),
-        }),
-    ];
+    public IReadOnlyList<NodeFinding> Findings => (Live?.Findings.Select(Convert) ?? Node.Status?.Findings ?? []).InPlanOrder();
 
     public CheckupResult ToResult() => new(Node.Metadata.Name ?? "", Verdict, IsReady, Findings, Node.Status, Live is not null, WhyNotLive);
+
+    private static NodeFinding Convert(AgentApi.Reports.Checks.NodeFinding finding) => new()
+    {
+        Reason = finding.Reason.ToString(),
+        Severity = Enum.Parse<FindingSeverity>(finding.Severity.ToString()),
+        Message = finding.Message,
+        Evidence = finding.Evidence ?? "",
+        Remedy = Flavors.FindingRemedies.WithoutAgentCommand(string.Join('\n', new[] { finding.Remedy, finding.Snippet }.OfType<string>())),
+    };
 }

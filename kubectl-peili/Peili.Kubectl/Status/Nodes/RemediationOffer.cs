@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Flavors;
 using Peili.Kubectl.Common.Api;
-using FindingSeverity = Peili.Crds.FindingSeverity;
 
 namespace Peili.Kubectl.Status.Nodes;
 
@@ -42,11 +41,6 @@ internal static class RemediationOffer
     }
 
     /// <summary>Returns true if remediation can repair one of the findings on a node of this flavor.</summary>
-    public static bool CanRepair(string flavor, IEnumerable<NodeFinding> findings)
-    {
-        var problems = findings.Where(finding => finding.Severity != FindingSeverity.Information)
-            .Select(finding => Enum.TryParse<Finding>(finding.Reason, out var known) ? known : (Finding?)null).OfType<Finding>().ToList();
-        return s_flavors.Value.Flavors.Any(one => one.Name == flavor && one.Remediation.Edits != RemediationKind.None)
-            && problems.Exists(FindingRemedies.IsRemediable) && !problems.Exists(FindingRemedies.PreventsRemediation);
-    }
+    public static bool CanRepair(string flavor, IEnumerable<NodeFinding> findings) =>
+        s_flavors.Value.Flavors.FirstOrDefault(one => one.Name == flavor) is { } known && findings.ToPlan().CanRemediate(known);
 }

@@ -43,6 +43,6 @@ internal sealed record CheckReport
     [JsonIgnore]
     public IReadOnlyList<KeyValuePair<string, string>>? RegistryHeaders { get; init; }
 
-    /// <summary>What was found, the worst first.</summary>
+    /// <summary>What was found, in the order of the node's <see cref="NodePlan"/>.</summary>
     public required IReadOnlyList<NodeFinding> Findings { get; init; }
 }

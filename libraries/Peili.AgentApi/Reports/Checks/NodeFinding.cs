@@ -10,4 +10,9 @@ namespace Peili.AgentApi.Reports.Checks;
 /// <param name="Remedy">What to do about it on this flavor; null when nothing has to be done.</param>
 /// <param name="Snippet">What to paste for it; null when there is nothing to paste.</param>
 internal sealed record NodeFinding(
-    Finding Reason, FindingSeverity Severity, string Message, string? Evidence, string? Remedy = null, string? Snippet = null);
+    Finding Reason, FindingSeverity Severity, string Message, string? Evidence, string? Remedy = null, string? Snippet = null)
+{
+    /// <summary>The same for a <see cref="NodePlan"/>.</summary>
+    public PlanStep ToStep() =>
+        new(Reason.ToString(), Severity == FindingSeverity.Information, Message, Evidence ?? "", $"{Remedy}\n{Snippet}".TrimEnd());
+}

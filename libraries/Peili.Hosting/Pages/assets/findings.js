@@ -11,6 +11,6 @@ export function drawFinding(finding) {
       h('h3', {}, finding.reason, ' ', h('span', { class: `badge ${level}` }, finding.severity.toLowerCase())),
       h('p', {}, finding.message),
       finding.evidence ? h('p', { class: 'muted' }, 'Location: ', copyable(finding.evidence, finding.evidence, 'the location', true)) : null,
-      finding.remedy ? h('p', {}, h('strong', {}, 'What to do: '), finding.remedy) : null,
+      finding.remedy ? h('p', { class: 'remedy' }, h('strong', {}, 'What to do: '), finding.remedy) : null,
       finding.snippet ? h('div', { class: 'snippet' }, h('pre', { tabindex: '0', 'aria-label': 'Lines to paste' }, finding.snippet), copyButton(finding.snippet, 'the snippet')) : null));
 }

@@ -39,6 +39,7 @@ internal static class ProbedHostsFinding
             "has its login behind a redirect, without verified TLS, or of another kind", "Name the registry's own HTTPS address"),
         _ => (
             "answers containerd, but not the agent",
-            "Give the agent the same proxy (spec.agent.env) and CA; its debug log has the error"),
+            "Give the agent the same proxy (spec.agent.env) and CA; its debug log has the error. "
+            + "On k3s and RKE2, put the ca_file of registries.yaml into agent/etc/containerd of the data directory"),
     };
 }

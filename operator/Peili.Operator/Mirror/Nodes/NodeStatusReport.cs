@@ -17,7 +17,7 @@ internal static class NodeStatusReport
     {
         var reply = seen.Report?.Reply;
         var verdict = VerdictOf(seen, reply, before);
-        var findings = reply?.Check is { } check ? [.. check.Findings.Select(FindingOf)] : verdict == Verdict.Unsupported ? Unsupported(seen.Assignment.Flavor) : before?.Findings ?? [];
+        var findings = FindingsOf(seen, verdict, before).InPlanOrder();
         var pending = reply is null ? before?.PendingChanges ?? [] : [.. reply.PendingChanges];
         return new NodeMirrorStatusStatus
         {
@@ -77,6 +77,16 @@ internal static class NodeStatusReport
         : Enum.TryParse<Verdict>(reply?.Check?.Verdict, out var verdict) ? verdict
         : reply is null && before?.Flavor == seen.Assignment.Flavor.Name ? before.Verdict
         : Verdict.Unknown;
+
+    private static IEnumerable<NodeFinding> FindingsOf(NodeObservation seen, Verdict verdict, NodeMirrorStatusStatus? before)
+    {
+        if (seen.Report?.Reply?.Check is { } check)
+        {
+            return check.Findings.Select(FindingOf);
+        }
+
+        return verdict == Verdict.Unsupported ? Unsupported(seen.Assignment.Flavor) : before?.Findings ?? [];
+    }
 
     private static bool RequiresRestart(NodeFinding finding) =>
         finding.Severity != FindingSeverity.Information && Enum.TryParse<Finding>(finding.Reason, out var reason)

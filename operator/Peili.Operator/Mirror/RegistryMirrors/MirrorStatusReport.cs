@@ -7,6 +7,8 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// <summary>Makes the status of a RegistryMirror.</summary>
 internal static class MirrorStatusReport
 {
+    private const int MaxRemedyLength = 4096;
+
     public static RegistryMirrorStatus Of(MirrorObservation seen, DateTimeOffset now)
     {
         int Count(Verdict verdict) => seen.Nodes.Count(node => VerdictOf(node.Status, node.Flavor) == verdict);
@@ -38,18 +40,29 @@ internal static class MirrorStatusReport
 
     private static FlavorStatus FlavorOf(string name, Verdict verdict, IReadOnlyList<(Crds.BuiltIn.Node Node, Flavors.Flavor Flavor, NodeMirrorStatusStatus? Status)> nodes)
     {
-        // What most of these nodes have as their worst finding.
-        var finding = nodes.Select(node => node.Status is { Findings: [var worst, ..] } ? worst : null).OfType<NodeFinding>()
-            .GroupBy(found => found.Reason).OrderByDescending(group => group.Count()).Select(group => group.First()).FirstOrDefault();
-        return new FlavorStatus
+        var status = new FlavorStatus { Name = name, Nodes = nodes.Count, Verdict = verdict };
+        if (verdict == Verdict.Compatible)
         {
-            Name = name,
-            Nodes = nodes.Count,
-            Verdict = verdict,
-            Reason = verdict == Verdict.Compatible ? "" : finding?.Reason ?? "",
-            Message = verdict == Verdict.Compatible ? "" : finding?.Message ?? "",
-            Remedy = verdict == Verdict.Compatible ? "" : finding?.Remedy ?? "",
-        };
+            return status;
+        }
+
+        var plans = nodes.OrderBy(node => node.Node.Name, StringComparer.Ordinal).Select(node => (node.Status?.Findings ?? []).ToPlan())
+            .Where(plan => plan.Steps.Count > 0).ToList();
+        if (plans.GroupBy(plan => plan.Steps[0].Reason).MaxBy(group => group.Count())?.First() is not { } usual)
+        {
+            return status;
+        }
+
+        // One node's steps can harm another, and so can a part of them.
+        var remedy = usual.Instructions;
+        if (remedy.Length > MaxRemedyLength || plans.Exists(plan => plan.Instructions != remedy))
+        {
+            var reasons = plans.SelectMany(plan => plan.Steps).Select(step => step.Reason).Distinct(StringComparer.Ordinal);
+            remedy = $"These nodes have {string.Join(", ", reasons)}. kubectl peili status prints the steps of each, "
+                + "as does the condition ContainerdCompatible of its NodeMirrorStatus.";
+        }
+
+        return status with { Reason = usual.Steps[0].Reason, Message = usual.Summary, Remedy = remedy };
     }
 
     private static Verdict VerdictOf(NodeMirrorStatusStatus? status, Flavors.Flavor flavor) =>

@@ -57,7 +57,7 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
             var (node, _, status) = nodes.FirstOrDefault(one => one.Node.Name == NodeOf(pod));
             var hasEnded = pod.Status?.Phase is "Succeeded" or "Failed";
             var isRecordNeeded = isWanted || (isMirroring && DeferredRestart.IsRecordedBy(pod));
-            if (node is null || (hasEnded && (!isRecordNeeded || status?.Verdict == Verdict.Compatible)))
+            if (node is null || (hasEnded && (!isRecordNeeded || IsDone(pod, status))))
             {
                 await writer.DeleteAsync(Kinds.Pod, pod.Key, cancellationToken);
             }
@@ -70,7 +70,7 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
 
         // A node that is away keeps the verdict of before: what it needs now is not known, and no pod would start there.
         var waiting = nodes.Where(node => node.Status?.Verdict == Verdict.NeedsConfiguration && !IsSilent(node.Status)
-            && node.Flavor.Remediation.Edits != RemediationKind.None && all.All(pod => NodeOf(pod) != node.Node.Name)).ToArray();
+            && node.Status.Findings.ToPlan().CanRemediate(node.Flavor) && all.All(pod => NodeOf(pod) != node.Node.Name)).ToArray();
         var active = Array.FindAll(pods, pod => !DeferredRestart.IsRecordedBy(pod));
         var failed = active.Where(pod => pod.Status?.Phase == "Failed" || time.GetUtcNow() - pod.Metadata.CreationTimestamp >= s_patience)
             .ToArray();
@@ -100,10 +100,18 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
         var rendered = Render(mirror, next.Node, next.Flavor, image, defersRestart);
         await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, mirror.Spec.Agent), cancellationToken);
         var action = $"Editing the configuration of containerd {(defersRestart ? "without a restart" : "and restarting it")}";
-        var cause = next.Status.Findings is [var worst, ..] ? worst.Message : "";
+        var cause = next.Status.Findings.ToPlan().Steps[0].Message;
         events.Record(Kinds.Node, next.Node, isWarning: false, "Remediating", "Remediate", $"{action}: {cause}");
         return new RemediationState(next.Node.Name, names, why, waiting.Length - 1, IsStopped: false);
     }
+
+    /// <summary>A step that only a person can take, such as a change of the snapshotter, does not hold up the other nodes.</summary>
+    private static bool IsDone(Pod pod, NodeMirrorStatusStatus? status) => status?.Verdict switch
+    {
+        Verdict.Compatible => true,
+        Verdict.NeedsConfiguration => pod.Status?.Phase == "Succeeded" && status.Findings.ToPlan().IsRemediated,
+        _ => false,
+    };
 
     private static Pod[] PodsOf(ClusterCache cache, string mirror) =>
     [

@@ -28,7 +28,7 @@ internal static class PlatformStandIns
                 SetMirrors(host, Snippet(report, Finding.HostsDirectoryOwned, Finding.ConfigPathUnset));
                 break;
             case "gke":
-                SetRegistryHosts(host, Snippet(report, Finding.HostsDirectoryOwned, Finding.ConfigPathUnset));
+                SetRegistryHosts(host, Snippet(report, Finding.LegacyMirrors, Finding.ConfigPathUnset));
                 break;
             case "k3s" or "rke2":
                 Replace(host, $"/etc/rancher/{report.Flavor}/config.yaml", "embedded-registry: true", "embedded-registry: false");
@@ -60,7 +60,11 @@ internal static class PlatformStandIns
     {
         if (host.Release is { Major: < 2 })
         {
-            Merge(host, "/run/k0s/containerd-cri.toml", host.Read("/etc/k0s/containerd.d/cri-registry.toml"));
+            host.Write("/run/k0s/containerd-cri.toml", "version = 2\n");
+            foreach (var dropIn in Directory.GetFiles(host.Root.At("/etc/k0s/containerd.d"), "*.toml").Order(StringComparer.Ordinal))
+            {
+                Merge(host, "/run/k0s/containerd-cri.toml", File.ReadAllText(dropIn));
+            }
         }
     }
 
@@ -116,9 +120,10 @@ internal static class PlatformStandIns
         $"{directory}/{(registry == "*" ? "_default" : registry)}/hosts.toml",
         string.Concat(endpoints.Select(endpoint => $"[host.\"{endpoint}\"]\n  capabilities = [\"pull\", \"resolve\"]\n")));
 
-    private static void Merge(GoldenHost host, string path, string patch)
+    /// <summary>Sets the keys of <paramref name="patch"/> in a file, which may be absent.</summary>
+    public static void Merge(GoldenHost host, string path, string patch)
     {
-        var document = TomlDocument.Parse(host.Read(path));
+        var document = TomlDocument.Parse(File.Exists(host.Root.At(path)) ? host.Read(path) : "");
         Merge(document, [], TomlDocument.Parse(patch).Root);
         host.Write(path, document.ToString());
     }

@@ -151,7 +151,7 @@ public sealed class NodeConditionsTests
             reply.Check.Findings.Add(new CheckFinding { Reason = "ConfigPathUnset", Severity = "Error", Message = "config_path is not set.", Remedy = "Set it." });
         }));
         Reasons(seen).ShouldContain("Ready=False/ConfigPathUnset");
-        Conditions(seen)[0].Message.ShouldBe("config_path is not set. Set it.");
+        Conditions(seen)[0].Message.ShouldBe("config_path is not set.\nSet it.");
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class NodeConditionsTests
         later.Overlay.ShouldBe(first.Overlay);
     }
 
-    private static NodeObservation Seen(AgentReport? report) => new(
+    internal static NodeObservation Seen(AgentReport? report) => new(
         s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, 3, new Pod(), "privileged");
 
     private static AgentReport Report(Action<StatusReply> change)

@@ -37,9 +37,20 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     /// <summary>Loopback alone: whatever is asked is refused at once.</summary>
     private static readonly string[] s_alone = ["unshare", "--net", "/bin/sh", "-c", "ip link set lo up; exec \"$@\"", "alone"];
 
+    /// <summary>Replaces the machine's folders by those of a test host, and adds the default route that a node has.</summary>
+    private const string OnHost =
+        """
+        ip link add eth0 up type veth peer name unconnected
+        ip address add 192.0.2.2/24 dev eth0
+        ip route add default via 192.0.2.1
+        for folder in etc opt run var; do mkdir -p "$0/$folder"; mount --no-mtab --bind "$0/$folder" "/$folder"; done
+        exec "$@"
+        """;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("peili-containerd-").FullName;
     private readonly string? _release;
     private Process? _guard;
+    private string[]? _command;
 
     private readonly bool _isAlone;
 
@@ -120,6 +131,21 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
         return containerd;
     }
 
+    /// <summary>Starts one without a network, with the unchanged configuration of a host whose files are below a folder.</summary>
+    public static async Task<ContainerdProcess> StartOnHostAsync(string release, string root, string configFile)
+    {
+        SkipUnlessAvailable(release);
+        Assert.SkipWhen(Cluster.WhyNot() is not null, Cluster.WhyNot() ?? "");
+        var containerd = new ContainerdProcess(release, isAlone: true);
+        containerd._command =
+        [
+            "unshare", "--mount", "/bin/sh", "-ec", OnHost, root,
+            FindProgram("containerd", release)!, "--config", configFile, "--address", containerd.Socket, "--log-level", "debug",
+        ];
+        await containerd.RunAsync();
+        return containerd;
+    }
+
     public static async Task<string> ReadVersionAsync(string? release = null)
     {
         SkipUnlessAvailable(release);
@@ -175,7 +201,7 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
 
     public async Task RunAsync()
     {
-        string[] daemon = [FindProgram("containerd", _release)!, "--config", Path.Combine(_directory, "config.toml")];
+        var daemon = _command ?? [FindProgram("containerd", _release)!, "--config", Path.Combine(_directory, "config.toml")];
         _guard = Command.Start(
             "/bin/sh", ["-c", Guard, "guard", _directory, .. _isAlone ? s_alone : [], .. daemon], new() { InheritsError = true });
         ProcessId = int.Parse((await _guard.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);

@@ -16,8 +16,12 @@ internal static class ConfigurationChecks
     {
         if (configuration.Refusal is { } refusal)
         {
-            var isMixed = configuration.Files.Select(file => file.Version).Distinct().Count() > 1;
-            yield return Error(isMixed ? Finding.VersionMixing : Finding.ConfigurationInvalid, $"containerd will fail to start after a restart: {refusal.Value}", refusal.Source);
+            var invalid = Error(Finding.ConfigurationInvalid, $"containerd will fail to start after a restart: {refusal.Value}", refusal.Source);
+            yield return invalid;
+            if (HasMixedVersions(configuration))
+            {
+                yield return invalid with { Reason = Finding.VersionMixing };
+            }
         }
 
         if (configuration.CriDisabled is { } disabled)
@@ -49,6 +53,9 @@ internal static class ConfigurationChecks
                 Finding.ContentIsolated, FindingSeverity.Information, "content_sharing_policy is isolated: only images in the namespace k8s.io are shared", Evidence(policy));
         }
     }
+
+    public static bool HasMixedVersions(EffectiveConfiguration configuration) =>
+        configuration.Files.DistinctBy(file => file.Version).Count() > 1;
 
     /// <summary>What runs wins over what the files say now.</summary>
     private static ImageSettings Merge(ImageSettings files, RunningSettings? running) => running is null ? files : files with
@@ -82,6 +89,12 @@ internal static class ConfigurationChecks
 
     private static (FindingSeverity Severity, string Effect) EffectOfList(NodeUnderCheck node, ReleaseNumber release, ImageSettings images)
     {
+        // For a list that somebody has written, that is the finding HostsDirectoryElsewhere.
+        if (images.ConfigPath.Source is null && !images.HostsDirectories.Any(folder => node.Host.IsSame(node.HostsDirectory, folder)))
+        {
+            return (FindingSeverity.Error, $"It lacks {node.HostsDirectory}, so containerd reads no hosts.toml of the agent");
+        }
+
         if (images.ListIgnoredBy(release) is not { } list)
         {
             return (FindingSeverity.Information, $"containerd {release} reads it, because {images.LocalPullCause} is set");
@@ -128,15 +141,11 @@ internal static class ConfigurationChecks
                     : "registry.mirrors and config_path are both set, so the CRI plugin does not load",
                 mirror.Source);
         }
-        else if (configuration.CriRefusal is { } refusal)
+
+        if (configuration.Release.RejectsTlsWithConfigPath && images.ConfigsWithTls is [var config, ..])
         {
-            yield return Error(Finding.LegacyTls, refusal.Value, refusal.Source);
-        }
-        else if (images.HostsDirectories.Count == 0 && configuration.Release.RejectsTlsWithConfigPath
-            && images.ConfigsWithTls is [var config, ..])
-        {
-            yield return Error(
-                Finding.LegacyTls, $"registry.configs.\"{config.Value}\".tls is set. With config_path too, the CRI plugin would not load: move that setting first", config.Source);
+            var message = $"registry.configs.\"{config.Value}\".tls is set, with which the CRI plugin does not load if config_path is set too";
+            yield return Error(Finding.LegacyTls, message, config.Source);
         }
     }
 

@@ -24,7 +24,8 @@ internal static class DaemonChecks
         if (daemon.ContentRoot is { } content && !Directory.Exists(node.Host.At(content)) && !Directory.Exists(node.Host.At(Path.GetDirectoryName(content)!)))
         {
             yield return new NodeFinding(
-                Finding.ContentPathNotMounted, FindingSeverity.Error, $"containerd's content store {content} is not mounted into the agent's container", node.SocketPath);
+                Finding.ContentPathNotMounted, FindingSeverity.Error, $"containerd's content store {content} is not mounted into the agent's container",
+                node.SocketPath, node.Moved?.Remedy);
         }
     }
 
@@ -38,7 +39,7 @@ internal static class DaemonChecks
             {
                 yield return new NodeFinding(
                     Finding.EditedSinceStart, FindingSeverity.Warning,
-                    string.Create(CultureInfo.InvariantCulture, $"containerd runs with config_path \"{running.ConfigPath}\" and discard_unpacked_layers {Word(running.DiscardUnpackedLayers)}, but its files have \"{files.ConfigPath.Value}\" and {Word(files.DiscardUnpackedLayers.Value)}: restart containerd"),
+                    string.Create(CultureInfo.InvariantCulture, $"containerd runs with config_path \"{running.ConfigPath}\" and discard_unpacked_layers {Word(running.DiscardUnpackedLayers)}, but its files have \"{files.ConfigPath.Value}\" and {Word(files.DiscardUnpackedLayers.Value)}"),
                     files.ConfigPath.Source?.ToString() ?? node.ConfigFile);
             }
         }

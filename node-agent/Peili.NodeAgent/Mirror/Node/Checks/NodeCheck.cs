@@ -58,18 +58,18 @@ internal static class NodeCheck
         if (node.HiddenConfiguration is var (hidden, evidence))
         {
             var finding = new NodeFinding(Finding.ConfigurationNotVisible, FindingSeverity.Error, hidden, evidence);
-            findings.Add(node.Moved is { } moved ? finding with { Remedy = moved.Remedy } : finding);
+            findings.Add(finding with { Remedy = node.Moved?.Remedy });
             return (null, findings);
         }
 
         try
         {
             var configuration = ConfigurationReader.Read(node.Host, node.ConfigFile, release, node.Flavor.MergedDropIns);
-            findings.AddRange(ConfigurationChecks.Find(node, configuration).Select(finding => WithDropIn(node, configuration, finding)));
+            findings.AddRange(ConfigurationChecks.Find(node, configuration));
             findings.AddRange(FindInHosts(node, configuration));
             findings.AddRange(UnpackChecks.Find(node, configuration));
             findings.AddRange(node.Daemon is null ? [] : DaemonChecks.Edited(node, node.Daemon, configuration));
-            return (configuration, findings);
+            return (configuration, [.. new ConfigurationRemedies(node, configuration).Add(findings)]);
         }
         catch (ConfigurationException exception)
         {
@@ -114,14 +114,8 @@ internal static class NodeCheck
         };
     }
 
-    /// <summary>Where a platform has drop-ins, ours does not win over one that is read after it.</summary>
-    private static NodeFinding WithDropIn(NodeUnderCheck node, EffectiveConfiguration configuration, NodeFinding finding) =>
-        finding is { Reason: Finding.ConfigPathList, Severity: not FindingSeverity.Information }
-        && node.Flavor.MergedDropIns is not null && configuration.Images.ConfigPath.Source is { } source
-            ? finding with { Remedy = $"Set a single directory in {source}, which overrides all other files; {node.Flavor.Restart}.", Snippet = $"config_path = \"{(node.WritesHosts ? node.HostsDirectory : configuration.Images.HostsDirectories[0])}\"" }
-            : finding;
-
-    private static List<NodeFinding> Sorted(IEnumerable<NodeFinding> findings) => [.. findings.OrderBy(finding => finding.Severity)];
+    private static List<NodeFinding> Sorted(IEnumerable<NodeFinding> findings) =>
+        [.. NodePlan.Order(findings.OrderBy(finding => finding.Severity), finding => finding.ToStep())];
 
     private static NodeFinding WithRemedy(NodeUnderCheck node, NodeFinding finding, int configVersion) =>
         finding is { Severity: not FindingSeverity.Information, Remedy: null } ? node.WithStep(finding, configVersion) : finding;

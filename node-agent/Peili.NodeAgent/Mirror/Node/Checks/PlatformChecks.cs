@@ -20,7 +20,9 @@ internal static partial class PlatformChecks
             is { } source)
         {
             yield return new NodeFinding(
-                Finding.EmbeddedRegistry, FindingSeverity.Error, $"{node.Flavor.Title}'s embedded registry is enabled. It is another mirror and writes the same files", source.ToString());
+                Finding.EmbeddedRegistry, FindingSeverity.Warning,
+                $"{node.Flavor.Title}'s embedded registry is enabled. The agent goes in front of it, but both write the same files",
+                source.ToString());
         }
 
         var registries = $"/etc/rancher/{name}/registries.yaml";

@@ -27,6 +27,7 @@ internal static class UnpackChecks
         var when = configuration.Images.DiscardUnpackedLayers.Value ? "once discard_unpacked_layers is false, and " : "";
         return (setting.Value, ParallelUnpacking.Defect(configuration.Release, configuration.Images)) switch
         {
+            ( <= 1, _) when configuration.Images.DiscardUnpackedLayers.Value => null, // A higher number would have no effect.
             ( <= 1, null) => node.WithStep(note, configuration.RootVersion),
             ( <= 1, var defect) => note with { Remedy = $"Update containerd before you raise it: {defect}." },
             (_, { } defect) => node.WithStep(note with { Reason = Finding.UnpackingUnsafe, Message = when + defect }, configuration.RootVersion),

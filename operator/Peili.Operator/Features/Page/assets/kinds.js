@@ -22,6 +22,6 @@ function row(kind) {
     h('th', { scope: 'row', 'data-label': 'Flavor' }, kind.name),
     h('td', { 'data-label': 'Mirror' }, kind.mirror),
     h('td', { 'data-label': 'Verdict' }, h('span', {}, h('span', { class: `badge ${level}` }, word))),
-    h('td', { 'data-label': 'Finding', class: 'what' }, kind.reason ? h('div', {}, h('p', {}, h('strong', {}, kind.reason), ' ', kind.message), kind.remedy ? h('p', {}, kind.remedy) : null) : 'none'),
+    h('td', { 'data-label': 'Finding', class: 'what' }, kind.reason ? h('div', {}, h('p', {}, h('strong', {}, kind.reason), ' ', kind.message), kind.remedy ? h('p', { class: 'remedy' }, kind.remedy) : null) : 'none'),
     h('td', { 'data-label': 'Nodes', class: 'count' }, number(kind.nodes)));
 }

@@ -212,6 +212,30 @@ public sealed class RemediationOrderTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task Steps_that_only_a_person_can_take_get_no_pod_and_keep_no_node_waiting()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var blocked = await scene.AddNodeAsync("a");
+        var lazy = await scene.AddNodeAsync("b");
+        foreach (var agent in new[] { blocked, lazy, await scene.AddNodeAsync("c") })
+        {
+            agent.Verdict = "NeedsConfiguration";
+        }
+
+        blocked.Differs = reply => reply.Check.Findings.Add(new AgentApi.CheckFinding { Reason = "LegacyMirrors", Severity = "Error" });
+        await scene.ApplyAsync("default");
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status?.Nodes.NeedsConfiguration == 3, "all are known");
+        await scene.ApplyAsync("default", new JsonObject { ["containerd"] = new JsonObject { ["remediation"] = "Restart" } });
+
+        await PodIsAsync(scene, "b", exists: true);
+        await EndPodAsync(scene, "b", "Succeeded", 0);
+        lazy.Change(agent => agent.Differs = reply => reply.Check.Findings[0].Reason = "LazySnapshotter");
+
+        await PodIsAsync(scene, "c", exists: true);
+        await PodIsAsync(scene, "a", exists: false);
+    }
+
+    [Fact]
     public async Task Remediation_looks_where_the_spec_says_that_containerd_has_its_files()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
