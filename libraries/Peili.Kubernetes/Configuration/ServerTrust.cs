@@ -2,12 +2,13 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using k8s.Exceptions;
+using Peili.Shared;
 
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>
-/// Corrects KubernetesClient's check of the server's certificate. Alone it accepts a wrong host name, trusts the machine's authorities
-/// besides the cluster's, and loads only the first certificate of a bundle, once.
+/// Replaces KubernetesClient's check of the server's certificate. Alone it accepts a wrong host name, trusts the machine's authorities
+/// besides the cluster's, refuses an intermediate CA, and loads only the first certificate of a bundle, once.
 /// </summary>
 internal static class ServerTrust
 {
@@ -31,8 +32,16 @@ internal static class ServerTrust
     /// <exception cref="KubeConfigException">The authorities cannot be read.</exception>
     public static RemoteCertificateValidationCallback? CallbackOf(ClusterConfiguration cluster) => Load(cluster) is null
         ? null
-        : (sender, certificate, chain, errors) => (errors & ~ChainErrors) == SslPolicyErrors.None
-            && k8s.Kubernetes.CertificateValidationCallBack(sender, Load(cluster), certificate, chain, ChainErrors);
+        : (_, certificate, chain, errors) => (errors & ~ChainErrors) == SslPolicyErrors.None
+            && certificate is X509Certificate2 server
+            && IsTrusted(server, chain?.ChainPolicy.ExtraStore ?? [], Load(cluster) ?? []);
+
+    private static bool IsTrusted(X509Certificate2 server, X509Certificate2Collection presented, X509Certificate2Collection authorities)
+    {
+        using var chain = new X509Chain { ChainPolicy = TrustAnchors.CreatePolicy() };
+        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
+        return TrustAnchors.Verify(chain, server, presented);
+    }
 
     private static X509Certificate2Collection? Load(ClusterConfiguration cluster)
     {

@@ -19,9 +19,9 @@ internal sealed class TlsServer : IAsyncDisposable
     private readonly WebApplication _host;
     private volatile SslStreamCertificateContext _certificate;
 
-    private TlsServer(CertificateAuthority authority)
+    private TlsServer(SslStreamCertificateContext context)
     {
-        _certificate = Issue(authority);
+        _certificate = context;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, endpoint =>
         {
@@ -47,9 +47,11 @@ internal sealed class TlsServer : IAsyncDisposable
 
     public Uri Address => new(_host.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single());
 
-    public static async Task<TlsServer> StartAsync(CertificateAuthority authority)
+    public static Task<TlsServer> StartAsync(CertificateAuthority authority) => StartAsync(Issue(authority));
+
+    public static async Task<TlsServer> StartAsync(SslStreamCertificateContext certificate)
     {
-        var server = new TlsServer(authority);
+        var server = new TlsServer(certificate);
         await server._host.StartAsync();
         return server;
     }

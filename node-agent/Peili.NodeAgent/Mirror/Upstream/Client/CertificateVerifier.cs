@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Peili.Containerd.Hosts;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Mirror.Upstream.Client;
 
@@ -12,8 +13,6 @@ internal sealed class CertificateVerifier
 
     /// <summary>A burst of pulls opens many connections, and verifies their certificate once.</summary>
     private static readonly TimeSpan s_resultLifetime = TimeSpan.FromSeconds(10);
-
-    private static readonly Oid s_serverAuthentication = new("1.3.6.1.5.5.7.3.1");
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _verifiedAt = new(StringComparer.Ordinal);
@@ -31,15 +30,6 @@ internal sealed class CertificateVerifier
             _authorities.ImportFromPemFile(NodeFiles.Find(file));
         }
     }
-
-    /// <summary>Returns a policy that trusts nobody yet, and downloads nothing during a handshake.</summary>
-    public static X509ChainPolicy CreatePolicy() => new()
-    {
-        TrustMode = X509ChainTrustMode.CustomRootTrust,
-        RevocationMode = X509RevocationMode.NoCheck,
-        DisableCertificateDownloads = true,
-        ApplicationPolicy = { s_serverAuthentication },
-    };
 
     public CertificateTrust Verify(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
@@ -75,13 +65,12 @@ internal sealed class CertificateVerifier
     private CertificateTrust BuildChain(X509Certificate2 server, X509Certificate2[] presented)
     {
         var issuers = SystemAuthorities.FindIssuers([.. presented, .. _authorities]);
-        using var chain = new X509Chain { ChainPolicy = CreatePolicy() };
-        chain.ChainPolicy.ExtraStore.AddRange(presented);
+        using var chain = new X509Chain { ChainPolicy = TrustAnchors.CreatePolicy() };
         chain.ChainPolicy.CustomTrustStore.AddRange(_authorities);
         chain.ChainPolicy.CustomTrustStore.AddRange(issuers.ToArray());
         try
         {
-            if (chain.Build(server) || EndsInTrustedIssuer(chain))
+            if (TrustAnchors.Verify(chain, server, presented))
             {
                 return CertificateTrust.Trusted;
             }
@@ -93,27 +82,6 @@ internal sealed class CertificateVerifier
         {
             issuers.ForEach(issuer => issuer.Dispose());
         }
-    }
-
-    /// <summary>Go trusts every certificate in its pool, also an issuing CA whose root it lacks. .NET wants a self-signed one.</summary>
-    private static bool EndsInTrustedIssuer(X509Chain chain)
-    {
-        const X509ChainStatusFlags lacksRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
-        foreach (var element in chain.ChainElements)
-        {
-            if (element.ChainElementStatus.Any(status => (status.Status & ~lacksRoot) != X509ChainStatusFlags.NoError))
-            {
-                return false;
-            }
-
-            var encoded = element.Certificate.RawDataMemory;
-            if (chain.ChainPolicy.CustomTrustStore.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(encoded.Span)))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private void Remember(string hash)

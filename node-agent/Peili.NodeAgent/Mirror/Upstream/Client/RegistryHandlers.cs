@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Peili.AgentApi.Security;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Mirror.Upstream.Client;
 
@@ -53,7 +54,7 @@ internal static class RegistryHandlers
             handler.SslOptions.ClientCertificates = [.. clients.Select(client => client.TargetCertificate)];
         }
 
-        handler.SslOptions.CertificateChainPolicy = CertificateVerifier.CreatePolicy();
+        handler.SslOptions.CertificateChainPolicy = TrustAnchors.CreatePolicy();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
             var trust = verifier.Verify(certificate, chain, errors);
