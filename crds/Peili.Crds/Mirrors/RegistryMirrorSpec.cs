@@ -35,8 +35,9 @@ public sealed record RegistryMirrorSpec
     public IReadOnlyList<string> Registries { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// Images that are never mirrored, as regular expressions (RE2) that are matched against host/repository:tag and host/repository@digest. An expression matches anywhere in the
-    /// name unless it is anchored. At most 32, each of at most 512 characters.
+    /// Image names that the nodes do not serve, as regular expressions (RE2) that are matched against host/repository:tag and
+    /// host/repository@digest. To keep an image on its node, match the repository: with a filter on a tag, the nodes still share the image
+    /// by digest. An expression matches anywhere in the name unless it is anchored. At most 32, each of at most 512 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(512, Min = 1)]

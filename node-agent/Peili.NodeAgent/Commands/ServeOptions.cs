@@ -93,7 +93,8 @@ internal static class ServeOptions
 
     private static readonly Option<Regex[]> Filters = new("--filter")
     {
-        Description = "Regular expression for images that are never mirrored. Matched against host/repository:tag and host/repository@digest (repeatable).",
+        Description = "Regular expression for image names that are not served. Matched against host/repository:tag and "
+            + "host/repository@digest. With a filter on a tag, the image is still shared by digest (repeatable).",
         HelpName = "REGEX",
         CustomParser = result => [.. result.Tokens.Select(token => ParseFilter(result, token.Value)).OfType<Regex>()],
     };
