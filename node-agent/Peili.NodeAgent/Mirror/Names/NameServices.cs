@@ -42,6 +42,7 @@ internal static class NameServices
         services.AddSingleton<GrantFiles>();
         services.AddSingleton<GrantStore>();
         services.AddSingleton<GrantReader>();
+        services.AddSingleton<AnonymousCheckScope>();
         services.AddSingleton<GrantRecorder>();
         services.AddSingleton<GrantWriter>();
         services.AddSingleton<GrantStatistics>();

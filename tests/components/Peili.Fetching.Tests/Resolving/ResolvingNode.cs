@@ -18,7 +18,7 @@ namespace Peili.Fetching.Tests.Resolving;
 internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchange, IAsyncDisposable
 {
     private readonly ResolutionScene _scene;
-    private readonly AgentOptions _options;
+    private AgentOptions _options;
     private ServiceProvider _services;
 
     public ResolvingNode(ResolutionScene scene, string statePath, string hostsDirectory)
@@ -70,8 +70,9 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         return resolution;
     }
 
-    public async Task RestartAsync()
+    public async Task RestartAsync(PrivateImages? privateImages = null)
     {
+        _options = _options with { PrivateImages = privateImages ?? _options.PrivateImages };
         await _services.DisposeAsync();
         _services = Build();
     }

@@ -31,6 +31,9 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
     /// <summary>The status of every request with the owner's token; null for the normal answer.</summary>
     public int? Failure { get; set; }
 
+    /// <summary>The status of every request with an anonymous token; null for the normal answer.</summary>
+    public int? AnonymousFailure { get; set; }
+
     /// <summary>The status of the agent's next request for a manifest that has a token; null for the normal answer.</summary>
     public int? NextFailure { get; set; }
 
@@ -150,7 +153,7 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
             return 401;
         }
 
-        return (isOwner ? Failure : null) ?? (Manifest is null && path != "/v2/" ? 404 : 200);
+        return (isOwner ? Failure : AnonymousFailure) ?? (Manifest is null && path != "/v2/" ? 404 : 200);
     }
 
     private HttpResponseMessage Respond(int status, HttpMethod method)

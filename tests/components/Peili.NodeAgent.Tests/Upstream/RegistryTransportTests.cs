@@ -12,6 +12,7 @@ using Peili.Containerd.Hosts;
 using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.TestSupport.Files;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Tests.Upstream;
 
@@ -89,7 +90,7 @@ public sealed class RegistryTransportTests : IDisposable
         using var forger = Issue("CN=issuing", issuer: null, isAuthority: true);
         using var server = Issue("CN=reg.test", isForged ? forger : issuing, isAuthority: false);
         var settings = new RegistryHost("") { Authorities = [_etc.Write("ca.crt", issuing.ExportCertificatePem())] };
-        using var presented = new X509Chain { ChainPolicy = CertificateVerifier.CreatePolicy() };
+        using var presented = new X509Chain { ChainPolicy = TrustAnchors.CreatePolicy() };
         presented.Build(server).ShouldBeFalse();
 
         var trust = new CertificateVerifier(settings, _time).Verify(server, presented, SslPolicyErrors.RemoteCertificateChainErrors);

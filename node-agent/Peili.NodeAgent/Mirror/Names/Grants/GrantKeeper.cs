@@ -19,6 +19,7 @@ internal sealed partial class GrantKeeper(
     GrantStore store,
     GrantExchange exchange,
     GrantRecorder recorder,
+    AnonymousCheckScope scope,
     GrantStatistics statistics,
     TimeProvider time,
     ILogger<GrantKeeper> logger)
@@ -100,25 +101,33 @@ internal sealed partial class GrantKeeper(
     private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
-        if (!list.NeedsCheck(time.GetUtcNow()) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
+        if (!scope.IsDue(list) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
         {
             return true;
         }
 
         // The registry may have deleted some of the images, so each check takes another one.
         var images = ImagesOf(watcher.Current ?? ImageStoreSnapshot.Empty).Where(image => image.QualifiedRepository == repository);
-        if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image || failing.Contains(registry))
+        if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image)
         {
             return false;
         }
 
-        var answer = await recorder.CheckPublicAsync(new ProbeRequest(registry, image.Path), cancellationToken);
+        // A dead mirror must not hold up the repositories whose checks go past it.
+        var request = new ProbeRequest(registry, image.Path);
+        var target = scope.FindLastHost(request) ?? registry;
+        if (failing.Contains(target))
+        {
+            return false;
+        }
+
+        var answer = await recorder.CheckPublicAsync(request, cancellationToken);
         await Task.Delay(s_probePause, time, cancellationToken);
 
         // A status may concern one repository alone, such as a proxy project.
         if (answer is { IsOutage: true, Status: null })
         {
-            failing.Add(registry);
+            failing.Add(target);
         }
 
         return !answer.IsOutage;

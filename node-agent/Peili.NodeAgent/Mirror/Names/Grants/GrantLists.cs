@@ -110,6 +110,15 @@ internal static class GrantLists
         return aged.Merge(list, now);
     }
 
+    /// <summary>Returns the list after a check that no further host could change.</summary>
+    public static GrantList FullyChecked(this GrantList list, DateTimeOffset now)
+    {
+        var current = list.Checked(now);
+        return current.FullyCheckedAt >= current.CheckedAt
+            ? current
+            : current.Merge(new GrantList { FullyCheckedAt = current.CheckedAt }, now);
+    }
+
     /// <summary>Returns what two lists say together. The order of merges does not matter, so all holders arrive at the same list.</summary>
     public static GrantList Merge(this GrantList list, GrantList other, DateTimeOffset now)
     {
@@ -126,6 +135,7 @@ internal static class GrantLists
         // A node with a wrong clock must not stop the daily checks.
         var limit = now.ToUnixTimeMilliseconds() + s_day;
         long[] checks = [0, list.CheckedAt, other.CheckedAt];
+        long[] fullChecks = [0, list.FullyCheckedAt, other.FullyCheckedAt];
         long[] refusals = [0, list.RefusedAt, other.RefusedAt];
         var hosts = list.Hosts.Concat(other.Hosts)
             .Where(host => host.Url.Length <= MaxUrlLength && host.ServedAt <= limit)
@@ -136,6 +146,7 @@ internal static class GrantLists
         {
             Repository = list.Repository,
             CheckedAt = checks.Where(at => at <= limit).Max(),
+            FullyCheckedAt = fullChecks.Where(at => at <= limit).Max(),
             RefusedAt = refusals.Where(at => at <= limit).Max(),
             Hosts = { hosts.Take(MaxHosts) },
             Grants =

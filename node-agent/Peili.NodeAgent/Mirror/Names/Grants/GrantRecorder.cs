@@ -18,6 +18,7 @@ internal sealed partial class GrantRecorder(
     IGrantExchange exchange,
     CredentialHashes hashes,
     HostSequence hosts,
+    AnonymousCheckScope scope,
     Logins logins,
     GrantStatistics statistics,
     TimeProvider time,
@@ -38,6 +39,11 @@ internal sealed partial class GrantRecorder(
     /// <param name="cancellationToken">Fires when the agent stops.</param>
     public async Task AcceptAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
     {
+        if (answer is null && scope.NeedsServingHost(request) && await IsPublicCheckDueAsync(request, cancellationToken))
+        {
+            answer = await AskAsync(request, cancellationToken);
+        }
+
         if (answer is { IsProof: true, IsAnonymous: true })
         {
             await RecordPublicAsync(request.Repository, answer, cancellationToken);
@@ -45,7 +51,7 @@ internal sealed partial class GrantRecorder(
         }
 
         await UpdateAsync(request.Repository, list => list.WithHost(answer?.ServedBy, Now), cancellationToken);
-        var anonymous = await CheckPublicIfDueAsync(request, cancellationToken);
+        var anonymous = await CheckPublicIfDueAsync(request, answer?.ServedBy, cancellationToken);
         var isHidden = anonymous is { Outcome: HostOutcome.Missing } && store.Get(request.Repository).IsPublic();
         if (isHidden && (answer ??= await AskAsync(request, cancellationToken)).IsProof)
         {
@@ -94,9 +100,14 @@ internal sealed partial class GrantRecorder(
     }
 
     /// <summary>Asks without any credentials, not even the node's.</summary>
-    public async Task<HostAnswer> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken)
+    public Task<HostAnswer> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken) =>
+        CheckPublicUpToAsync(request, scope.FindLastHost(request), cancellationToken);
+
+    public void Dispose() => _recentChecks.Dispose();
+
+    private async Task<HostAnswer> CheckPublicUpToAsync(ProbeRequest request, string? lastHost, CancellationToken cancellationToken)
     {
-        var anonymous = request.WithoutCredentials();
+        var anonymous = request.WithoutCredentials() with { LastHost = lastHost };
         var answer = await AskAsync(anonymous, cancellationToken);
         if (answer.IsProof)
         {
@@ -104,7 +115,8 @@ internal sealed partial class GrantRecorder(
         }
         else if (!answer.IsOutage)
         {
-            await UpdateAsync(request.Repository, list => list.Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
+            GrantList MarkChecked(GrantList list) => lastHost is null ? list.FullyChecked(Now) : list.Checked(Now);
+            await UpdateAsync(request.Repository, list => MarkChecked(list).WithHost(answer.ServedBy, Now), cancellationToken);
         }
 
         if (answer.RevokesGrant)
@@ -121,22 +133,27 @@ internal sealed partial class GrantRecorder(
         return answer;
     }
 
-    public void Dispose() => _recentChecks.Dispose();
-
-    private async Task<HostAnswer?> CheckPublicIfDueAsync(ProbeRequest request, CancellationToken cancellationToken)
+    private async Task<HostAnswer?> CheckPublicIfDueAsync(ProbeRequest request, string? servedBy, CancellationToken cancellationToken)
     {
-        if (_recentChecks.Contains(request.Repository) || !IsPublicCheckDue(store.Get(request.Repository), request))
+        if (!await IsPublicCheckDueAsync(request, cancellationToken))
         {
             return null;
         }
 
-        var list = await ReadAsync(request.Repository, cancellationToken);
-        return IsPublicCheckDue(list, request) ? await CheckPublicAsync(request, cancellationToken) : null;
+        // A mirror's login must not revoke the grant of a host behind it. The daily check asks that host, without this pull's tag.
+        var lastHost = scope.FindLastHost(request, servedBy);
+        var mayBePublicBehind = store.Get(request.Repository).IsPublic() && lastHost != scope.FindLastHost(request);
+        return mayBePublicBehind ? null : await CheckPublicUpToAsync(request, lastHost, cancellationToken);
     }
+
+    private async Task<bool> IsPublicCheckDueAsync(ProbeRequest request, CancellationToken cancellationToken) =>
+        !_recentChecks.Contains(request.Repository)
+        && IsPublicCheckDue(store.Get(request.Repository), request)
+        && IsPublicCheckDue(await ReadAsync(request.Repository, cancellationToken), request);
 
     private bool IsPublicCheckDue(GrantList list, ProbeRequest request)
     {
-        if (list.NeedsCheck(Now))
+        if (scope.IsDue(list))
         {
             return true;
         }
@@ -153,7 +170,7 @@ internal sealed partial class GrantRecorder(
     }
 
     private Task RecordPublicAsync(string repository, HostAnswer answer, CancellationToken cancellationToken) => UpdateAsync(
-        repository, list => list.WithUse(GrantKey.Public, Now).Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
+        repository, list => list.WithUse(GrantKey.Public, Now).FullyChecked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
 
     private async Task GrantAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
     {

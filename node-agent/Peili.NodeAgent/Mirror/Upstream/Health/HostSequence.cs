@@ -17,6 +17,9 @@ internal sealed class HostSequence(
         return hosts.Count > 0 && hosts.Where((host, index) => index == 0 || working.Contains(host.Host.Url)).All(probe.IsDirect);
     }
 
+    /// <summary>Returns the URLs of a request's hosts, in the order in which they are asked.</summary>
+    public List<string> UrlsOf(ProbeRequest request) => RequestsOf(request).ConvertAll(host => host.Host.Url);
+
     /// <summary>Asks each host after the one before it has failed, or has been silent for <see cref="ProbeTiming.Prompt"/>.</summary>
     /// <param name="request">The request.</param>
     /// <param name="onSilent">Called if each host that could still decide has been silent for <see cref="ProbeTiming.Suspicion"/>.</param>
@@ -167,9 +170,10 @@ internal sealed class HostSequence(
     {
         var hosts = routes.Of(request.Registry, request.IsForTag).Index().GroupBy(entry => entry.Item.Url)
             .OrderBy(same => same.Last().Index).Select(same => same.First().Item).ToList();
+        var count = request.LastHost is null ? hosts.Count : hosts.FindIndex(host => host.Url == request.LastHost) + 1;
         return
         [
-            .. hosts.Select((host, index) => new HostRequest(host, request.Registry, request.Path)
+            .. hosts.Take(count).Select((host, index) => new HostRequest(host, request.Registry, request.Path)
             {
                 Credentials = request.Credentials,
                 Purpose = request.Purpose,

@@ -16,6 +16,9 @@ internal sealed record ProbeRequest(string Registry, RegistryPath? Path)
     /// <summary>True if a pull takes the manifest's descriptor from the answer.</summary>
     public bool NeedsDescriptor { get; init; }
 
+    /// <summary>The URL of the last host to ask; null for all hosts.</summary>
+    public string? LastHost { get; init; }
+
     /// <summary>The logins of the pull; null to log in anew.</summary>
     public LoginSession? Logins { get; init; }
 
