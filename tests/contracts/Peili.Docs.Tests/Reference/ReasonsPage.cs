@@ -36,7 +36,7 @@ internal static class ReasonsPage
             ## Pulls
 
             The column `WHY UPSTREAM` counts the blobs that containerd downloaded from the registry, by reason.
-            A pull that is not listed at all [did not use the agent](../troubleshooting.md#pulls-go-upstream).
+            A pull that is not listed at all [downloaded nothing, or did not use the agent](../troubleshooting.md#pulls-go-upstream).
 
             {Table(agent.ReadNames("Peili.NodeAgent.Mirror.Blobs.Pulls.UpstreamReason"))}
 

@@ -74,6 +74,7 @@ internal static partial class Kubectl
 
     private static string? FaultOfPatch(JsonNode node, string path) => node switch
     {
+        JsonObject when Resources.IsMap(path) => null,
         JsonObject map => map.Select(entry => FaultOfPatch(entry.Value!, $"{path}.{entry.Key}".TrimStart('.'))).FirstOrDefault(fault => fault is not null),
         _ => Resources.HasField(path) ? Resources.Takes(path, node.ToString()) ? null : $"{path} does not take {node}" : $"there is no field {path}",
     };

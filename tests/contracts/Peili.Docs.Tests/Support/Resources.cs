@@ -38,6 +38,9 @@ internal static class Resources
     /// <summary>Whether a field ends like this.</summary>
     public static bool HasField(string path) => Ending(path).Any();
 
+    /// <summary>Returns true if the user chooses the keys of a field, as with labels.</summary>
+    public static bool IsMap(string path) => Ending(path).Any(field => field["additionalProperties"] is JsonObject);
+
     /// <summary>Whether such a field takes the value.</summary>
     public static bool Takes(string path, string value) => Ending(path).Any(field => field["enum"] is not JsonArray values || values.Any(one => one!.ToString() == value));
 
