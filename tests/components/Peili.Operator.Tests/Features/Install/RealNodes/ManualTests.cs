@@ -56,6 +56,7 @@ public sealed class ManualTests
         (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +unknown +Compatible +False");
         await reader.RunAsync(Install, "install --mode Inspect");
         (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
+        await reader.RunAsync(Install, "kubectl label nodes");
 
         (await reader.RunAsync(Readme, "install --mode Mirror")).ShouldNotContain("warning");
         await AssertMirroringAsync(cluster);
