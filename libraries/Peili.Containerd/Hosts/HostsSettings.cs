@@ -41,10 +41,14 @@ public sealed record HostsSettings
     /// <summary>The command that has these settings.</summary>
     public HostsAuthor Author { get; init; }
 
+    /// <summary>Returns true for a registry on loopback that is not listed: our hosts are not added to its folder.</summary>
+    public static bool LeavesAlone(IEnumerable<string> listed, string registry) =>
+        HostsDirectory.IsLoopback(registry) && !listed.Contains(registry);
+
     /// <summary>Our hosts for a registry's file.</summary>
     internal IReadOnlyList<HostEntry> HostsOf(string registry)
     {
-        var isCovered = Registries.Contains(registry) || !HostsDirectory.IsLoopback(registry);
+        var isCovered = !LeavesAlone(Registries, registry);
         return [.. Hosts.Where(host => host.Registries.Count > 0 ? host.Registries.Contains(registry) : isCovered)];
     }
 }

@@ -79,7 +79,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             CoverageVerdict.NotMirrored, "its name is invalid, or its digest is not SHA-256", "Correct the image's name."),
         PullObstacle.RegistryNotMirrored => new(
             CoverageVerdict.NotMirrored, "its registry is not mirrored",
-            $"Add the registry to spec.registries of RegistryMirror {mirror}."),
+            $"Add the registry to spec.registries of RegistryMirror {mirror}. If that list is empty, add all your other registries too."),
         PullObstacle.Filtered => new(
             CoverageVerdict.NotMirrored, "a filter excludes it", $"Change spec.filters of RegistryMirror {mirror}."),
         PullObstacle.TagNotResolved => new(

@@ -1,13 +1,18 @@
 using Peili.AgentApi.Reports.Coverage;
+using Peili.Containerd;
+using Peili.Containerd.Hosts;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Names.Resolving;
+using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.NodeAgent.Features.Coverage;
 
 /// <summary>Applies the policies of this agent's pulls to an image, as they would apply on an empty node with the same options.</summary>
 internal sealed class OutageRules(
+    AgentOptions options,
     RegistryPolicy policy,
     ResolutionPolicy resolution,
     NodeAdmission admission,
@@ -19,7 +24,7 @@ internal sealed class OutageRules(
     /// <summary>Checks whether the image is mirrored.</summary>
     public PullObstacle CheckMirrored(ContentRequest request) => policy.Check(request) switch
     {
-        null => PullObstacle.None,
+        null => CheckHosts(request.Registry!),
         var error => error == RegistryError.Filtered() ? PullObstacle.Filtered : PullObstacle.RegistryNotMirrored,
     };
 
@@ -61,5 +66,27 @@ internal sealed class OutageRules(
             Access.Denied => ImageGrant.Credentials,
             _ => ImageGrant.Everybody,
         };
+    }
+
+    /// <summary>containerd never asks the agent for a registry whose own folder the agent leaves alone.</summary>
+    private PullObstacle CheckHosts(string registry)
+    {
+        if (options.HostsDirectory is not { } directory || !HostsSettings.LeavesAlone(options.Registries, registry))
+        {
+            return PullObstacle.None;
+        }
+
+        try
+        {
+            var own = RegistryHosts.ReadOwn(HostRoot.Own, directory, registry);
+            return own is null || own.Names(HostsTarget.AgentUrl(options.RegistryAddress))
+                ? PullObstacle.None
+                : PullObstacle.RegistryNotMirrored;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            // The folder exists, and the node's check reports why it cannot be read.
+            return PullObstacle.RegistryNotMirrored;
+        }
     }
 }

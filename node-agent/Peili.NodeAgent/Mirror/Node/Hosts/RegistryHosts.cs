@@ -24,6 +24,14 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
             .Select(registry => Read(registry, HostsInForce.Find(directories, registry, release, path => HostsFolder.Read(host, path)))),
     ];
 
+    /// <summary>Reads a registry's own folder, which overrides <c>_default</c>; null if it has none.</summary>
+    public static RegistryHosts? ReadOwn(HostRoot host, string directory, string registry)
+    {
+        var folder = HostsInForce.Names(registry).Where(name => name != HostsDirectory.Default)
+            .Select(name => HostsFolder.Read(host, Path.Combine(directory, name))).FirstOrDefault(found => found is not null);
+        return folder is null ? null : Read(registry, HostsInForce.Read(folder, ReleaseNumber.Newest));
+    }
+
     /// <summary>Whether one of its hosts is the agent.</summary>
     public bool Names(Uri agent) => InForce.Hosts.Any(host =>
         Uri.TryCreate(host.Endpoint(Registry), UriKind.Absolute, out var url) && url.GetLeftPart(UriPartial.Authority) == agent.GetLeftPart(UriPartial.Authority));

@@ -4,6 +4,7 @@ using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
+using Peili.TestSupport.Files;
 
 namespace Peili.NodeAgent.Tests.Features.Coverage;
 
@@ -39,6 +40,26 @@ public sealed class CopiesEndpointTests(Nodes nodes)
 
         Task<TestAgent> StartAsync(string name, string zone) =>
             TestAgent.StartInOverlayAsync(holding, name, [asked.Peer], options => options with { Zone = zone });
+    }
+
+    [Theory]
+    [InlineData("localhost:5001", false, "RegistryNotMirrored on")]
+    [InlineData("localhost_5001_", false, "RegistryNotMirrored on")]
+    [InlineData("localhost:5001", true, "NoHolder on")]
+    [InlineData("localhost:5002", false, "NoHolder on")]
+    public async Task A_registry_on_loopback_with_its_own_hosts_file_must_be_listed(string folder, bool isListed, string expected)
+    {
+        using var hosts = new TestDirectory();
+        Directory.CreateDirectory(hosts.PathOf(folder));
+        hosts.Write($"{folder}/hosts.toml", "[host.\"http://registry.test\"]\n");
+        await using var agent = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "a", [], options => options with
+        {
+            HostsDirectory = hosts.Path,
+            Inspect = true,
+            Registries = isListed ? ["localhost:5001"] : [],
+        });
+
+        await agent.WaitForCopiesAsync("ref=localhost:5001/team/app:1", expected);
     }
 
     [Fact]
