@@ -15,7 +15,7 @@ paths:
   state: /run/k0s/containerd
   units: /etc/systemd/system
 restart: 'k0s restarts containerd when a file in /etc/k0s/containerd.d changes'
-# k0s watches this directory but not its subdirectories: it restarts containerd for the drop-in, but not for a hosts.toml.
+# k0s restarts containerd for every entry of this directory, also for a new certs.d, but not for the files inside certs.d.
 remediation: {edits: DropIn, path: /etc/k0s/containerd.d/cri-registry.toml}
 bootstrap:
   edits: K0s
@@ -27,7 +27,7 @@ registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Create /etc/k0s/containerd.d/cri-registry.toml. k0s then restarts containerd.{remediate} From k0s 1.36 on, you can instead set spec.containerd.hostsPath to /etc/containerd/certs.d, which needs no restart.'
+  text: 'Create /etc/k0s/containerd.d/cri-registry.toml, together with the directory that it names. k0s then restarts containerd.{remediate} From k0s 1.36 on, you can instead set spec.containerd.hostsPath to /etc/containerd/certs.d, which needs no restart.'
   snippets:
   - config: 2
     text: |

@@ -14,6 +14,9 @@ internal sealed class FileChanges(HostRoot host, string statePath, IReadOnlyList
 
     private readonly HashSet<string> _madeFolders = new(StringComparer.Ordinal);
 
+    /// <summary>A folder to create right after the files. <see cref="Undo"/> leaves it, because an agent may use it by then.</summary>
+    public string? NewFolder { get; init; }
+
     /// <summary>Backs the files up and writes them, one after the other, each at once.</summary>
     /// <returns>The folder of the backups.</returns>
     /// <exception cref="IOException">A file was changed since it was read, or cannot be written; those written before are as they were.</exception>
@@ -28,6 +31,11 @@ internal sealed class FileChanges(HostRoot host, string statePath, IReadOnlyList
                 BackUp(edit, folder);
                 Write(edit, edit.After);
                 done.Push(edit);
+            }
+
+            if (NewFolder is not null)
+            {
+                Directory.CreateDirectory(host.At(NewFolder));
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -134,7 +134,10 @@ internal sealed class Planner(HostRoot host, Flavor flavor, string configFile, s
             Set(configuration.ConcurrentUnpacks.Source, _ => Placement.ConcurrentUnpacks, unpacks);
         }
 
-        return new Plan(wish, [.. documents.Select(file => FileEdit.Of(host, file.Key, file.Value.ToUtf8()))]);
+        return new Plan(wish, [.. documents.Select(file => FileEdit.Of(host, file.Key, file.Value.ToUtf8()))])
+        {
+            NewFolder = wish.ConfigPath is { } named && K0sWatch.SeesCreationOf(host, named) ? named : null,
+        };
 
         void Set(SettingSource? now, Func<Placement, TomlStep[]> place, TomlValue value)
         {

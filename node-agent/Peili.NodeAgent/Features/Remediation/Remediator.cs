@@ -60,11 +60,16 @@ internal sealed class Remediator(HostRoot host, Flavor flavor, Planner planner, 
 
     private FileChanges Write(Plan plan)
     {
-        var files = new FileChanges(host, statePath, plan.Edits);
+        var files = new FileChanges(host, statePath, plan.Edits) { NewFolder = plan.NewFolder };
         var backup = files.Apply(DateTimeOffset.UtcNow);
         foreach (var edit in plan.Edits)
         {
             progress.WriteLine(edit.Before is null ? $"created {edit.Path}" : $"edited {edit.Path}; backup: {backup}{edit.Path}");
+        }
+
+        if (plan.NewFolder is { } folder)
+        {
+            progress.WriteLine($"created {folder}");
         }
 
         return files;
