@@ -8,7 +8,7 @@ namespace Peili.Containerd.Hosts;
 /// <param name="statePath">Where its backup is kept.</param>
 public sealed class K0sDropIn(HostRoot root, string statePath)
 {
-    /// <summary>k0s' drop-ins. It watches this folder alone, not those in it, and reads <c>*.toml</c>.</summary>
+    /// <summary>k0s' drop-ins. It reads <c>*.toml</c>, but reacts to any entry: see <see cref="K0sWatch"/>.</summary>
     public const string Folder = "/etc/k0s/containerd.d";
 
     /// <summary>containerd's configuration, which k0s writes at each start while its first line says so.</summary>
@@ -17,9 +17,10 @@ public sealed class K0sDropIn(HostRoot root, string statePath)
     /// <summary>The certs.d that a drop-in of ours names.</summary>
     public const string HostsFolder = $"{Folder}/certs.d";
 
+    internal const string FileName = "cri-registry.toml";
+
     private const string Managed = "# k0s_managed=true";
     private const int FirstVersionOfContainerd2 = 3;
-    private const string FileName = "cri-registry.toml";
     private const string Version2Plugin = "io.containerd.grpc.v1.cri";
     private const string Version3Plugin = "io.containerd.cri.v1.images";
     private const UnixFileMode Everyone = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -31,7 +32,7 @@ public sealed class K0sDropIn(HostRoot root, string statePath)
     internal K0sDropIn(HostRoot root, string statePath, FileOperations files)
         : this(root, statePath) => _files = files;
 
-    private FileBackup Backup => new(Path.Combine(_state, "drop-in"), _files);
+    internal FileBackup Backup => new(Path.Combine(_state, "drop-in"), _files);
 
     private MadeFolders Made => new(_state, root, _files);
 
@@ -210,7 +211,7 @@ public sealed class K0sDropIn(HostRoot root, string statePath)
     private static IEnumerable<TomlTable> Registries(TomlDocument document) =>
         new[] { Version2Plugin, Version3Plugin }.Select(plugin => document.Find("plugins", plugin, "registry")).OfType<TomlTable>();
 
-    private static TomlDocument Parse(string file)
+    internal static TomlDocument Parse(string file)
     {
         try
         {

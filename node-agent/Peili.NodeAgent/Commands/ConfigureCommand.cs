@@ -20,7 +20,8 @@ internal static class ConfigureCommand
             "Add the agent and other mirrors to containerd's certs.d, and exit. "
             + "They go in front of the existing hosts. Existing files are backed up; "
             + "`cleanup` restores them. containerd reads these files at every pull and needs no restart. On k0s, also writes the drop-in that sets config_path, "
-            + "unless --hosts-dir is set. Run it before the first start of k0s to pull k0s' own images through the mirror.",
+            + "unless --hosts-dir is set. Run it before the first start of k0s to pull k0s' own images through the mirror. "
+            + "It converts Peili's drop-ins to the format of --containerd-version, and fails if k0s 1.36 would refuse another one.",
             """
             peili-agent configure --dry-run                                          # preview the changes as a diff
             peili-agent configure --hosts-dir /etc/containerd/certs.d
@@ -61,22 +62,26 @@ internal static class ConfigureCommand
         var statePath = parsed.GetRequiredValue(CommonOptions.StatePath);
         var place = HostsPlace.Find(parsed, root);
         RefuseMissing(wishes, root);
+        var dryRun = parsed.GetValue(HostsOptions.DryRun);
+        var conversions = place.IsK0s ? DropInEdits.PlanConversions(parsed, root) : [];
         if (wishes.Agent && HostsTarget.IsReleased(root.At(statePath)))
         {
-            Console.WriteLine($"this node was released ({Path.Combine(statePath, "released")}); nothing is written");
+            ConvertOnly(conversions, wishes, root, dryRun);
+            var rest = conversions.Count == 0 ? "nothing" : "nothing else";
+            Console.WriteLine($"this node was released ({Path.Combine(statePath, "released")}); {rest} is written");
             return ExitCodes.Success;
         }
 
         var missing = new List<string>();
         wishes = wishes with { Registries = wishes.Registries?.Without(file => !File.Exists(root.At(file)), missing) };
-        var dryRun = parsed.GetValue(HostsOptions.DryRun);
         var secret = !wishes.Agent || parsed.GetRequiredValue(CommonOptions.RegistryAuthentication).Value == RegistryAuthentication.None ? null
             : dryRun && !RegistrySecretFile.Exists(root.At(statePath)) ? HostsPreview.Mask
             : RegistrySecretFile.ReadOrCreate(root.At(statePath));
         var hosts = new HostsDirectory(place.Folder, statePath, root);
         var reading = Read(parsed, root, place.Folder, parsed.GetValue(NodeOptions.ContainerdVersion));
         var edits = hosts.Plan(HostsTarget.Settings(wishes, parsed.GetValue(CommonOptions.Registries) ?? [], parsed.GetRequiredValue(CommonOptions.RegistryAddress), secret, reading));
-        var dropIn = place.DropIn?.Plan(ConfigurationVersion(parsed, root));
+        var dropIn = place.DropIn is null ? null : DropInEdits.PlanConfigPath(parsed, root, place.DropIn);
+        conversions = [.. conversions.Where(edit => edit.Path != dropIn?.Path)];
         foreach (var warning in edits.Warnings)
         {
             Console.Error.WriteLine($"peili-agent: warning: {warning}");
@@ -89,14 +94,15 @@ internal static class ConfigureCommand
 
         if (dryRun)
         {
-            HostsPreview.Print(
-                edits.Authorities, edits.Link, [.. edits.Files, .. dropIn is null ? [] : (HostsEdit[])[dropIn]], wishes, root);
+            var dropIns = dropIn is null ? conversions : [.. conversions, dropIn];
+            HostsPreview.Print(edits.Authorities, edits.Link, [.. edits.Files, .. dropIns], wishes, root);
         }
         else
         {
             // What an option that is missing this time takes away from an earlier run's would go unnoticed.
             HostsPreview.PrintDiffs([.. edits.Files.Where(edit => edit.IsOurs)], wishes, root);
-            Print([.. Apply(hosts, edits), .. dropIn is null ? [] : (HostsChange[])[place.DropIn!.Apply(dropIn)]], root);
+            HostsChange[] changes = [.. Apply(hosts, edits), .. conversions.Select(K0sConversion.Apply)];
+            Print([.. changes, .. dropIn is null ? [] : (HostsChange[])[place.DropIn!.Apply(dropIn)]], root);
         }
 
         var isLinked = reading.IgnoredList is { } list && new ConfigPathLink(root, list, place.Folder).FindObstacle() is null;
@@ -151,22 +157,17 @@ internal static class ConfigureCommand
         }
     }
 
-    private static int ConfigurationVersion(ParseResult parsed, HostRoot root)
+    /// <summary>A released node gets no hosts files. It has kept its drop-ins, though, and k0s must still start with them.</summary>
+    private static void ConvertOnly(IReadOnlyList<HostsEdit> conversions, HostsWishes wishes, HostRoot root, bool dryRun)
     {
-        var option = NodeOptions.ContainerdVersion;
-        if (parsed.GetValue(option) is not { } release)
+        if (dryRun)
         {
-            return K0sVersion.FindConfigurationVersion(root) ?? throw new UsageException(
-                $"{option.Name} is required, because there is no k0s on this host to detect it from: "
-                + "1.7 for k0s up to 1.35, 2.3 for k0s 1.36 and later");
+            HostsPreview.PrintDiffs(conversions, wishes, root);
         }
-
-        var wanted = release.HasCriImagesPlugin ? 3 : 2;
-        return K0sVersion.FindRunningVersion(root) is { } running && running != wanted
-            ? throw new InvalidDataException(
-                $"k0s is running and would restart its containerd with a drop-in for containerd {release}, "
-                + $"which its containerd cannot read: stop k0s first, or omit {option.Name}")
-            : wanted;
+        else if (conversions.Count > 0)
+        {
+            Print([.. conversions.Select(K0sConversion.Apply)], root);
+        }
     }
 
     private static string Word(HostsAction action) => action switch

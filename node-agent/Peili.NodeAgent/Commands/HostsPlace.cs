@@ -13,6 +13,9 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
 {
     private const string K0s = "k0s";
 
+    /// <summary>True if the flavor is known to be k0s.</summary>
+    public bool IsK0s { get; private init; }
+
     /// <summary>The k0s that names the folder by itself; null elsewhere.</summary>
     private K0sDropIn? Named { get; init; }
 
@@ -60,7 +63,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
 
         if (folder is not null)
         {
-            return new HostsPlace(folder, null);
+            return new HostsPlace(folder, null) { IsK0s = flavor.Name == K0s };
         }
 
         if (flavor.Name != K0s)
@@ -69,6 +72,8 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
         }
 
         var dropIn = new K0sDropIn(root, parsed.GetRequiredValue(CommonOptions.StatePath));
-        return dropIn.FindHostsFolder() is { } named ? new HostsPlace(named, null) { Named = dropIn } : new HostsPlace(K0sDropIn.HostsFolder, dropIn);
+        return dropIn.FindHostsFolder() is { } named
+            ? new HostsPlace(named, null) { IsK0s = true, Named = dropIn }
+            : new HostsPlace(K0sDropIn.HostsFolder, dropIn) { IsK0s = true };
     }
 }

@@ -30,6 +30,10 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         }
 
         await WarnOfLossAsync(asks: !isDryRun && !isConfirmed, cancellationToken);
+        foreach (var line in DropInWarning.Of((await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken)).Items))
+        {
+            steps.Report(line);
+        }
 
         // RegistryMirrors go last: their agents undo what the other resources did on the nodes.
         var kinds = OwnResources.KindsOf(manifests).Where(kind => kind.Kind != CrdKinds.NodeMirrorStatus.Kind)
