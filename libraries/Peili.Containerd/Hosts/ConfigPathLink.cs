@@ -32,10 +32,17 @@ public sealed class ConfigPathLink(HostRoot root, string list, string hostsDirec
         : null;
 
     /// <summary>Deletes the agent's links to a hosts directory, and the folders that held nothing else. It needs no state.</summary>
-    internal static IReadOnlyList<HostsChange> DeleteAll(HostRoot root, string hostsDirectory)
+    internal static IReadOnlyList<HostsChange> DeleteAll(HostRoot root, string hostsDirectory, bool avoidsRestart)
     {
         var hosts = new DirectoryInfo(PlaceOf(root, Path.TrimEndingDirectorySeparator(hostsDirectory)));
-        return hosts.Parent is { Exists: true } parent ? [.. parent.GetFileSystemInfos($"{hosts.Name}:*").SelectMany(DeleteMarked)] : [];
+        var entries = hosts.Parent is { Exists: true } parent ? parent.GetFileSystemInfos($"{hosts.Name}:*") : [];
+        if (avoidsRestart && K0sWatch.Sees(hostsDirectory))
+        {
+            var folders = entries.OfType<DirectoryInfo>().Where(folder => folder.LinkTarget is null);
+            entries = [.. folders.SelectMany(folder => folder.GetFileSystemInfos())];
+        }
+
+        return [.. entries.SelectMany(DeleteMarked)];
     }
 
     /// <summary>Creates the link. It is relative, so that it is the same in a container.</summary>

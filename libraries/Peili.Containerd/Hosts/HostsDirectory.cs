@@ -208,7 +208,7 @@ public sealed class HostsDirectory
         if (edits.Link is { } link && failures.Count == 0)
         {
             // An earlier link belongs to another config_path.
-            changes.AddRange(ConfigPathLink.DeleteAll(_root, _hostPath));
+            changes.AddRange(ConfigPathLink.DeleteAll(_root, _hostPath, avoidsRestart: true));
             changes.Add(link.Create(_made));
         }
 
@@ -267,6 +267,9 @@ public sealed class HostsDirectory
             .Any(file => HostsFile.Without(File.ReadAllText(file)).Contains(agent.Authority, StringComparison.Ordinal));
     }
 
+    /// <summary>Returns the files in which Peili's part has another secret than this one.</summary>
+    public IReadOnlyList<string> FindFilesOfOtherAgents(string? secret) => ForeignSecrets.FindFiles(_tree, secret);
+
     /// <summary>Forgets the backups of files that a platform has replaced with its own entry for the agent, so that it stays.</summary>
     /// <exception cref="IOException">A file cannot be read.</exception>
     public void ForgetReplacedFiles(Uri agent)
@@ -283,8 +286,9 @@ public sealed class HostsDirectory
 
     /// <summary>Replaces the agent's port in our part of every file with one that nobody can listen on.</summary>
     /// <param name="agent">The agent's registry listener.</param>
+    /// <param name="except">The files to leave as they are.</param>
     /// <returns>The files that were changed, and as <see cref="HostsAction.Left"/> those that could not be.</returns>
-    public IReadOnlyList<HostsChange> Withdraw(Uri agent)
+    public IReadOnlyList<HostsChange> Withdraw(Uri agent, params IReadOnlyList<string> except)
     {
         var withdrawal = new HostsWithdrawal(agent, _files);
         var changes = new List<HostsChange>();
@@ -292,7 +296,7 @@ public sealed class HostsDirectory
         {
             try
             {
-                if (withdrawal.Apply(_tree.Existing(folder)) is { } change)
+                if (!except.Contains(_tree.FileOf(folder)) && withdrawal.Apply(_tree.Existing(folder)) is { } change)
                 {
                     changes.Add(change);
                 }
@@ -309,13 +313,15 @@ public sealed class HostsDirectory
     /// <summary>Restores what <see cref="Configure"/> found; of a file edited since, takes out what is ours alone.</summary>
     /// <param name="read">The folders that containerd reads now. What we copied from one that is no longer among them stays, without our hosts.</param>
     /// <param name="progress">Is told after each file how many of how many are done.</param>
+    /// <param name="avoidsRestart">Whether an empty folder stays if <see cref="K0sWatch"/> would see its deletion.</param>
     /// <exception cref="InvalidDataException">The backups are those of another folder.</exception>
-    public IReadOnlyList<HostsChange> Cleanup(IReadOnlyList<string>? read = null, Action<int, int>? progress = null)
+    public IReadOnlyList<HostsChange> Cleanup(
+        IReadOnlyList<string>? read = null, Action<int, int>? progress = null, bool avoidsRestart = true)
     {
         RefuseOtherFolder();
         RemoveLeftovers();
         ProbeFolder.DeleteAll(_path);
-        var links = ConfigPathLink.DeleteAll(_root, _hostPath);
+        var links = ConfigPathLink.DeleteAll(_root, _hostPath, avoidsRestart);
         var dropped = _tree.FindDropped(read);
 
         // Found before the first file goes: ours in the default counts for others.
@@ -333,7 +339,7 @@ public sealed class HostsDirectory
 
         changes.AddRange(_restorer.DeleteStrayFile());
         changes.AddRange(links);
-        _made.Delete();
+        _made.Delete(avoidsRestart);
         if (changes.Any(change => change.Action == HostsAction.Left))
         {
             return changes;

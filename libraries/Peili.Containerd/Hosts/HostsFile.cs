@@ -57,6 +57,16 @@ internal static class HostsFile
         return edited.Append(text).ToString();
     }
 
+    /// <summary>Our parts of a text.</summary>
+    public static IEnumerable<string> Sections(string text)
+    {
+        while (FindSection(text) is { } section)
+        {
+            yield return text.Substring(section.Start, section.Length);
+            text = text[(section.Start + section.Length)..];
+        }
+    }
+
     private static string LineEnd(string before) => before.Length == 0 || before.EndsWith('\n') ? string.Empty : "\n";
 
     private static (int Start, int Length)? FindSection(string text)

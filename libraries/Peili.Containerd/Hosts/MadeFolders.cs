@@ -35,10 +35,13 @@ internal sealed class MadeFolders(string statePath, HostRoot root, FileOperation
     }
 
     /// <summary>Deletes those that are empty by now, but for the one that a running k0s watches: it would not see what is put into a new one.</summary>
-    public void Delete()
+    /// <param name="avoidsRestart">Whether those stay too whose deletion <see cref="K0sWatch"/> sees.</param>
+    public void Delete(bool avoidsRestart = false)
     {
         var isWatched = K0sVersion.IsRunning(root);
-        foreach (var folder in Read().Reverse().Where(folder => !isWatched || folder != K0sDropIn.Folder).Select(root.At).Where(folder => Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()))
+        var folders = Read().Reverse().Where(folder => !(isWatched && folder == K0sDropIn.Folder))
+            .Where(folder => !(avoidsRestart && K0sWatch.Sees(folder))).Select(root.At);
+        foreach (var folder in folders.Where(folder => Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()))
         {
             files.DeleteDirectory(folder);
         }

@@ -9,7 +9,7 @@ namespace Peili.Containerd.Hosts;
 public sealed class ProbeFolder : IDisposable
 {
     /// <summary>The domain is reserved (RFC 2606), so the name never resolves.</summary>
-    private const string Suffix = ".probe.peili.invalid";
+    internal const string Suffix = ".probe.peili.invalid";
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 

@@ -117,8 +117,11 @@ internal static class CleanupCommand
         List<HostsChange> changes = new K0sDropIn(root, statePath).Cleanup() is { } dropIn ? [dropIn] : [];
         var isFolderNamed = parsed.GetValue(CommonOptions.HostsDirectory) is not null;
         var read = ConfigureCommand.Read(parsed, root, folder, release: null).Folders;
-        changes.AddRange(isFolderNamed ? former.Release(read) : former.Cleanup(read));
-        changes.AddRange(hosts.Cleanup(read, progress.Count));
+
+        // Removing the drop-in restarts containerd anyway. If another one names the folder, the next agent would have to create it again.
+        var avoidsRestart = read.Any(K0sWatch.Sees) || (changes.Count == 0 && K0sVersion.IsRunning(root));
+        changes.AddRange(isFolderNamed ? former.Release(read) : former.Cleanup(read, avoidsRestart));
+        changes.AddRange(hosts.Cleanup(read, progress.Count, avoidsRestart));
         return changes;
     }
 }

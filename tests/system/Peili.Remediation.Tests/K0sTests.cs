@@ -1,3 +1,4 @@
+using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
 
 namespace Peili.Remediation.Tests;
@@ -6,6 +7,7 @@ namespace Peili.Remediation.Tests;
 public sealed class K0sTests
 {
     private const string Version2 = "version = 2\n";
+    private const string Hosts = "/etc/k0s/containerd.d/certs.d";
 
     /// <summary>k0s is a stand-in here: a path unit that merges drop-ins and restarts containerd three seconds after a change of their folder, as k0s up to 1.35 does.</summary>
     [Theory]
@@ -13,6 +15,7 @@ public sealed class K0sTests
     [InlineData("if grep -q certs.d /run/k0s/containerd-cri.toml; then exit 1; fi; ", 1)]
     public async Task On_k0s_a_drop_in_is_written_and_k0s_restarts_containerd(string fault, int status)
     {
+        var agent = new HostAgent();
         await using var host = await ContainerdHost.StartAsync(
             ContainerdRelease.V1_7,
             Version2,
@@ -22,6 +25,7 @@ public sealed class K0sTests
                 files.Write("/run/k0s/containerd-cri.toml", Version2);
                 Directory.CreateDirectory(files.At("/etc/k0s/containerd.d"));
                 Directory.CreateDirectory(files.At("/var/lib/k0s/containerd/io.containerd.content.v1.content"));
+                agent.AddTo(files, $"--containerd-socket /run/k0s/containerd.sock --hosts-dir {Hosts}");
                 files.AddUnit("k0s.path", "[Path]\nPathChanged=/etc/k0s/containerd.d\nUnit=merge.service");
                 files.Write(
                     "/etc/systemd/system/merge.service",
@@ -37,6 +41,8 @@ public sealed class K0sTests
             $"/bin/sh -c '{fault}exec {{0}} --config /etc/k0s/containerd.toml --address /run/k0s/containerd.sock --root /var/lib/k0s/containerd --state /run/k0s/containerd'",
             unit: "k0s.service",
             socket: "/run/k0s/containerd.sock");
+        await agent.WaitForAsync("/readyz");
+        Directory.GetFileSystemEntries(host.At("/etc/k0s/containerd.d")).ShouldBeEmpty("k0s would restart containerd for any entry");
 
         var result = await host.RemediateAsync();
 
@@ -44,5 +50,8 @@ public sealed class K0sTests
         File.Exists(host.At("/etc/k0s/containerd.d/cri-registry.toml")).ShouldBe(status == 0);
         host.Read("/run/k0s/containerd-cri.toml").Contains("/etc/k0s/containerd.d/certs.d", StringComparison.Ordinal).ShouldBe(status == 0);
         await host.CheckAsync(status);
+        result.Output.ShouldContain($"created {Hosts}\n");
+        await new Poll(TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100)).UntilAsync(
+            () => File.Exists(host.At($"{Hosts}/_default/hosts.toml")), () => "the agent writes", TestContext.Current.CancellationToken);
     }
 }

@@ -39,6 +39,24 @@ public sealed class K0sHostTests : IDisposable
         (runs ? Directory.GetFileSystemEntries(At(Folder)) : []).ShouldBeEmpty();
     }
 
+    /// <summary>With <c>--keep-configured</c>, it does what an agent does when it leaves the node.</summary>
+    [Theory]
+    [InlineData("--keep-configured")]
+    [InlineData]
+    public async Task Taking_the_hosts_files_back_removes_no_entry_that_k0s_watches(params string[] options)
+    {
+        Start(version: 3);
+        Write(
+            $"{Folder}/own.toml",
+            $"version = 3\n[plugins.\"io.containerd.cri.v1.images\".registry]\nconfig_path = \"{Folder}/certs.d:/etc/docker/certs.d\"\n");
+        (await RunAsync("configure", "--flavor", "k0s", "--containerd-version", "2.3")).Status.ShouldBe(0);
+
+        (await RunAsync("cleanup", options)).Status.ShouldBe(0);
+
+        Directory.GetFileSystemEntries(At(Folder), "*", SearchOption.AllDirectories).Select(Path.GetFileName)
+            .ShouldBe(["certs.d", "certs.d:", "own.toml"], ignoreOrder: true);
+    }
+
     [Fact]
     public async Task A_running_k0s_gets_no_drop_in_that_its_containerd_does_not_read()
     {
@@ -101,7 +119,10 @@ public sealed class K0sHostTests : IDisposable
     [InlineData("2.3.3", 0)]
     public async Task Certificates_in_containerds_configuration_exclude_a_folder_for_containerd_1(string containerd, int status)
     {
-        Write($"{Folder}/tls.toml", "version = 2\n[plugins.\"io.containerd.grpc.v1.cri\".registry.configs.\"reg.corp\".tls]\ninsecure_skip_verify = true\n");
+        var (version, plugin) = status == 0 ? (3, "io.containerd.cri.v1.images") : (2, "io.containerd.grpc.v1.cri");
+        Write(
+            $"{Folder}/tls.toml",
+            $"version = {version}\n[plugins.\"{plugin}\".registry.configs.\"reg.corp\".tls]\ninsecure_skip_verify = true\n");
 
         var result = await RunAsync("configure", [.. s_airGap, "--containerd-version", containerd]);
 

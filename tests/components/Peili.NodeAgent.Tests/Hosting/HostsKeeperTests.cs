@@ -148,6 +148,23 @@ public sealed class HostsKeeperTests : IDisposable
         keeper.State.Step.ToString().ShouldBe(step);
     }
 
+    /// <summary>Nothing can be created in this folder of the test's process.</summary>
+    [Fact]
+    public async Task A_lasting_failure_keeps_its_text()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await TestAgent.StartAsync(
+            containerd, [], options => options with { HostsDirectory = "/proc/self/ns" });
+        var keeper = agent.Services.GetRequiredService<HostsKeeper>();
+        await keeper.WaitForFirstWriteAsync(TestContext.Current.CancellationToken);
+        var first = keeper.State.Reason.ShouldNotBeNull();
+
+        keeper.Acquire();
+
+        keeper.State.Reason.ShouldBe(first);
+        first.ShouldContain("/proc/self/ns");
+    }
+
     [Fact]
     public void A_former_directory_is_restored()
     {

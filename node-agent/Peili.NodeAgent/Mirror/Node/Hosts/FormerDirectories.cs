@@ -20,7 +20,8 @@ internal sealed class FormerDirectories(HostRoot host, string current, string st
         Restore(hosts => hosts.Release(new HostsSettings { Registries = [], Hosts = [], ReadFolders = read }));
 
     /// <summary>Also undoes what <c>configure</c> wrote there.</summary>
-    public IReadOnlyList<HostsChange> Cleanup(IReadOnlyList<string> read) => Restore(hosts => hosts.Cleanup(read));
+    public IReadOnlyList<HostsChange> Cleanup(IReadOnlyList<string> read, bool avoidsRestart) =>
+        Restore(hosts => hosts.Cleanup(read, avoidsRestart: avoidsRestart));
 
     private IEnumerable<FormerHostsDirectory> FindAll() =>
         HostsBackups.FindFormer(statePath, host).Where(former => !host.IsSame(former.Location, current));

@@ -30,7 +30,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
-    private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
+    private readonly PlatformHosts _platform = new(options);
+    private readonly SharedHosts _shared = new(new HostsDirectory(options.HostsDirectory!, options.StatePath), access.Secret, time);
 
     private readonly FormerDirectories _former = new(HostRoot.Own, options.HostsDirectory!, options.StatePath);
     private readonly RevertedHosts _reverted = new(options.StatePath);
@@ -60,13 +61,6 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     /// <summary>The revision on disk, each time that the files were read or written.</summary>
     public ChannelReader<HostsRevision> Revisions => _revisions.Reader;
 
-    /// <summary>True if only the platform writes the files. That depends on the release of Bottlerocket or Talos.</summary>
-    private bool IsReadOnly => _flavor is { ManagesHosts: true } && (WriteAccess.IsDenied(options.HostsDirectory!) || IsNamedByPlatform);
-
-    /// <summary>True if Talos' machine configuration has the agent. Its entry must outlast this agent, as for a rollback.</summary>
-    private bool IsNamedByPlatform =>
-        _flavor is { HostsAreReadOnly: true } && _hosts.IsNamedByOthers(HostsTarget.AgentUrl(options.RegistryAddress));
-
     /// <summary>Completes after the first write, also if it failed or the node is released.</summary>
     public Task WaitForFirstWriteAsync(CancellationToken cancellationToken) => _firstWrite.Task.WaitAsync(cancellationToken);
 
@@ -89,12 +83,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             _isWithdrawn = true;
             try
             {
-                if (IsReadOnly || (options.Inspect && HostsDirectory.Recorded(options.StatePath) is null))
+                if (_platform.IsOnlyWriter || (options.Inspect && HostsDirectory.Recorded(options.StatePath) is null))
                 {
                     return;
                 }
 
-                foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress)))
+                foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress), _shared.FindYielded()))
                 {
                     LogWithdrawal(change);
                 }
@@ -134,7 +128,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             LogReleased(options.HostsDirectory!);
             var left = changes.Where(change => change.Action == HostsAction.Left).Select(change => $"{change.Path}: {change.Remark}");
             var former = _former.FindUnrestored().Select(directory => $"{directory.Location}: {FormerDirectories.RemedyOf(directory)}");
-            return [.. left, .. former, .. FindPlatformEntries()];
+            return [.. left, .. former, .. _platform.FindEntries(_release ?? ReleaseNumber.Newest)];
         }
     }
 
@@ -184,21 +178,6 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         }
     }
 
-    /// <summary>Describes the restored files that still name the agent. Only the platform's settings can change them for good.</summary>
-    private IEnumerable<string> FindPlatformEntries()
-    {
-        if (_flavor is not { RegistryAuth: false })
-        {
-            return [];
-        }
-
-        var agent = HostsTarget.AgentUrl(options.RegistryAddress);
-        var release = _release ?? ReleaseNumber.Newest;
-        return RegistryHosts.ReadAll(HostRoot.Own, [options.HostsDirectory!], release).Where(registry => registry.Names(agent))
-            .Select(registry => $"{registry.File}: containerd still asks {agent.Authority}. "
-                + $"Remove that mirror from the settings of {_flavor.Title}");
-    }
-
     private HostsSettings SettingsFor(HostsReading reading)
     {
         var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
@@ -244,12 +223,13 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private IReadOnlyList<HostsChange> Restore(HostsSettings? inspection = null)
     {
         _revision = null;
-        OwnBackups();
-        if (_flavor is { HostsAreReadOnly: true })
+        if (_shared.FindYielded().Count > 0)
         {
-            _hosts.ForgetReplacedFiles(HostsTarget.AgentUrl(options.RegistryAddress));
+            return [new HostsChange(options.HostsDirectory!, HostsAction.Left, "another agent uses it, and restores it when it leaves")];
         }
 
+        OwnBackups();
+        _platform.ForgetReplacedFiles();
         return _hosts.Release(inspection ?? HostsTarget.Nothing(Read(HostRoot.Own, _release)));
     }
 
@@ -262,7 +242,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             LogChanges(_former.Release(Read(HostRoot.Own, _release).Folders));
             foreach (var former in _former.FindUnrestored())
             {
-                LogSwitched(former.Location, former.StatePath);
+                LogSwitched(former.Location, FormerDirectories.RemedyOf(former));
             }
         }
 
@@ -319,7 +299,13 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     {
         lock (_writing)
         {
-            _state = TryKeep();
+            var state = TryKeep();
+            if (state is { Step: HostsStep.Failed, Reason: { } reason } && reason != _state.Reason)
+            {
+                LogFailed(options.HostsDirectory!, reason);
+            }
+
+            _state = state;
         }
 
         if (_state.Step != HostsStep.Pending)
@@ -341,13 +327,6 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private HostsReading Read(HostRoot host, ReleaseNumber? release) => HostsReading.Find(
         host, options.ContainerdConfig ?? DaemonStartup.Find(HostRoot.Own, options.ContainerdSocket)?.ConfigFile ?? _usualConfigFile, options.HostsDirectory!, release);
 
-    /// <summary>The platform writes the files, and <c>check</c> reports whether they name the agent.</summary>
-    private HostsState ReadOnlyState() => options.Hosts is { Mirrors.Count: 0, Upstream: true, ReplaceExisting: false, Registries: null }
-        ? new HostsState(HostsStep.Mirrored, null)
-        : new HostsState(
-            HostsStep.Failed,
-            $"{options.HostsDirectory} is read-only on {options.Flavor}: set mirrors and fallback in the node's own settings");
-
     private HostsState TryKeep()
     {
         try
@@ -357,7 +336,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 return new HostsState(HostsStep.Released, null);
             }
 
-            if (IsReadOnly)
+            if (_platform.IsOnlyWriter)
             {
                 if (_revision is not null)
                 {
@@ -365,7 +344,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                     Restore();
                 }
 
-                return options.Inspect ? s_inspected : ReadOnlyState();
+                return options.Inspect ? s_inspected : _platform.State;
             }
 
             if (IsWaitingForVersion || _isSuspended || _isWithdrawn)
@@ -383,6 +362,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             _settled = null;
             _release = release;
             _lookedAt = time.GetTimestamp();
+            if (_shared.FindYielded().Count > 0)
+            {
+                _revision = null;
+                return HostsState.BlockedBy(SharedHosts.FindingOf(options.HostsDirectory!));
+            }
+
             OwnBackups();
             if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
             {
@@ -394,57 +379,78 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
                 RemoveBootstrapEntries();
             }
 
-            var host = new ObservedHost();
-            var reading = Read(host, release).On(options.Flavor);
-            var settings = SettingsFor(reading);
-            var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
-            if (options.Inspect)
-            {
-                _settled = host;
-                var link = edits.Link is null ? [] : new[] { $"link {edits.Link.Location}" };
-                return s_inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link] };
-            }
-
-            var revision = HostsRevision.Of(options.HostsDirectory!, settings, edits, HostsTarget.AgentUrl(options.RegistryAddress));
-            if (revision is not null && _reverted.Contains(revision))
-            {
-                return KeepReverted();
-            }
-
-            _reverted.Clear();
-            foreach (var warning in edits.Warnings.Where(_warned.Add))
-            {
-                LogWarning(warning);
-            }
-
-            LogChanges(_hosts.Apply(edits));
-            if (!edits.IsEmpty && edits.Skipped.Count == 0)
-            {
-                LogChanges(_hosts.DeleteUnusedAuthorities());
-            }
-
-            foreach (var reason in edits.Skipped.Where(_warned.Add))
-            {
-                LogSkipped(reason);
-            }
-
-            _revision = revision;
-            if (revision is not null)
-            {
-                _revisions.Writer.TryWrite(revision);
-            }
-
-            _settled = edits.IsEmpty ? host : null;
-            return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped))
-            {
-                IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,
-            };
+            return Update(release);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            LogFailed(options.HostsDirectory!, exception.Message);
-            return new HostsState(HostsStep.Failed, exception.Message);
+            return new HostsState(HostsStep.Failed, TemporaryNames.RemoveFrom(exception.Message));
         }
+    }
+
+    private HostsState Update(ReleaseNumber? release)
+    {
+        var host = new ObservedHost();
+        var reading = Read(host, release).On(options.Flavor);
+        var settings = SettingsFor(reading);
+        var edits = new HostsDirectory(options.HostsDirectory!, options.StatePath, host).Plan(settings);
+        var readOnly = _platform.ManagesHosts ? null : ReadOnlyHosts.Find(options.HostsDirectory!, edits);
+        if (options.Inspect)
+        {
+            // A mount can become writable without a change of any file.
+            _settled = readOnly is null ? host : null;
+            var link = edits.Link is null ? [] : new[] { $"link {edits.Link.Location}" };
+            return s_inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link], Obstacle = readOnly };
+        }
+
+        if (readOnly is not null && ReadOnlyHosts.PreventsAll(edits))
+        {
+            return HostsState.BlockedBy(readOnly);
+        }
+
+        if (K0sHostsFolder.FindObstacle(host, options.HostsDirectory!, release) is { } obstacle)
+        {
+            if (_warned.Add(obstacle))
+            {
+                LogWarning(obstacle);
+            }
+
+            return new HostsState(HostsStep.NotWritten, obstacle);
+        }
+
+        var revision = HostsRevision.Of(options.HostsDirectory!, settings, edits, HostsTarget.AgentUrl(options.RegistryAddress));
+        if (revision is not null && _reverted.Contains(revision))
+        {
+            return KeepReverted();
+        }
+
+        _reverted.Clear();
+        foreach (var warning in edits.Warnings.Where(_warned.Add))
+        {
+            LogWarning(warning);
+        }
+
+        LogChanges(_shared.Apply(edits));
+        if (!edits.IsEmpty && edits.Skipped.Count == 0)
+        {
+            LogChanges(_hosts.DeleteUnusedAuthorities());
+        }
+
+        foreach (var reason in edits.Skipped.Where(_warned.Add))
+        {
+            LogSkipped(reason);
+        }
+
+        _revision = revision;
+        if (revision is not null)
+        {
+            _revisions.Writer.TryWrite(revision);
+        }
+
+        _settled = edits.IsEmpty ? host : null;
+        return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped))
+        {
+            IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,
+        };
     }
 
     [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
@@ -474,9 +480,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     [LoggerMessage(EventId = 125, Level = LogLevel.Error, Message = "{Reason}")]
     private partial void LogReverted(string reason);
 
-    [LoggerMessage(EventId = 128, Level = LogLevel.Warning, Message = "The hosts directory has changed. "
-        + "To restore {Directory}, run peili-agent cleanup on the node with it as --hosts-dir and {StatePath} as --state-path")]
-    private partial void LogSwitched(string directory, string statePath);
+    [LoggerMessage(EventId = 128, Level = LogLevel.Warning, Message = "The former hosts directory {Directory} is not restored. {Remedy}")]
+    private partial void LogSwitched(string directory, string remedy);
 
     [LoggerMessage(EventId = 123, Level = LogLevel.Information, Message = "Released the node and restored {Directory}")]
     private partial void LogReleased(string directory);

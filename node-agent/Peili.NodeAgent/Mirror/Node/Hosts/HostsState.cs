@@ -1,3 +1,5 @@
+using Peili.AgentApi.Reports.Checks;
+
 namespace Peili.NodeAgent.Mirror.Node.Hosts;
 
 /// <summary>How containerd's hosts stand.</summary>
@@ -10,4 +12,10 @@ internal sealed record HostsState(HostsStep Step, string? Reason)
 
     /// <summary>Whether containerd reads the files only through a link, which a probe has to confirm.</summary>
     public bool IsLinked { get; init; }
+
+    /// <summary>What keeps the agent from writing until a person acts; otherwise null.</summary>
+    public NodeFinding? Obstacle { get; init; }
+
+    public static HostsState BlockedBy(NodeFinding obstacle) =>
+        new(HostsStep.Failed, $"{obstacle.Message}. {obstacle.Remedy}") { Obstacle = obstacle };
 }

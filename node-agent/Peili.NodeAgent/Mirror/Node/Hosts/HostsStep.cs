@@ -20,7 +20,7 @@ internal enum HostsStep
     /// <remarks>Report it with <c>kubectl peili bundle</c>. To retry, delete <c>/var/lib/peili/hosts-reverted</c> on the node.</remarks>
     Reverted,
 
-    /// <summary>The agent writes no hosts files, because it only inspects the node.</summary>
-    /// <remarks>Set <c>spec.mode: Mirror</c> in the RegistryMirror.</remarks>
+    /// <summary>The agent writes no hosts files, because it only inspects the node, or waits for <c>config_path</c> on k0s.</summary>
+    /// <remarks>Set <c>spec.mode: Mirror</c> in the RegistryMirror. On k0s, repair the node.</remarks>
     NotWritten,
 }

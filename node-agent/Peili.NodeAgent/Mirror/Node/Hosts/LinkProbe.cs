@@ -1,3 +1,4 @@
+using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Mirror.Node.Hosts;
@@ -36,7 +37,7 @@ internal sealed class LinkProbe(AgentOptions options, MissProbe probe, TimeProvi
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                (_hasPassed, _fault) = (false, $"it cannot be tested: {exception.Message}");
+                (_hasPassed, _fault) = (false, $"it cannot be tested: {TemporaryNames.RemoveFrom(exception.Message)}");
             }
 
             (_daemonStart, _probedAt) = (daemonStart, time.GetTimestamp());

@@ -13,6 +13,11 @@ internal static partial class WriteAccess
     public static bool IsDenied(string folder) =>
         Access(folder, Write) != 0 && Marshal.GetLastPInvokeError() is PermissionDenied or ReadOnlyFileSystem;
 
+    /// <summary>Returns true if a path is on a read-only mount, or would be created on one.</summary>
+    public static bool IsReadOnly(string path) => !Path.Exists(path) && Path.GetDirectoryName(path) is { } parent
+        ? IsReadOnly(parent)
+        : Access(path, Write) != 0 && Marshal.GetLastPInvokeError() == ReadOnlyFileSystem;
+
     [LibraryImport("libc", EntryPoint = "access", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Access(string path, int mode);
 }

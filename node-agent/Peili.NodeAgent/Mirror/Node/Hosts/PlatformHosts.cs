@@ -1,0 +1,52 @@
+using Peili.Containerd;
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Hosts;
+using Peili.Flavors;
+using Peili.NodeAgent.Common.Configuration;
+
+namespace Peili.NodeAgent.Mirror.Node.Hosts;
+
+/// <summary>The hosts files that a platform generates from its own settings, as Bottlerocket, Talos and GKE do.</summary>
+internal sealed class PlatformHosts(AgentOptions options)
+{
+    private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
+    private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
+    private readonly Uri _agent = HostsTarget.AgentUrl(options.RegistryAddress);
+
+    public bool ManagesHosts => _flavor is { ManagesHosts: true };
+
+    /// <summary>True if only the platform writes the files. That depends on the release of Bottlerocket or Talos.</summary>
+    public bool IsOnlyWriter => ManagesHosts && (WriteAccess.IsDenied(options.HostsDirectory!) || NamesAgent);
+
+    /// <summary>The state while <see cref="IsOnlyWriter"/>. <c>check</c> reports whether the files name the agent.</summary>
+    public HostsState State => options.Hosts is { Mirrors.Count: 0, Upstream: true, ReplaceExisting: false, Registries: null }
+        ? new HostsState(HostsStep.Mirrored, null)
+        : new HostsState(
+            HostsStep.Failed,
+            $"{options.HostsDirectory} is read-only on {options.Flavor}: set mirrors and fallback in the node's own settings");
+
+    /// <summary>True if Talos' machine configuration has the agent. Its entry must outlast this agent, as for a rollback.</summary>
+    private bool NamesAgent => _flavor is { HostsAreReadOnly: true } && _hosts.IsNamedByOthers(_agent);
+
+    /// <summary>Keeps the platform's own entries for the agent from being restored away.</summary>
+    public void ForgetReplacedFiles()
+    {
+        if (_flavor is { HostsAreReadOnly: true })
+        {
+            _hosts.ForgetReplacedFiles(_agent);
+        }
+    }
+
+    /// <summary>Describes the restored files that still name the agent. Only the platform's settings can change them for good.</summary>
+    public IEnumerable<string> FindEntries(ReleaseNumber release)
+    {
+        if (_flavor is not { RegistryAuth: false })
+        {
+            return [];
+        }
+
+        return RegistryHosts.ReadAll(HostRoot.Own, [options.HostsDirectory!], release).Where(registry => registry.Names(_agent))
+            .Select(registry => $"{registry.File}: containerd still asks {_agent.Authority}. "
+                + $"Remove that mirror from the settings of {_flavor.Title}");
+    }
+}
