@@ -67,6 +67,7 @@ internal static class NodeCheck
             var configuration = ConfigurationReader.Read(node.Host, node.ConfigFile, release, node.Flavor.MergedDropIns);
             findings.AddRange(ConfigurationChecks.Find(node, configuration));
             findings.AddRange(FindInHosts(node, configuration));
+            findings.AddRange(DropInChecks.Find(node, release));
             findings.AddRange(UnpackChecks.Find(node, configuration));
             findings.AddRange(node.Daemon is null ? [] : DaemonChecks.Edited(node, node.Daemon, configuration));
             return (configuration, [.. new ConfigurationRemedies(node, configuration).Add(findings)]);

@@ -12,7 +12,7 @@ namespace Peili.NodeAgent.Mirror.Node.Checks;
 /// times after that, for a containerd that was restarted needs a while, and once a minute in any case.
 /// </summary>
 internal sealed partial class NodeChecker(
-    AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time, ILogger<NodeChecker> logger)
+    AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time, ILogger<NodeChecker> logger, HostsKeeper? hosts = null)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -23,6 +23,7 @@ internal sealed partial class NodeChecker(
     private long _checkedAt;
     private long _changedAt;
     private string? _failure;
+    private NodeFinding? _obstacle;
     private volatile CheckReport? _report;
 
     /// <summary>What the last check found; null before the first has ended.</summary>
@@ -50,7 +51,10 @@ internal sealed partial class NodeChecker(
     {
         try
         {
-            _report = NodeCheck.Run(await LookAsync(host, cancellationToken));
+            var node = await LookAsync(host, cancellationToken);
+            var report = NodeCheck.Run(node);
+            _obstacle = hosts?.State.Obstacle;
+            _report = _obstacle is { } obstacle ? report.With(node, [obstacle]) : report;
             _failure = null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -67,7 +71,7 @@ internal sealed partial class NodeChecker(
     /// <summary>A containerd that did not answer may do so again without a trace in any file.</summary>
     private bool IsDue()
     {
-        if (_failure is not null || _host.HasChanged())
+        if (_failure is not null || _host.HasChanged() || _obstacle != hosts?.State.Obstacle)
         {
             _changedAt = time.GetTimestamp();
         }
