@@ -13,6 +13,7 @@ public sealed class BoundedYamlParser(string text) : IParser
     private const int MaxDepth = 100;
     private const int MaxNodes = 500_000;
 
+    private readonly string _text = text;
     private readonly Parser _parser = new(new StringReader(text));
     private readonly Stack<Collection> _open = new();
 
@@ -93,6 +94,30 @@ public sealed class BoundedYamlParser(string text) : IParser
             // YamlDotNet throws this, without a position, if the text ends inside brackets.
             throw new YamlException(last, last, "a bracket or brace is never closed", exception);
         }
+        catch (YamlException exception) when (exception.Message.Contains(" tab ", StringComparison.Ordinal) && FindTab(last) is { } tab)
+        {
+            // YamlDotNet reports the start of the file, or the value before the tab.
+            throw new YamlException(tab, tab, "the line begins with a tab, must be spaces", exception);
+        }
+    }
+
+    /// <summary>Finds the first tab that indents a value, from the line of <paramref name="start"/> on.</summary>
+    private Mark? FindTab(Mark start)
+    {
+        var offset = 0;
+        foreach (var (index, line) in _text.Split('\n').Index())
+        {
+            var content = line.TrimStart();
+            var column = line.IndexOf('\t', 0, line.Length - content.Length);
+            if (index + 1 >= start.Line && column >= 0 && content is [not '#', ..])
+            {
+                return new Mark(offset + column, index + 1, column + 1);
+            }
+
+            offset += line.Length + 1;
+        }
+
+        return null;
     }
 
     private void Add(int nodes, int height)

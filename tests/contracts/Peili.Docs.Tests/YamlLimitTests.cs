@@ -43,6 +43,22 @@ public sealed class YamlLimitTests : IDisposable
         line.ShouldContain(reason);
     }
 
+    [Theory]
+    [InlineData("--config", "a: 1\nb: 2\n\tc: 3\n", "3:1")]
+    [InlineData("--config", "a: |\n  \ttext\nb:\n\n\tc: x\n\td: y\n", "5:1")]
+    [InlineData("--registries-yaml", "a: 1\nb:\n\t- x\nd: 1\n", "3:1")]
+    public async Task Tab_is_reported_in_its_line(string option, string yaml, string position)
+    {
+        var path = Path.Combine(_folder, "input.yaml");
+        await File.WriteAllTextAsync(path, yaml, TestContext.Current.CancellationToken);
+        string[] arguments = ["configure", "--dry-run", "--host-root", ".", "--hosts-dir", "/certs.d", option, "input.yaml"];
+
+        var result = await Command.RunAsync(
+            "env", ["-C", _folder, Programs.Find("peili-agent")!, .. arguments], "", TestContext.Current.CancellationToken);
+
+        result.Error.ShouldContain($"input.yaml:{position}: the line begins with a tab");
+    }
+
     private static string Chain(int length, Func<string, string> items) =>
         "a0: &a0 [x]\n" + string.Concat(Enumerable.Range(1, length).Select(index => $"a{index}: &a{index} [{items($"*a{index - 1}")}]\n"));
 }
