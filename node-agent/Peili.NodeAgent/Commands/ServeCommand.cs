@@ -1,9 +1,5 @@
 using System.CommandLine;
-using System.Net;
-using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
 using Peili.Hosting;
-using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.Terminal;
@@ -46,29 +42,10 @@ internal static class ServeCommand
             await agent.RunUntilStoppedAsync(cancellationToken);
             return Environment.ExitCode;
         }
-        catch (SocketException exception) when (!agent.Lifetime.ApplicationStarted.IsCancellationRequested)
+        catch (Exception exception) when (!agent.Lifetime.ApplicationStarted.IsCancellationRequested
+            && ListenFailure.Describe(exception, options) is { } message)
         {
-            throw new IOException(
-                $"cannot listen on {string.Join(", ", new[] { options.RegistryAddress, options.PeerAddress, options.OperationsAddress, options.MetricsAddress }.OfType<IPEndPoint>())}: {exception.Message}. {Advice(exception.SocketErrorCode)}", exception);
-        }
-        catch (IOException exception) when (exception.InnerException is AddressInUseException)
-        {
-            var advice = Advice(SocketError.AddressAlreadyInUse);
-            throw new IOException($"{exception.Message} {advice}{Exposure(options, exception)}", exception);
+            throw new IOException(message, exception);
         }
     }
-
-    /// <summary>The consequence of a registry port that another process owns. Kestrel names the address only in its message.</summary>
-    private static string Exposure(AgentOptions options, IOException exception) =>
-        exception.Message.Contains($"//{options.RegistryAddress}:", StringComparison.Ordinal)
-            ? ". While the hosts files name this port, its owner receives pull secrets and the registry secret, and chooses the images"
-            : string.Empty;
-
-    private static string Advice(SocketError error) => error switch
-    {
-        SocketError.AddressAlreadyInUse => "Find the process that uses one of them (ss -ltnup). A node needs only one agent. Otherwise, set a different address with the --*-address options",
-        SocketError.AddressNotAvailable => "This machine does not have all of these addresses (ip address). Set others with the --*-address options",
-        SocketError.AccessDenied => "Only root can listen on ports below 1024",
-        _ => "Set other addresses with the --*-address options",
-    };
 }

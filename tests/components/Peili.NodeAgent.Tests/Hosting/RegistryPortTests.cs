@@ -43,6 +43,7 @@ public sealed class RegistryPortTests(Nodes nodes) : IDisposable
 
         status.ShouldBe(1);
         errors.ShouldContain("its owner receives pull secrets");
+        errors.ShouldContain("spec.ports.registry");
         Written.ShouldNotContain($"{_address}");
         Written.ShouldContain("https://mirror.test");
     }
