@@ -219,6 +219,40 @@ public sealed class ClusterPageTests(Browser browser)
         SavingsBucket.Parse("now 5 5").ShouldBeNull();
     }
 
+    [Fact]
+    public void First_bytes_of_a_new_agent_are_in_the_chart()
+    {
+        var time = new FakeTimeProvider();
+        var view = ClusterScene.Cluster(1, round: 1);
+        var node = view.Statuses.Single();
+        view = view with { Statuses = [] };
+        var history = new SavingsHistory(() => view, time);
+        history.Add();
+
+        time.Advance(TimeSpan.FromSeconds(10));
+        view = view with { Statuses = [node with { Status = node.Status! with { Agent = new() { Since = time.GetUtcNow() } } }] };
+        history.Add();
+        history.Add();
+
+        history.Read().Buckets.Sum(bucket => bucket.FromPeers).ShouldBe(80_000_000);
+    }
+
+    [Fact]
+    public async Task Inspected_node_is_no_problem_and_earlier_savings_are_not_denied()
+    {
+        var view = ClusterScene.Cluster(1, round: 1);
+        var node = view.Statuses.Single();
+        var status = node.Status! with { Conditions = [new() { Type = "Ready", Status = "False", Reason = "HostsNotWritten" }] };
+        view = view with { Statuses = [node with { Status = status }] };
+        var savings = new SavingsHistory(() => view, TimeProvider.System);
+        savings.Add();
+        await using var cluster = await ClusterScene.StartAsync(() => view, savings);
+        await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
+
+        await visit.SeesAsync("#facts", "no problems");
+        await visit.SeesAsync("#savings-body", "The chart starts with the next saved bytes.");
+    }
+
     private static Task<ClusterScene> StartAsync(int nodes)
     {
         var (time, round) = (new FakeTimeProvider(), 0);

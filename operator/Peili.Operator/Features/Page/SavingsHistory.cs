@@ -13,6 +13,7 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
     private readonly Lock _lock = new();
     private readonly SortedDictionary<DateTimeOffset, SavingsBucket> _buckets = [];
     private Dictionary<string, ByteCounters> _counters = new(StringComparer.Ordinal);
+    private DateTimeOffset? _countsSince;
 
     /// <summary>How things stand.</summary>
     public SavingsReport Read()
@@ -33,13 +34,17 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
     public void Add()
     {
         var counters = Counters();
+        var statuses = read().Statuses;
         lock (_lock)
         {
+            var newAgents = statuses.Where(node => node.Status?.Agent?.Since > _countsSince).Select(node => node.Metadata.Name)
+                .ToHashSet(StringComparer.Ordinal);
+            _countsSince ??= time.GetUtcNow();
             var (fromPeers, fromLocal) = (0L, 0L);
             foreach (var (node, now) in counters)
             {
-                // What a node had when it was first seen is from an unknown time.
-                var before = _counters.GetValueOrDefault(node, now);
+                // The first bytes of an agent are from an unknown time, unless it started during the count.
+                var before = _counters.GetValueOrDefault(node, newAgents.Contains(node) ? new ByteCounters() : now);
                 fromPeers += Gain(before.FromPeers, now.FromPeers);
                 fromLocal += Gain(before.FromLocal, now.FromLocal);
             }

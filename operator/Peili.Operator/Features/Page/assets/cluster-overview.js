@@ -26,6 +26,8 @@ function verdictOf({ isSynced, mirrors }, nodes) {
   if (wrong.length) return { level: 'warn', title: `Degraded: ${wrong[0].reason}`, text: wrong[0].message, link: '#mirrors', linkText: 'Go to the RegistryMirrors' };
   const waiting = conditions(mirrors, 'Ready', 'False');
   if (waiting.length) return { level: 'warn', title: 'Not all nodes mirror yet', text: waiting[0].message };
+  const inspecting = conditions(mirrors, 'Ready', 'True').filter((condition) => condition.reason === 'Inspecting');
+  if (inspecting.length === mirrors.length) return { level: 'good', title: 'Inspecting', text: inspecting[0].message };
   return { level: 'good', title: 'Working', text: 'Nodes pull from each other, and fall back to upstream.' };
 }
 

@@ -21,7 +21,8 @@ function draw(savings) {
   ], 'four');
   const highest = Math.max(...buckets.map(sum), 1);
   const total = buckets.reduce((all, bucket) => all + sum(bucket), 0);
-  if (total === 0) return [facts, h('p', { class: 'empty map-empty' }, `No bytes saved ${buckets.length ? `since ${clock(buckets[0].start)}` : 'yet'}.`)];
+  const emptyText = sum(savings) > 0 ? 'The chart starts with the next saved bytes.' : 'No bytes saved yet.';
+  if (total === 0) return [facts, h('p', { class: 'empty map-empty' }, emptyText)];
   const highestText = `highest: ${bytes(highest)} in five minutes`;
   return [
     facts,
