@@ -15,7 +15,8 @@ namespace Peili.Crds;
 [PrinterColumn("Flavor", ".status.flavor", Description = "Flavor of the node.")]
 [PrinterColumn("Verdict", ".status.verdict", Description = "Whether the node supports mirroring.")]
 [PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the node mirrors images.")]
-[PrinterColumn("Peers", ".status.overlay.alive", Type = "integer", Description = "Number of agents that respond, including the node's own.")]
+[PrinterColumn(
+    "Agents", ".status.overlay.alive", Type = "integer", Description = "Number of agents that respond, including the node's own.")]
 [PrinterColumn("Digests", ".status.overlay.digests", Type = "integer", Description = "Number of blobs that the node offers to others.")]
 [PrinterColumn("Restart", ".status.restartRequired", Type = "boolean", Description = "Whether containerd must be restarted.")]
 [PrinterColumn("Pending", ".status.pendingSummary", Description = "First change that the mode Mirror would make.")]

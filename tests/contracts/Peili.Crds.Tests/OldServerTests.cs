@@ -108,12 +108,12 @@ public sealed class OldServerTests(Servers servers)
 
         (await TableAsync(kubectl, "nodemirrorstatus", name)).ShouldBe(
             [
-                "NAME|MIRROR|FLAVOR|VERDICT|READY|PEERS|DIGESTS|RESTART|PENDING|AGE",
+                "NAME|MIRROR|FLAVOR|VERDICT|READY|AGENTS|DIGESTS|RESTART|PENDING|AGE",
                 $"{name}|default|k3s|Compatible|True|3|812|true|a|*",
             ]);
         (await TableAsync(kubectl, "nms", name, "-o", "wide")).ShouldBe(
         [
-            "NAME|MIRROR|FLAVOR|VERDICT|READY|PEERS|DIGESTS|RESTART|PENDING|REASON|AGE",
+            "NAME|MIRROR|FLAVOR|VERDICT|READY|AGENTS|DIGESTS|RESTART|PENDING|REASON|AGE",
             $"{name}|default|k3s|Compatible|True|3|812|true|a|AsItShouldBe|*",
         ]);
     }
