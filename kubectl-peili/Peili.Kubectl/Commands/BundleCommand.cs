@@ -50,7 +50,7 @@ internal static class BundleCommand
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed);
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         using var progress = Progress.Start();
         progress.Say($"querying {installation.Server}");
         var kubernetes = await installation.Client.GetVersionAsync(cancellationToken);

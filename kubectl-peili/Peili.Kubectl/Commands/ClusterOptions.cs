@@ -30,7 +30,8 @@ internal static class ClusterOptions
 
     private static readonly Option<string?> s_namespace = new("--namespace", "-n")
     {
-        Description = $"Namespace of the installation (default: {DefaultNamespace}). "
+        Description = $"Namespace of the installation (default: the operator's; for install and uninstall, {DefaultNamespace}). "
+            + "For pulls --pod: namespace of the pod. "
             + "For coverage: namespace of the workloads (default: that of the context).",
         HelpName = "NAME",
         Recursive = true,
@@ -78,6 +79,26 @@ internal static class ClusterOptions
         {
             ContextNamespace = configuration.Namespace,
         };
+    }
+
+    /// <summary>Connects, and looks up the installation's namespace unless <c>--namespace</c> names it.</summary>
+    public static async Task<Installation> DiscoverAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var installation = Connect(parsed);
+        try
+        {
+            if (NamespaceOf(parsed) is null)
+            {
+                await installation.DiscoverNamespaceAsync(cancellationToken);
+            }
+
+            return installation;
+        }
+        catch
+        {
+            installation.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Returns the value of <c>--namespace</c>; null if it is unset or empty.</summary>

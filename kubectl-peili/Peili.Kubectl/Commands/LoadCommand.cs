@@ -86,7 +86,7 @@ internal static class LoadCommand
             throw new UsageException("name either what to load, or --listen; see --help");
         }
 
-        using var installation = ClusterOptions.Connect(parsed);
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         string[] space = ClusterOptions.NamespaceOf(parsed) is { } name ? ["--namespace", name] : [];
         var command = CommandText(["kubectl", "peili", "load", .. sources, .. installation.KubectlArguments, .. space]);
         var options = new LoadOptions(listening is null ? command : null, CommandText(["kubectl", .. installation.KubectlArguments]))

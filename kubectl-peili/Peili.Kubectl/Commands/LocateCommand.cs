@@ -29,7 +29,7 @@ internal static class LocateCommand
 
     private static async Task<Answer> AskAsync(ParseResult parsed, Progress progress, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed);
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         progress.Say("looking for a ready agent");
         var question = $"/locate?ref={Uri.EscapeDataString(parsed.GetRequiredValue(s_image))}";
         var (json, answer) = await AgentDirectory.AskAnyAsync(

@@ -20,7 +20,8 @@ internal static class PullsCommand
 
     private static readonly Option<string?> s_pod = new("--pod")
     {
-        Description = "Only pulls of this pod's images on its node. The namespace defaults to default.",
+        Description = "Only pulls of this pod's images on its node. The namespace is that of --namespace, else default, "
+            + "else that of the context.",
         HelpName = "[NAMESPACE/]NAME",
     };
 
@@ -56,7 +57,15 @@ internal static class PullsCommand
         }
 
         using var installation = ClusterOptions.Connect(parsed);
-        var pod = podName is null ? null : await PodImages.ReadAsync(installation, podName, cancellationToken);
+        var named = ClusterOptions.NamespaceOf(parsed);
+        var isPodNamespace = podName is not null && named is not null && !await HasAgentsAsync(installation, cancellationToken);
+        if (named is null || isPodNamespace)
+        {
+            await installation.DiscoverNamespaceAsync(cancellationToken);
+        }
+
+        string[] namespaces = isPodNamespace ? [named!] : ["default", named ?? installation.ContextNamespace];
+        var pod = podName is null ? null : await PodImages.ReadAsync(installation, podName, namespaces, cancellationToken);
         var agents = await FindAgentsAsync(installation, pod?.Node ?? node, cancellationToken);
         var nodes = new List<NodePulls>();
         foreach (var batch in agents.Take(MaxAgents).Chunk(ConcurrentAgents))
@@ -71,6 +80,10 @@ internal static class PullsCommand
             report => PullsTable.Write(report, list, DateTimeOffset.UtcNow),
             nodes.TrueForAll(answer => answer.Error is null) ? ExitStatus.Success : ExitStatus.CouldNotTell);
     }
+
+    /// <summary>With <c>--pod</c>, <c>--namespace</c> names the installation only if agents run there.</summary>
+    private static async Task<bool> HasAgentsAsync(Installation installation, CancellationToken cancellationToken) =>
+        await Allowed.OrNullAsync(installation.ReadAgentPodsAsync(cancellationToken), "pods", []) is [_, ..];
 
     private static async Task<List<Agent>> FindAgentsAsync(Installation installation, string? node, CancellationToken cancellationToken)
     {

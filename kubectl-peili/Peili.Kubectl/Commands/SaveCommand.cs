@@ -33,7 +33,7 @@ internal static class SaveCommand
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed);
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         using var progress = Progress.Start();
         var all = await LoadedImages.ListAsync(installation, cancellationToken);
         var wanted = parsed.GetValue(s_images) is [_, ..] names

@@ -14,7 +14,7 @@ internal static class StatusCommand
             "status",
             "Show whether Peili works, and the remedy for each problem. "
             + "Lists RegistryMirrors, operator, agents, nodes by flavor and verdict, and traffic saved. "
-            + "Exit status 0: no problem; 1: a problem; 3: unknown.",
+            + "Exit status 0: no problem; 1: a problem, or agents that still start; 3: unknown.",
             "kubectl peili status --watch");
         AnswerOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => Answers.ShowAsync(parsed, (progress, token) => AskAsync(parsed, progress, token), cancellation));
@@ -23,7 +23,8 @@ internal static class StatusCommand
 
     private static async Task<Answer> AskAsync(ParseResult parsed, Progress progress, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed);
+        progress.Say("looking for the installation");
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         progress.Say($"querying {installation.Server}");
         var overview = await InstallationOverview.ReadAsync(installation, StatusFeatures.All, DateTimeOffset.UtcNow, cancellationToken);
         return new Answer(

@@ -26,12 +26,28 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
 
     public Uri Server => server;
 
-    public string Namespace => inNamespace;
+    public string Namespace { get; private set; } = inNamespace;
 
     /// <summary>The namespace of the kubeconfig's context.</summary>
     public string ContextNamespace { get; init; } = "default";
 
     public IReadOnlyList<string> KubectlArguments => kubectl;
+
+    /// <summary>Sets <see cref="Namespace"/> to the operator's; to the default if the user may read nothing that names it.</summary>
+    /// <exception cref="IOException">Peili is not installed.</exception>
+    public async Task DiscoverNamespaceAsync(CancellationToken cancellationToken)
+    {
+        var operators = client.ListAsync(Kinds.Deployment, new ListOptions { LabelSelector = OperatorSelector }, cancellationToken);
+        if (await Allowed.OrNullAsync(operators, "Deployments", []) is { } deployments)
+        {
+            Namespace = deployments.Items is [{ Metadata.Namespace: { } only }] ? only : DefaultNamespace;
+            return;
+        }
+
+        var mirrors = await Allowed.OrNullAsync(ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []);
+        Namespace = mirrors?.Select(mirror => mirror.Status?.PodSecurity?.Namespace).FirstOrDefault(name => name is { Length: > 0 })
+            ?? DefaultNamespace;
+    }
 
     /// <summary>The RegistryMirrors, by name.</summary>
     /// <exception cref="IOException">The cluster does not know the kind.</exception>
@@ -64,15 +80,17 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
     public async Task<IReadOnlyList<Pod>> ReadOperatorPodsAsync(CancellationToken cancellationToken) =>
         ByName(await ReadAsync(Kinds.Pod, OperatorSelector, cancellationToken));
 
-    public Task<Deployment?> ReadDeploymentAsync(CancellationToken cancellationToken) => client.GetAsync(Kinds.Deployment, new NamespacedName(inNamespace, OperatorName), cancellationToken);
+    public Task<Deployment?> ReadDeploymentAsync(CancellationToken cancellationToken) =>
+        client.GetAsync(Kinds.Deployment, new NamespacedName(Namespace, OperatorName), cancellationToken);
 
-    public Task<Lease?> ReadLeaseAsync(CancellationToken cancellationToken) => client.GetAsync(Lease.ResourceKind, new NamespacedName(inNamespace, OperatorName), cancellationToken);
+    public Task<Lease?> ReadLeaseAsync(CancellationToken cancellationToken) =>
+        client.GetAsync(Lease.ResourceKind, new NamespacedName(Namespace, OperatorName), cancellationToken);
 
     public void Dispose() => client.Dispose();
 
     private async Task<IReadOnlyList<T>> ReadAsync<T>(ResourceKind<T> kind, string selector, CancellationToken cancellationToken)
         where T : ApiObject =>
-        (await client.ListAsync(kind, new ListOptions { Namespace = inNamespace, LabelSelector = selector }, cancellationToken)).Items;
+        (await client.ListAsync(kind, new ListOptions { Namespace = Namespace, LabelSelector = selector }, cancellationToken)).Items;
 
     private async Task<IReadOnlyList<T>> ReadOwnAsync<T>(ResourceKind<T> kind, CancellationToken cancellationToken)
         where T : ApiObject

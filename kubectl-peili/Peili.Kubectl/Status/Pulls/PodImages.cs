@@ -15,23 +15,37 @@ internal sealed record PodImages(string Node, IReadOnlyList<ImageReference> Imag
 {
     private static readonly string[] s_containerFields = ["initContainers", "containers", "ephemeralContainers"];
 
-    /// <summary>Reads a pod, given as <c>NAME</c> or <c>NAMESPACE/NAME</c>.</summary>
+    /// <summary>Reads a pod, given as <c>NAMESPACE/NAME</c>, or as a <c>NAME</c> in the first of the namespaces that has it.</summary>
     /// <exception cref="IOException">The pod does not exist, or has no node yet.</exception>
-    public static async Task<PodImages> ReadAsync(Installation installation, string name, CancellationToken cancellationToken)
+    public static async Task<PodImages> ReadAsync(
+        Installation installation, string name, IEnumerable<string> namespaces, CancellationToken cancellationToken)
     {
-        var key = name.Split('/') switch
+        NamespacedName[] keys = name.Split('/') switch
         {
-            [{ Length: > 0 } only] => new NamespacedName("default", only),
-            [{ Length: > 0 } first, { Length: > 0 } second] => new NamespacedName(first, second),
+            [{ Length: > 0 } only] => [.. namespaces.Select(space => new NamespacedName(space, only)).Distinct()],
+            [{ Length: > 0 } first, { Length: > 0 } second] => [new NamespacedName(first, second)],
             _ => throw new UsageException($"--pod must be NAME or NAMESPACE/NAME, not \"{name}\""),
         };
-        var pod = await installation.Client.GetAsync(ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true), key, cancellationToken)
-            ?? throw new IOException($"pod {key} not found: name it as NAMESPACE/NAME");
+        var kind = ResourceKinds.Any("", "v1", "pods", "Pod", isNamespaced: true);
+        var forbidden = new List<string>();
+        foreach (var key in keys)
+        {
+            if (await Allowed.OrNullAsync(installation.Client.GetAsync(kind, key, cancellationToken), $"pod {key}", forbidden) is { } pod)
+            {
+                return Of(pod);
+            }
+        }
+
+        throw new IOException(forbidden.LastOrDefault() ?? $"pod {string.Join(" or ", keys)} not found: name it as NAMESPACE/NAME");
+    }
+
+    private static PodImages Of(ApiObject pod)
+    {
         var spec = JsonSerializer.SerializeToNode(pod, PluginJson.Default.ApiObject)?["spec"];
         var images = s_containerFields.SelectMany(field => Items(spec, field)).Select(container => container?["image"])
             .Concat(Items(spec, "volumes").Select(volume => volume?["image"]?["reference"]));
         return new PodImages(
-            (string?)spec?["nodeName"] ?? throw new IOException($"pod {key} is not scheduled to a node yet"),
+            (string?)spec?["nodeName"] ?? throw new IOException($"pod {pod.Key} is not scheduled to a node yet"),
             [.. images.Select(image => ImageReference.ParseOrNull((string?)image)).OfType<ImageReference>()]);
     }
 

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Peili.AgentApi.Reports.Status;
 using Peili.Kubectl.Tests.Support;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 
 namespace Peili.Kubectl.Tests.Cluster;
 
@@ -65,6 +66,12 @@ public sealed class PullsTests : IClassFixture<Scene>
         ((string?)node["node"]).ShouldBe("node-b");
         node["pulls"]!.AsArray().Select(pull => (string?)pull!["image"]).ShouldBe(["docker.io/library/redis:7", Pinned]);
         missing.Error.ShouldContain("pod shop/web not found");
+        (await InNamespaceAsync("shop")).Error.ShouldContain("pod shop/web not found");
+        (await InNamespaceAsync("default")).OutputOrThrow("pulls").ShouldContain("redis:7");
+        (await InNamespaceAsync("peili-system")).OutputOrThrow("pulls").ShouldContain("redis:7");
+
+        Task<CommandResult> InNamespaceAsync(string name) =>
+            Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "-n", name, "--pod", "web");
     }
 
     [Fact]

@@ -93,6 +93,7 @@ public sealed class RefusalTests : IDisposable
         (await kubectl.RunAsync("get", "deployments", "--namespace=shared", "-o", "jsonpath={..containers[0].image}"))
             .ShouldBe("install.peili.invalid/peili-operator:copied");
         await kubectl.RunAsync("wait", "--for=condition=Established", "crds", "--all");
+        (await Plugin.RunAsync(server.KubeConfig, null, "peili", "status")).Output.ShouldContain(", namespace shared");
         await kubectl.RunAsync("delete", "registrymirrors", "--all");
 
         // No kubelet confirms the end of this pod.
