@@ -37,7 +37,7 @@ internal static class CheckCommand
 
     private static async Task<Answer> AskAsync(ParseResult parsed, Progress progress, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed);
+        using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         var name = parsed.GetRequiredValue(s_node);
         progress.Say($"reading NodeMirrorStatus {name}");
         var status = await installation.Client.GetAsync(CrdKinds.NodeMirrorStatus, new NamespacedName(null, name), cancellationToken)

@@ -38,9 +38,8 @@ internal static class CoverageCommand
 
     private static readonly Option<string> s_installation = new("--peili-namespace")
     {
-        Description = "Namespace of the installation.",
+        Description = "Namespace of the installation (default: the operator's).",
         HelpName = "NAME",
-        DefaultValueFactory = _ => ClusterOptions.DefaultNamespace,
     };
 
     static CoverageCommand() =>
@@ -82,7 +81,12 @@ internal static class CoverageCommand
 
     private static async Task<Answer> AskAsync(ParseResult parsed, Progress progress, CancellationToken cancellationToken)
     {
-        using var installation = ClusterOptions.Connect(parsed, inNamespace: parsed.GetRequiredValue(s_installation));
+        using var installation = ClusterOptions.Connect(parsed, inNamespace: parsed.GetValue(s_installation));
+        if (parsed.GetValue(s_installation) is null)
+        {
+            await installation.DiscoverNamespaceAsync(cancellationToken);
+        }
+
         var scope = new ListOptions
         {
             Namespace = parsed.GetValue(s_all) ? null : ClusterOptions.NamespaceOf(parsed) ?? installation.ContextNamespace,

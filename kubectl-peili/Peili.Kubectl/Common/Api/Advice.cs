@@ -18,7 +18,8 @@ internal static class Advice
     {
         null => $"{exception.Message}. Check that the cluster is running (kubectl cluster-info) and that --context is correct",
         HttpStatusCode.Unauthorized => $"{exception.Message}: the API server rejected the credentials. Log in again, or select another --context",
-        HttpStatusCode.Forbidden => $"{exception.Message}. docs/security.md lists the permissions of each command; the ClusterRole peili-viewer has most of them",
+        HttpStatusCode.Forbidden =>
+            $"{exception.Message}. Ask for this permission; the ClusterRole peili-viewer has most of those for reading",
         _ => exception.Message,
     };
 }

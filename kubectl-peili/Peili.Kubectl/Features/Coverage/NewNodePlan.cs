@@ -16,7 +16,7 @@ namespace Peili.Kubectl.Features.Coverage;
 /// <param name="needsSandbox">False if new nodes come with the sandbox image.</param>
 internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadOnlyList<ImageUse> agentImages, bool needsSandbox)
 {
-    private const string Setup = "See Start from peers in docs/outages.md.";
+    private const string Setup = "Set spec.bootstrap.address, and add the script of kubectl peili bootstrap to the nodes' user data.";
 
     private readonly (RegistryMirrorSpec Spec, string AgentImage) _resolved =
         BootstrapImages.Resolve(mirror.Spec, mirror.Status?.AgentImage ?? "", mirror.Status?.Bootstrap);

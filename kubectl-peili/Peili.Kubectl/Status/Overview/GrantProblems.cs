@@ -48,7 +48,7 @@ internal static class GrantProblems
             yield return new(
                 false,
                 $"{name}: pulls that the nodes served without a grant: {unverified}. privateImages: Verified would have refused them.",
-                "docs/outages.md");
+                "Before you set Verified, pull each private repository once with each pull secret while its registry is up.");
         }
     }
 
