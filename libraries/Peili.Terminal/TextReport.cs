@@ -45,6 +45,22 @@ public sealed class TextReport(bool color, int? width)
         }
     }
 
+    /// <summary>Writes prose in which lines that begin with four spaces are text to paste. Those lines stay as they are.</summary>
+    public void Instructions(string text, int indent = 0)
+    {
+        foreach (var line in text.Split('\n'))
+        {
+            if (line.StartsWith("    ", StringComparison.Ordinal))
+            {
+                Line(line);
+            }
+            else
+            {
+                Paragraph(line, indent);
+            }
+        }
+    }
+
     /// <summary>Writes lines as they are, such as a snippet to paste.</summary>
     /// <param name="text">The lines.</param>
     /// <param name="indent">Spaces in front of each.</param>
@@ -75,7 +91,7 @@ public sealed class TextReport(bool color, int? width)
     /// <param name="rows">The headings, and the rows; all have the same number of cells.</param>
     public void Table(IReadOnlyList<Cell[]> rows)
     {
-        var widths = Enumerable.Range(0, rows[0].Length).Select(column => rows.Max(row => row[column].Text.Length)).ToArray();
+        var widths = WidthsOf(rows);
         Fit(widths);
         foreach (var row in rows)
         {
@@ -89,6 +105,9 @@ public sealed class TextReport(bool color, int? width)
             _text.Append('\n');
         }
     }
+
+    /// <summary>Returns true if <see cref="Table"/> would cut no cell.</summary>
+    public bool Fits(IReadOnlyList<Cell[]> rows) => ExcessOf(WidthsOf(rows)) <= 0;
 
     /// <summary>What was written so far.</summary>
     public override string ToString() => _text.ToString();
@@ -118,10 +137,14 @@ public sealed class TextReport(bool color, int? width)
         yield return text;
     }
 
+    private static int[] WidthsOf(IReadOnlyList<Cell[]> rows) =>
+        [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Max(row => row[column].Text.Length))];
+
+    private int ExcessOf(int[] widths) => widths.Sum() + (Gap * (widths.Length - 1)) - (width ?? int.MaxValue);
+
     private void Fit(int[] widths)
     {
-        var excess = widths.Sum() + (Gap * (widths.Length - 1)) - (width ?? int.MaxValue);
-        for (; excess > 0 && widths.Max() > NarrowestColumn; excess--)
+        for (var excess = ExcessOf(widths); excess > 0 && widths.Max() > NarrowestColumn; excess--)
         {
             widths[Array.IndexOf(widths, widths.Max())]--;
         }

@@ -20,12 +20,13 @@ internal static class PullsTable
         ];
         if (rows.Count > 0)
         {
-            report.Table([headings, .. rows]);
-            report.Line("bytes count only downloads of the pull: not layers that the node already had, or that an ImageSet had staged");
+            WriteRows(report, headings, rows);
+            report.Paragraph(
+                "bytes count only downloads of the pull: not layers that the node already had, or that an ImageSet had staged");
         }
         else if (list.Nodes.Any(node => node.Error is null))
         {
-            report.Line("no pull is recorded: an agent keeps the last 100 pulls that downloaded something, until it restarts");
+            report.Paragraph("no pull is recorded: an agent keeps the last 100 pulls that downloaded something, until it restarts");
         }
 
         foreach (var node in list.Nodes.Where(node => node.Error is not null))
@@ -38,6 +39,27 @@ internal static class PullsTable
             report.Line($"{list.OmittedNodes} more nodes were not queried: select one with --node or --pod");
         }
     }
+
+    /// <summary>In a narrow terminal, omits the columns of zeros. If that is not enough, each pull gets several lines.</summary>
+    private static void WriteRows(TextReport report, Cell[] headings, List<Cell[]> rows)
+    {
+        Cell[][] all = [headings, .. rows];
+        var used = Enumerable.Range(0, headings.Length).Where(column => rows.Exists(row => HasValue(row[column]))).ToArray();
+        var table = report.Fits(all) ? all : Array.ConvertAll(all, row => Array.ConvertAll(used, column => row[column]));
+        if (report.Fits(table))
+        {
+            report.Table(table);
+            return;
+        }
+
+        foreach (var row in rows)
+        {
+            report.Facts([.. headings.Zip(row, (heading, cell) => (heading.Text, Value: cell)).Where(fact => HasValue(fact.Value))]);
+            report.Line();
+        }
+    }
+
+    private static bool HasValue(Cell cell) => cell.Text != "-" && cell.Text != ByteCount.Format(0) && cell.Text != Seconds(0);
 
     private static Cell[] Row(string node, PullReport pull, DateTimeOffset now) =>
     [
