@@ -41,9 +41,16 @@ internal sealed record Pod : ApiObject
             var container = Status?.ContainerStatuses?.FirstOrDefault(status => !status.Ready);
             var waiting = container?.State?.Waiting;
             var ended = (container?.State?.Terminated ?? container?.LastState?.Terminated) is { } last ? last.Cause : null;
-            return waiting?.Reason is { } reason && reason is not "ContainerCreating" and not "PodInitializing"
-                ? string.Join(": ", new[] { reason, ended ?? waiting.Message }.OfType<string>().Where(text => text.Length > 0))
-                : ended;
+
+            // kubelet alternates between an attempt and its back-off. Both get the same text.
+            return waiting switch
+            {
+                null or { Reason: null or "ContainerCreating" or "PodInitializing" } => ended,
+                { Reason: "CrashLoopBackOff" or "RunContainerError" } when ended is not null => ended,
+                { Reason: "ImagePullBackOff" } when waiting.Message?.Split("ErrImagePull: ", 2) is [_, var cause] =>
+                    $"ErrImagePull: {cause}",
+                _ => string.Join(": ", new[] { waiting.Reason, ended ?? waiting.Message }.Where(text => !string.IsNullOrEmpty(text))),
+            };
         }
     }
 }

@@ -3,9 +3,7 @@ using System.Text.RegularExpressions;
 using Peili.AgentApi.Arguments;
 using Peili.Crds;
 using Peili.Kubectl.Common;
-using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.Install;
-using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -14,7 +12,6 @@ namespace Peili.Kubectl.Commands;
 internal static partial class InstallCommand
 {
     private const int MaxSocketLength = 107;
-    private const int MaxRemedies = 10;
 
     private static readonly Option<string?> s_mode = new("--mode")
     {
@@ -96,38 +93,10 @@ internal static partial class InstallCommand
         }
 
         progress.Dispose();
-        WriteVerdicts(watch.Last!, installation.Namespace);
-        return isSettled && watch.Last!.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
-    }
-
-    private static void WriteVerdicts(Rollout rollout, string inNamespace)
-    {
         var report = TextReport.ForStandardOutput();
-        report.Line();
-        NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, DateTimeOffset.UtcNow);
-        var remedies = rollout.WrongNodes.GroupBy(node => NodeRow.ReadyOf(node)?.Message, node => node.Key.Name, StringComparer.Ordinal);
-        foreach (var nodes in remedies.Take(MaxRemedies))
-        {
-            report.Line();
-            report.Paragraph(new Cell($"{NameList.Join([.. nodes])}: {nodes.Key}", Tint.Yellow));
-        }
-
-        var offers = rollout.WrongNodes.Select(node => RemediationOffer.For(node, rollout.Mirrors)).OfType<string>()
-            .Distinct(StringComparer.Ordinal).ToList();
-        foreach (var offer in offers)
-        {
-            report.Line();
-            report.Paragraph(RemediationOffer.Explanation);
-            report.Line("What to do: ", new Cell(offer, Tint.Bold));
-        }
-
-        // An offer switches the mode too.
-        if (offers.Count == 0 && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
-        {
-            report.Line($"The agents only report. To mirror, run: {MirrorAdvice.TurnOnWithPlugin(inNamespace)}");
-        }
-
+        Verdicts.Write(report, watch.Last!, installation.Namespace, DateTimeOffset.UtcNow);
         Console.Write(report);
+        return isSettled && watch.Last!.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
     }
 
     private static InstallOptions ReadOptions(ParseResult parsed)

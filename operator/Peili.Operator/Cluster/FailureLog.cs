@@ -22,6 +22,7 @@ internal sealed partial class FailureLog(ReconcileFailures failures, ILogger<Fai
     /// <summary>An event was not written.</summary>
     public void Recorded(Exception exception) => LogRecorded(exception.Message);
 
+    // The plugin finds this text in the log of an operator that is not ready.
     [LoggerMessage(EventId = 130, Level = LogLevel.Warning, Message = "Watch of the API server failed, retrying in {Seconds:0.0} s: {Reason}")]
     private partial void LogFollowed(string reason, double seconds);
 

@@ -1,3 +1,5 @@
+using Peili.Crds.BuiltIn;
+
 namespace Peili.Kubectl.Common.Api;
 
 /// <summary>What has become of a Deployment.</summary>
@@ -10,4 +12,6 @@ internal sealed record DeploymentStatus
     public int UpdatedReplicas { get; init; }
 
     public int ReadyReplicas { get; init; }
+
+    public IReadOnlyList<PodCondition>? Conditions { get; init; }
 }

@@ -36,6 +36,14 @@ internal sealed record OperatorOverview(
     [JsonIgnore]
     public bool IsRolloutStuck { get; init; }
 
+    /// <summary>True if pods start or stop, and none fails.</summary>
+    [JsonIgnore]
+    public bool IsStarting { get; init; }
+
+    /// <summary>The reason why a running pod is not ready, from <see cref="OperatorLog"/>.</summary>
+    [JsonIgnore]
+    public string? ConnectionFault { get; init; }
+
     /// <summary>Whether one leads, and says so.</summary>
     public bool Leads(DateTimeOffset now) => Leader is not null && Renewed is { } renewed && now - renewed < TimeSpan.FromSeconds(2 * LeaseSeconds);
 }

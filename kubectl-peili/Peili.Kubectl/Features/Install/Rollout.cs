@@ -21,28 +21,50 @@ internal sealed record Rollout(
     /// <summary>The operator never restarts the only control plane, so a node that waits for that is no failure.</summary>
     public bool IsSuccess => (Nodes.Any(IsGood) || WrongNodes.Any()) && WrongNodes.All(NodeRow.AwaitsRestart);
 
+    public IEnumerable<RegistryMirror> ActiveMirrors =>
+        Mirrors.Where(mirror => mirror.Metadata.DeletionTimestamp is null && MirrorState.MayChange(mirror));
+
     /// <summary>Describes what is still to come; null if the verdicts are final.</summary>
     /// <param name="image">The operator's default image of agents.</param>
     /// <param name="version">The version of that image.</param>
     public string? FindPending(string image, string version)
     {
-        var active = Mirrors.Where(mirror => mirror.Metadata.DeletionTimestamp is null && MirrorState.MayChange(mirror))
-            .ToDictionary(mirror => mirror.Key.Name);
-        if (active.Values.FirstOrDefault(mirror => !IsObserved(mirror, image)) is { } unseen)
+        if (FindUnobserved(image) is { } unseen)
         {
             return $"the operator to reconcile the RegistryMirror {unseen.Key}";
         }
 
-        var pods = AgentPods.ToLookup(pod => pod.Spec?.NodeName);
-        var pending = Nodes
-            .Where(node => !Unreachable.Contains(node.Key.Name) && active.ContainsKey(node.Status?.Mirror ?? ""))
-            .Where(node => !IsSettled(node, active[node.Status!.Mirror], pods[node.Key.Name], version)).ToList();
+        var pending = FindPendingNodes(version);
         if (pending.Count > 0)
         {
             return $"the agents of {pending.Count} of {Nodes.Count} nodes, such as {pending[0].Key}";
         }
 
-        return active.Values.FirstOrDefault(mirror => !HasReachedNodes(mirror)) is { } rolling ? $"the RegistryMirror {rolling.Key}" : null;
+        return ActiveMirrors.FirstOrDefault(mirror => !HasReachedNodes(mirror)) is { } rolling ? $"the RegistryMirror {rolling.Key}" : null;
+    }
+
+    /// <summary>Returns a RegistryMirror whose status is about an earlier spec or image; null if there is none.</summary>
+    public RegistryMirror? FindUnobserved(string image) => ActiveMirrors.FirstOrDefault(mirror => !IsObserved(mirror, image));
+
+    /// <summary>Returns the nodes whose verdicts are not final.</summary>
+    public List<NodeMirrorStatus> FindPendingNodes(string version)
+    {
+        var active = ActiveMirrors.ToDictionary(mirror => mirror.Key.Name);
+        var pods = AgentPods.ToLookup(pod => pod.Spec?.NodeName);
+        return
+        [
+            .. Nodes.Where(node => !Unreachable.Contains(node.Key.Name) && active.ContainsKey(node.Status?.Mirror ?? ""))
+                .Where(node => !IsSettled(node, active[node.Status!.Mirror], pods[node.Key.Name], version)),
+        ];
+    }
+
+    /// <summary>In the mode Inspect, a node has its verdict before its agent has peers. Describes such a node; null for none.</summary>
+    public string? FindConnecting(DateTimeOffset now)
+    {
+        var startup = new AgentStartup(Mirrors, AgentPods, now);
+        var connecting = Nodes.FirstOrDefault(node => !Unreachable.Contains(node.Key.Name) && IsGood(node)
+            && startup.IsStarting(node) && startup.IsWaiting(node));
+        return connecting is null ? null : $"the agent of {connecting.Key} to connect";
     }
 
     /// <summary>Describes a running agent that is cut off from its peers or from the operator; null if there is none.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Crds.BuiltIn;
 using Peili.Delivery;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubernetes.Rest;
@@ -11,6 +12,9 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
 {
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
 
+    /// <summary>The obstacle at the last poll; null also if that poll failed.</summary>
+    private Obstacle? _obstacle;
+
     /// <summary>The state at the last poll; null before the operator runs.</summary>
     public Rollout? Last { get; private set; }
 
@@ -18,7 +22,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
     /// <exception cref="IOException">The operator's image cannot be pulled.</exception>
     public async Task WaitForOperatorAsync(string agentImage, CancellationToken cancellationToken)
     {
-        await steps.WaitAsync(token => FindPendingOperatorAsync(agentImage, token), cancellationToken);
+        await steps.WaitAsync(token => FindPendingOperatorAsync(agentImage, token), cancellationToken, findObstacle: () => _obstacle);
         steps.Report("the operator runs");
     }
 
@@ -28,6 +32,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
         await steps.WaitAsync(
             async token =>
             {
+                _obstacle = null;
                 Last = await ReadAsync(token);
                 await ReportFailedCopiesAsync(agentImage, token);
                 if (!OwnImages.IsOwn(agentImage) && Last.AgentPods.FirstOrDefault(pod => pod.LacksImage) is { } stuck)
@@ -41,14 +46,17 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
                     Warn(isBlocking ? condition.Message : null);
                 }
 
-                return Last.FindPending(agentImage, version);
+                _obstacle = RolloutObstacles.Find(Last, agentImage, version, DateTimeOffset.UtcNow);
+                return Last.FindPending(agentImage, version) ?? Last.FindConnecting(DateTimeOffset.UtcNow);
             },
             cancellationToken,
-            onStalled: () => Warn(Last?.FindIsolatedAgent()));
+            onStalled: () => Warn(Last?.FindIsolatedAgent()),
+            findObstacle: () => _obstacle);
     }
 
     private async Task<string?> FindPendingOperatorAsync(string agentImage, CancellationToken cancellationToken)
     {
+        _obstacle = null;
         var deployment = await installation.ReadDeploymentAsync(cancellationToken);
         if (deployment is { Status: { } status, Spec.Replicas: var wanted } && status.ObservedGeneration >= deployment.Metadata.Generation
             && status.Replicas == wanted && status.UpdatedReplicas == wanted && status.ReadyReplicas == wanted)
@@ -59,9 +67,11 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
         // Pods of an earlier attempt may still be there.
         var image = agentImage.Replace($"/{OwnImages.Agent}:", $"/{OwnImages.Operator}:", StringComparison.Ordinal);
         var pods = await installation.ReadOperatorPodsAsync(cancellationToken);
-        foreach (var pod in pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(Manifests.ImageAnnotation) == image))
+        var current = pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(Manifests.ImageAnnotation) == image).ToList();
+        foreach (var pod in current)
         {
-            if (!OwnImages.IsOwn(image) && pod.Trouble?.StartsWith("ImagePullBackOff", StringComparison.Ordinal) == true)
+            var cannotPull = pod.Status?.ContainerStatuses?.Any(container => container.State?.Waiting?.Reason == "ImagePullBackOff");
+            if (!OwnImages.IsOwn(image) && cannotPull == true)
             {
                 throw new IOException(
                     $"{pod.Spec!.NodeName} cannot pull {image} ({pod.Trouble}). Push the images there, "
@@ -71,7 +81,30 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
             Warn(pod.Trouble is { } trouble ? $"the pod {pod.Key.Name} does not run: {trouble}" : null);
         }
 
+        _obstacle = await FindOperatorObstacleAsync(deployment, current, cancellationToken);
         return $"the operator ({deployment?.Status?.ReadyReplicas ?? 0} of {deployment?.Status?.Replicas ?? 0} pods are ready)";
+    }
+
+    private async Task<Obstacle?> FindOperatorObstacleAsync(Deployment? deployment, List<Pod> pods, CancellationToken cancellationToken)
+    {
+        if (deployment?.Status?.Conditions?.FirstOrDefault(one => one is { Type: "ReplicaFailure", Status: "True" }) is { } refused)
+        {
+            return Obstacle.Likely($"the cluster rejects the operator's pods: {refused.Message}");
+        }
+
+        if (pods.Find(pod => pod.HasRun && PodStartup.FaultOf(pod) is not null) is { } crashing)
+        {
+            return Obstacle.Certain($"the pod {crashing.Key} does not run: {crashing.Trouble}");
+        }
+
+        var unread = new List<string>();
+        var fault = await OperatorLog.FindConnectionFaultAsync(installation, pods, unread, DateTimeOffset.UtcNow, cancellationToken);
+        if (unread is [var why])
+        {
+            return Obstacle.Likely($"the operator runs, but has not loaded its objects from the API server. Could not read {why}");
+        }
+
+        return fault is null ? null : Obstacle.Certain($"the operator {fault}");
     }
 
     private async Task<Rollout> ReadAsync(CancellationToken cancellationToken)

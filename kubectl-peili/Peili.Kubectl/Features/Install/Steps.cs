@@ -19,13 +19,18 @@ internal sealed class Steps(Progress progress, TimeSpan timeout)
     /// <param name="findPending">Describes what is still awaited; null for nothing.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <param name="onStalled">Called after each poll while the wait makes no progress.</param>
-    /// <exception cref="TimeoutException">No new description came within the timeout.</exception>
+    /// <param name="findObstacle">Returns the obstacle that the last poll has found; null for none.</param>
+    /// <exception cref="TimeoutException">No new description came within the timeout, or within the patience for an obstacle.</exception>
     public async Task WaitAsync(
-        Func<CancellationToken, Task<string?>> findPending, CancellationToken cancellationToken, Action? onStalled = null)
+        Func<CancellationToken, Task<string?>> findPending,
+        CancellationToken cancellationToken,
+        Action? onStalled = null,
+        Func<Obstacle?>? findObstacle = null)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
         var reported = new HashSet<string>(StringComparer.Ordinal);
         var lastChange = Stopwatch.GetTimestamp();
+        var lastUnblocked = lastChange;
         while (true)
         {
             var start = Stopwatch.GetTimestamp();
@@ -38,6 +43,7 @@ internal sealed class Steps(Progress progress, TimeSpan timeout)
             {
                 progress.Say($"waiting for {pending}");
                 lastChange = start;
+                lastUnblocked = start;
             }
             else
             {
@@ -51,6 +57,15 @@ internal sealed class Steps(Progress progress, TimeSpan timeout)
                     }
 
                     onStalled?.Invoke();
+                }
+
+                if (findObstacle?.Invoke() is not { } obstacle)
+                {
+                    lastUnblocked = start;
+                }
+                else if (stalled > timeout || Stopwatch.GetElapsedTime(lastUnblocked) > obstacle.Patience)
+                {
+                    throw new TimeoutException($"stopped waiting: {obstacle.Cause.TrimEnd('.')}");
                 }
 
                 if (stalled > timeout)

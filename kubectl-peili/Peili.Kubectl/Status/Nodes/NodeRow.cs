@@ -18,6 +18,34 @@ internal static class NodeRow
     /// <summary>Why it does, or does not; null before the operator has looked.</summary>
     public static Condition? ReadyOf(NodeMirrorStatus node) => node.Status?.Conditions.FirstOrDefault(condition => condition.Type == Ready);
 
+    /// <summary>Returns true if the node is healthy, and only the mode Inspect keeps it from mirroring.</summary>
+    public static bool IsInspected(NodeMirrorStatus node) =>
+        node.Status?.Verdict == Verdict.Compatible && ReadyOf(node)?.Reason == "HostsNotWritten";
+
+    /// <summary>Returns the fault of the node's containerd with all steps; null if there is none, or no agent confirms it.</summary>
+    public static string? PlanOf(NodeMirrorStatus node)
+    {
+        var failed = (node.Status?.Conditions ?? []).Where(condition => condition.Status == "False").ToList();
+        return failed.Exists(condition => condition.Type == "AgentReachable")
+            ? null
+            : failed.Find(condition => condition is { Type: "ContainerdCompatible", Reason: not "RestartPending" })?.Message;
+    }
+
+    /// <summary>Returns the message of Ready, followed by the plan if Ready reports another fault.</summary>
+    public static string Explain(NodeMirrorStatus node)
+    {
+        var message = ReadyOf(node)?.Message ?? "";
+        return PlanOf(node) is { } plan && plan != message ? $"{message}\n{plan}" : message;
+    }
+
+    /// <summary>The flavor <c>unknown</c> is plain containerd, and no fault. A wide table has the value of the API.</summary>
+    public static string FlavorOf(string flavor, bool isWide) => flavor switch
+    {
+        "" => "-",
+        "unknown" when !isWide => "generic",
+        _ => flavor,
+    };
+
     public static Cell VerdictOf(Verdict verdict) => new(verdict.ToString(), verdict switch
     {
         Verdict.Compatible => Tint.Green,

@@ -35,14 +35,15 @@ internal static class NodesTable
     {
         var status = node.Status ?? s_unseen;
         var ready = NodeRow.ReadyOf(node);
+        var isInspected = NodeRow.IsInspected(node);
         return
         [
             node.Metadata.Name ?? "",
-            OrDash(status.Flavor),
+            NodeRow.FlavorOf(status.Flavor, isWide),
             NodeRow.VerdictOf(status.Verdict),
-            NodeRow.StatusOf(ready),
-            ready?.Reason ?? "NotSeenYet",
-            status.Overlay is { } overlay ? Number(overlay.Alive) : "-",
+            isInspected ? "-" : NodeRow.StatusOf(ready),
+            isInspected ? "Inspecting" : ready?.Reason ?? "NotSeenYet",
+            status.Overlay is { } overlay ? Number(Math.Max(0, overlay.Alive - 1)) : "-",
             status.Bytes is { } bytes ? ByteCount.Format(bytes.FromPeers) : "-",
             .. isWide
                 ? new Cell[]
@@ -56,7 +57,7 @@ internal static class NodesTable
                     status.Bytes is { } given ? ByteCount.Format(given.ToPeers) : "-",
                     status.Overlay is { } store ? Number(store.Images) : "-",
                     Age.Of(ready?.LastTransitionTime, now),
-                    (ready?.Message ?? "").ReplaceLineEndings(" "),
+                    (ready?.Message ?? "").Split('\n')[0],
                 }
                 : [],
         ];

@@ -22,7 +22,7 @@ internal static class IgnoredSpecs
 
             var text = $"RegistryMirror {mirror.Metadata.Name}: the operator has not acted on its current spec";
             yield return now - LastChangeOf(mirror) < s_gracePeriod
-                ? new Problem(false, $"{text} yet.", "Try again in a minute.")
+                ? Problem.Waiting(false, $"{text} yet.")
                 : new Problem(true, $"{text}, so its status is outdated.", $"kubectl -n {inNamespace} logs deployment/peili-operator");
         }
     }

@@ -48,7 +48,12 @@ internal sealed record InstallationOverview(
         var lease = await Allowed.OrNullAsync(reading.Lease, "the operator's Lease", unread);
         var operatorPods = await Allowed.OrNullAsync(reading.OperatorPods, "the operator's pods", unread);
         var agentPods = await Allowed.OrNullAsync(reading.AgentPods, "the agents' pods", unread);
-        var @operator = new OperatorOverview(deployment, lease, operatorPods);
+        var @operator = new OperatorOverview(deployment, lease, operatorPods)
+        {
+            IsStarting = operatorPods?.Any(pod => PodStartup.IsInProgress(pod, now)) == true
+                && operatorPods.All(pod => pod.IsReady || PodStartup.IsInProgress(pod, now)),
+            ConnectionFault = await OperatorLog.FindConnectionFaultAsync(installation, operatorPods ?? [], unread, now, cancellationToken),
+        };
         var agents = agentPods is null ? null : new AgentsOverview(agentPods.Count, agentPods.Count(pod => pod.IsReady));
         var sets = await Allowed.OrNullAsync(reading.ImageSets, "the ImageSets", unread) ?? [];
         var inputs = new StatusInputs(installation, mirrors, sets, unread);
@@ -72,7 +77,7 @@ internal sealed record InstallationOverview(
             ],
             SavedOverview.Of(nodes),
             [
-                .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, ofFeatures, nodes, now),
+                .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, ofFeatures, nodes, now, agentPods),
                 .. AgentPullPolicy.ProblemsOf(agentPods ?? []),
                 .. PlaceholderImages.Find(deployment, [.. operatorPods ?? [], .. agentPods ?? []], mirrors),
             ],

@@ -19,5 +19,5 @@ internal static class JoiningNodes
 
     public static IEnumerable<Problem> Note(IEnumerable<NodeMirrorStatus> joining) =>
         NameList.Note("These nodes have just joined, and their agents are starting", joining.Select(node => node.Key.Name))
-            .Select(note => new Problem(false, note, ""));
+            .Select(note => Problem.Waiting(false, note));
 }

@@ -53,7 +53,7 @@ internal static class OverviewTable
                 ["FLAVOR", "VERDICT", "NODES", "MIRRORING"],
                 .. overview.Nodes.Select(group => new Cell[]
                 {
-                    group.Flavor.Length > 0 ? group.Flavor : "-", NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
+                    NodeRow.FlavorOf(group.Flavor, report.IsWide), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
                     new(Number(group.Mirroring), group.Mirroring == group.Nodes ? Tint.Green : Tint.Yellow),
                 }),
             ]);
@@ -88,12 +88,12 @@ internal static class OverviewTable
         }
 
         // Problems with the same remedy, such as the outages of several registries, share one.
-        foreach (var group in problems.GroupBy(problem => (problem.IsWrong, problem.Next)))
+        foreach (var group in problems.GroupBy(problem => (Heading: HeadingOf(problem), problem.Next)))
         {
-            report.Line(group.Key.IsWrong ? new Cell("wrong", Tint.Red) : "note");
+            report.Line(group.Key.Heading);
             foreach (var problem in group)
             {
-                report.Paragraph(problem.What, 2);
+                report.Instructions(problem.What, 2);
             }
 
             if (group.Key.Next.Length > 0)
@@ -102,6 +102,13 @@ internal static class OverviewTable
             }
         }
     }
+
+    private static Cell HeadingOf(Problem problem) => problem switch
+    {
+        { IsWaiting: true } => new Cell("waiting", Tint.Yellow),
+        { IsWrong: true } => new Cell("wrong", Tint.Red),
+        _ => "note",
+    };
 
     private static Cell OperatorOf(OperatorOverview @operator, DateTimeOffset now)
     {

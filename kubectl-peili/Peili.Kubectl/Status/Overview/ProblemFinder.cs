@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Nodes;
@@ -12,17 +13,18 @@ internal static class ProblemFinder
 {
     public const string PausedAnnotation = "peili.dev/paused";
 
-    private const int MostNames = 5;
-
     /// <summary>Lists the problems. The operator's come first, because without it all other statuses are outdated.</summary>
     public static IReadOnlyList<Problem> Find(
         string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, IReadOnlyList<RegistryMirror> mirrors,
-        IReadOnlyList<FeatureStatus> features, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now)
+        IReadOnlyList<FeatureStatus> features, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now,
+        IReadOnlyList<Pod>? agentPods = null)
     {
         var isJoining = nodes.ToLookup(node => JoiningNodes.Contains(node, mirrors, now));
-        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors), .. IgnoredSpecs.Find(inNamespace, mirrors, now),
+        var ofNodes = new NodeProblems(inNamespace, mirrors, new AgentStartup(mirrors, agentPods, now));
+        Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, now),
+            .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. features.SelectMany(feature => feature.Problems),
-            .. OfNodes(inNamespace, [.. isJoining[false]], mirrors), .. JoiningNodes.Note(isJoining[true]),
+            .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]),
             .. OfFullDisks(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes),
             .. UnusedSettingNotes.Find(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
@@ -31,6 +33,7 @@ internal static class ProblemFinder
     private static IEnumerable<Problem> OfOperator(string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, DateTimeOffset now)
     {
         var isDeploymentUnread = unread.Any(what => what.StartsWith("the operator's Deployment", StringComparison.Ordinal));
+        var lacksLeader = !@operator.Leads(now) && !unread.Any(what => what.StartsWith("the operator's Lease", StringComparison.Ordinal));
         var logs = $"kubectl -n {inNamespace} logs deployment/peili-operator";
         if (@operator.Replicas is null && !isDeploymentUnread)
         {
@@ -41,7 +44,16 @@ internal static class ProblemFinder
             yield break;
         }
 
-        if (@operator.Replicas is { } wanted && @operator.Ready < wanted)
+        if (@operator.ConnectionFault is { } fault)
+        {
+            yield return new(true, $"A pod of the operator {fault}.", logs);
+        }
+        else if (@operator.IsStarting && (@operator.Ready < @operator.Replicas || @operator.IsRolloutStuck || lacksLeader))
+        {
+            yield return Problem.Waiting(true, "The operator is starting, so this status may be outdated.");
+            yield break;
+        }
+        else if (@operator.Replicas is { } wanted && @operator.Ready < wanted)
         {
             yield return new(
                 true,
@@ -54,17 +66,16 @@ internal static class ProblemFinder
             yield return new(
                 true,
                 $"A new pod of the operator does not start, so the former version still runs. {string.Join(". ", @operator.Troubles)}.",
-                "docs/upgrade.md, Roll back");
+                "Repair the pod's error, or install the former version again.");
         }
 
-        if (!@operator.Leads(now) && !unread.Any(what => what.StartsWith("the operator's Lease", StringComparison.Ordinal)))
+        if (lacksLeader)
         {
-            yield return new(
-                true, "The operator has no leader, so this status is outdated.", $"{logs}; docs/reference/alerts.md, PeiliOperatorNoLeader");
+            yield return new(true, "The operator has no leader, so this status is outdated.", logs);
         }
     }
 
-    private static IEnumerable<Problem> OfMirrors(IReadOnlyList<RegistryMirror> mirrors)
+    private static IEnumerable<Problem> OfMirrors(IReadOnlyList<RegistryMirror> mirrors, DateTimeOffset now)
     {
         if (mirrors.Count == 0)
         {
@@ -78,7 +89,10 @@ internal static class ProblemFinder
             var conditions = mirror.Status?.Conditions ?? [];
             if (conditions.Count == 0)
             {
-                yield return new(true, $"{name}: the operator has not reconciled it yet.", "Try again in a minute. If it persists, see the operator's log.");
+                var text = $"{name}: the operator has not reconciled it yet.";
+                yield return now - mirror.Metadata.CreationTimestamp < PodStartup.SettlingTime
+                    ? Problem.Waiting(true, text)
+                    : new(true, text, "Try again in a minute. If it persists, see the operator's log.");
             }
 
             foreach (var condition in conditions.Where(IsWrong))
@@ -102,7 +116,8 @@ internal static class ProblemFinder
 
             if (Of(conditions, "Progressing") is { Status: "True" } progressing)
             {
-                yield return new(false, $"{name}, {progressing.Reason}: {progressing.Message}", "");
+                var text = $"{name}, {progressing.Reason}: {progressing.Message}";
+                yield return conditions.Any(IsWrong) ? new(false, text, "") : Problem.Waiting(false, text);
             }
 
             if (mirror.Metadata.Annotations?.GetValueOrDefault(PausedAnnotation) is not null and not "false")
@@ -123,7 +138,15 @@ internal static class ProblemFinder
                 $"Registry {outage.Host} is down for {outage.Nodes} of {mirror.Status!.Nodes.Selected} nodes "
                 + $"of RegistryMirror {mirror.Metadata.Name}, "
                 + $"for {Age.Of(outage.Since, now)} ({outage.Reason}). {outage.Message.ReplaceLineEndings(" ")}",
-                "docs/reference/alerts.md, PeiliUpstreamDown");
+                $"{RemedyOf(outage)} To see which workloads can still start, run: kubectl peili coverage -A");
+
+    private static string RemedyOf(RegistryOutage outage) => outage.Reason switch
+    {
+        "RateLimited" => "Pull with credentials, or add a mirror.",
+        "ServerError" => "Check the registry.",
+        "TlsFailure" => "Check the registry's certificate, and the nodes' CAs and proxy.",
+        _ => "Check the registry, and the nodes' DNS, proxy and firewall.",
+    };
 
     private static IEnumerable<Problem> OfFullDisks(IReadOnlyList<NodeMirrorStatus> nodes)
     {
@@ -134,53 +157,6 @@ internal static class ProblemFinder
             var names = NameList.Join(full.ConvertAll(node => node.Name ?? ""), maxNames: 1);
             yield return new(true, $"Node {names}, {condition!.Reason}: {condition.Message}", $"kubectl describe node {first}");
         }
-    }
-
-    private static IEnumerable<Problem> OfNodes(
-        string inNamespace, IReadOnlyList<NodeMirrorStatus> nodes, IReadOnlyList<RegistryMirror> mirrors)
-    {
-        var groups = nodes.Where(node => !NodeRow.IsReady(node))
-            .GroupBy(node => (
-                Verdict: node.Status?.Verdict ?? Verdict.Unknown,
-                Reason: NodeRow.ReadyOf(node)?.Reason ?? "NotSeenYet",
-                Offer: RemediationOffer.For(node, mirrors),
-                TurnOn: AdviseTurningOn(inNamespace, node, mirrors)))
-            .OrderByDescending(group => group.Count());
-        foreach (var group in groups)
-        {
-            string[] names = [.. group.Select(node => node.Metadata.Name ?? "").Order(StringComparer.Ordinal)];
-            var listed = NameList.Join(names, MostNames);
-            var message = NodeRow.ReadyOf(group.First())?.Message is { Length: > 0 } said ? $" {said.Split('\n')[0]}" : "";
-            var count = names.Length == 1 ? $"Node {listed} does" : $"{names.Length} nodes do";
-            var of = names.Length == 1 ? "" : $" ({listed})";
-            if (NodeRow.AwaitsRestart(group.First()))
-            {
-                yield return new(false, $"{count} not mirror yet{of}.{message}", "");
-                continue;
-            }
-
-            if (group.Key.Offer is { } offer)
-            {
-                yield return new(true, $"{count} not mirror{of}, {group.Key.Reason}.{message} {RemediationOffer.Explanation}", offer);
-                continue;
-            }
-
-            if (group.Key is { Reason: "HostsNotWritten", Verdict: not Verdict.Unsupported })
-            {
-                yield return new(false, $"{count} not mirror yet{of}.{message}", group.Key.TurnOn ?? "kubectl get nodemirrorstatus");
-                continue;
-            }
-
-            yield return group.Key.Verdict == Verdict.Unsupported
-                ? new(false, $"{count} not support mirroring{of}.{message}", "")
-                : new(true, $"{count} not mirror{of}, {group.Key.Reason}.{message}", $"kubectl peili check {names[0]}");
-        }
-    }
-
-    private static string? AdviseTurningOn(string inNamespace, NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors)
-    {
-        var mirror = mirrors.FirstOrDefault(one => one.Key.Name == node.Status?.Mirror);
-        return mirror is { Spec.Mode: MirrorMode.Inspect } ? MirrorAdvice.TurnOn(mirror, inNamespace) : null;
     }
 
     private static bool IsWrong(Condition condition) => condition is { Type: "Degraded" or "Conflicted", Status: "True" } or { Type: "PodSecurityReady", Status: "False" };

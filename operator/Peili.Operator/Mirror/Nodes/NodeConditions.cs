@@ -59,24 +59,29 @@ internal static class NodeConditions
     {
         since = before is { Status: "False", LastTransitionTime: { } flipped } ? flipped : since;
         var hasAnswered = report.Reply is not null || before is { Status: "True" } or { Reason: Lost };
+
+        // A pod that does not run explains the silence. The network's symptoms would mislead, and change with each restart.
+        var isPodDown = seen.Pod is { Trouble: not null } or { Status.Phase: "Pending" } or { Metadata.DeletionTimestamp: not null };
+        var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member)}";
         return False(
             AgentReachable,
             hasAnswered ? Lost : "NotStarted",
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"The agent has not responded since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} ({report.Error}). {HowPeersSeeIt(seen.Member)}{PodTrouble(seen)}"));
+                $"The agent has not responded since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} {cause}.{PodTrouble(seen)}"));
     }
 
     private static string HowPeersSeeIt(Member? member) => member?.State switch
     {
-        null => "No other agent has seen it.",
-        "Alive" => "Other agents reach it: check for a firewall between the operator and the node's peer port.",
-        var state => $"Other agents report it as {state.ToLowerInvariant()}.",
+        null => "No other agent has seen it",
+        "Alive" => "Other agents reach it: check for a firewall between the operator and the node's peer port",
+        var state => $"Other agents report it as {state.ToLowerInvariant()}",
     };
 
     private static string PodTrouble(NodeObservation seen) => seen.Pod switch
     {
         null => " The node has no agent pod.",
+        { Metadata.DeletionTimestamp: not null } => " Its pod is terminating.",
         { Trouble: { } trouble } => $" Agent pod: {trouble}.",
         { Status.Phase: "Pending", Key: var pod } =>
             $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
@@ -102,7 +107,10 @@ internal static class NodeConditions
     {
         if (seen.Report is { IsReachable: true, Reply: { NotReady.Length: > 0 } reply })
         {
-            return False(Ready, "AgentNotReady", $"{reply.NotReady}.");
+            // Wrong paths also keep the agent from serving, and only the node's plan has their remedy.
+            var plan = parts.FirstOrDefault(
+                part => part is { Type: ContainerdCompatible, Status: "False", Reason: not NodeReasons.RestartPending });
+            return plan is null ? False(Ready, "AgentNotReady", $"{reply.NotReady}.") : False(Ready, plan.Reason, plan.Message);
         }
 
         if (parts.FirstOrDefault(part => part.Status == "False") is { } wrong)

@@ -9,7 +9,7 @@ internal static class FailingAgents
     public static Pod[] Find(MirrorObservation seen, DateTimeOffset now)
     {
         var down = seen.Nodes.Where(node => node.Node.IsUnreachable).Select(node => node.Node.Name).ToHashSet(StringComparer.Ordinal);
-        return [.. seen.Pods.Where(HasTrouble).Where(pod => !IsExpected(pod))];
+        return [.. seen.Pods.Where(HasTrouble).Where(pod => !IsExpected(pod)).OrderBy(pod => pod.Spec?.NodeName, StringComparer.Ordinal)];
 
         bool IsExpected(Pod pod) =>
             down.Contains(pod.Spec?.NodeName ?? "") || seen.AwaitingImage.Contains(pod.Key.Name) || IsRestarting(pod, now);

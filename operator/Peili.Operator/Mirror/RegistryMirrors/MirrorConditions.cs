@@ -63,6 +63,14 @@ internal static class MirrorConditions
         }
 
         var wasRolledOut = seen.Mirror.Status?.Conditions.Any(condition => condition is { Type: Ready, Status: "True" } && condition.ObservedGeneration == seen.Mirror.Metadata.Generation) == true;
+        string[] blocked =
+            [.. able.Where(node => !node.Node.IsUnreachable && MirroringNodes.CannotBeChecked(node.Status)).Select(node => node.Node.Name)];
+        if (!wasRolledOut && blocked.Length > Rollout.Tolerated(able.Length, unreachable: 0))
+        {
+            var message = $"The agents cannot check containerd on {Names.Of(blocked)}. kubectl peili status has the remedy.";
+            return NotYet(MirrorReasons.NeedsConfiguration, message);
+        }
+
         if (!Rollout.HasReachedNodes(seen, wasRolledOut, now))
         {
             return NotYet("RollingOut", "The agents are being rolled out. See the condition Progressing.");
@@ -84,7 +92,7 @@ internal static class MirrorConditions
         var tolerated = Rollout.Tolerated(reachable.Length, unreachable: 0);
         var names = Names.Of([.. lacking.Select(node => node.Node.Name)]);
         var summary = $"{lacking.Length} of {able.Length} nodes do not mirror yet: {names}.";
-        if (lacking.Count(node => node.Status?.Verdict != Verdict.NeedsConfiguration) > tolerated)
+        if (lacking.Count(node => !MirroringNodes.NeedsConfiguration(node.Status)) > tolerated)
         {
             return NotYet("NodesNotReady", $"{summary} Run kubectl describe nodemirrorstatus for the reasons.");
         }
@@ -202,11 +210,11 @@ internal static class MirrorConditions
         }
 
         // Progressing reports a remediation that is running.
-        var needing = seen.Nodes.Where(node => node.Status?.Verdict == Verdict.NeedsConfiguration && !DeferredRestart.IsPending(node.Status))
+        var needing = seen.Nodes.Where(node => MirroringNodes.NeedsConfiguration(node.Status) && !DeferredRestart.IsPending(node.Status))
             .Select(node => node.Node.Name).ToArray();
         if (needing.Length > 0 && seen.Remediation?.Running is null)
         {
-            var message = $"containerd needs configuration on {Names.Of(needing)}. See status.flavors for the remedy.";
+            var message = $"containerd needs configuration on {Names.Of(needing)}. kubectl peili status has the remedy.";
             return Make(Degraded, "True", nameof(Verdict.NeedsConfiguration), message);
         }
 

@@ -60,7 +60,7 @@ public sealed class PluginTests : IClassFixture<Scene>
     {
         var nodes = await RunAsync("peili", "nodes");
         nodes.ExitCode.ShouldBe(1, nodes.Error);
-        nodes.Output.ShouldMatch(@"node-a +kubeadm +Compatible +True +Mirroring +2 +5 GiB");
+        nodes.Output.ShouldMatch(@"node-a +kubeadm +Compatible +True +Mirroring +1 +5 GiB");
         nodes.Output.ShouldNotContain("10.0.0.1:29951");
         (await RunAsync("peili", "nodes", "-o", "wide")).Output.ShouldContain("10.0.0.1:29951");
         var wrong = (await RunAsync("peili", "nodes", "--wrong", "-o", "json")).Output;

@@ -265,7 +265,7 @@ public sealed class ProblemFinderTests
         Find(s_operator, [mirror]).ShouldHaveSingleItem().ShouldBe(new Problem(
             true,
             "Registry docker.io is down for 2 of 3 nodes of RegistryMirror default, for 20m (RateLimited). a: 429",
-            "docs/reference/alerts.md, PeiliUpstreamDown"));
+            "Pull with credentials, or add a mirror. To see which workloads can still start, run: kubectl peili coverage -A"));
     }
 
     [Theory]

@@ -41,7 +41,7 @@ public sealed class MirrorConditionsTests
         };
         var seen = Seen() with { DaemonSets = [s_done with { Status = s_done.Status! with { UpdatedNumberScheduled = 1 } }], Pods = [pod] };
         Of(seen).ShouldContain("Degraded=True/RolloutStopped");
-        MessageOf(seen, "Degraded").ShouldBe("Agents do not become ready on node-b: CrashLoopBackOff: exit status 64.");
+        MessageOf(seen, "Degraded").ShouldBe("Agents do not become ready on node-b: exit status 64.");
     }
 
     [Fact]
@@ -253,6 +253,23 @@ public sealed class MirrorConditionsTests
         status.Nodes.ShouldBe(new NodeCounts { Selected = 3, Ready = 2, Compatible = 2, NeedsConfiguration = 1 });
         status.Flavors.Select(flavor => (flavor.Name, flavor.Nodes, flavor.Verdict, flavor.Reason)).ShouldBe(
             [("kubeadm", 2, Verdict.Compatible, ""), ("kubeadm", 1, Verdict.NeedsConfiguration, "LayersDiscarded")]);
+    }
+
+    [Theory]
+    [InlineData(MirrorMode.Mirror, 0)]
+    [InlineData(MirrorMode.Mirror, 1)]
+    [InlineData(MirrorMode.Inspect, 1)]
+    public void Node_with_a_plan_and_without_a_verdict_needs_configuration(MirrorMode mode, int available)
+    {
+        var node = NodeOf("a", isReady: false, Verdict.Unknown);
+        var plan = new Condition { Type = "ContainerdCompatible", Status = "False", Reason = "ConfigurationNotVisible" };
+        node.Status = node.Status! with { Conditions = [.. node.Status.Conditions, plan] };
+        var mirror = Seen().Mirror with { Spec = new() { Mode = mode } };
+
+        var conditions = Of(Seen() with { Mirror = mirror, Nodes = [node], DaemonSets = [SetOf("rke2", 1, available)] });
+
+        conditions.ShouldStartWith("Ready=False/NeedsConfiguration");
+        conditions.ShouldContain("Degraded=True/NeedsConfiguration");
     }
 
     private static DaemonSet SetOf(string flavor, int nodes, int available) => new()

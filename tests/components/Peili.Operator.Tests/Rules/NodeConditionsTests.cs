@@ -172,6 +172,46 @@ public sealed class NodeConditionsTests
         later.Overlay.ShouldBe(first.Overlay);
     }
 
+    [Fact]
+    public void Agent_that_is_not_ready_does_not_hide_the_plan()
+    {
+        var conditions = Conditions(Seen(Report(reply =>
+        {
+            reply.NotReady = "containerd does not report its content store";
+            reply.Check.Verdict = "NeedsConfiguration";
+            reply.Check.Findings.Add(new CheckFinding { Reason = "ConfigPathUnset", Severity = "Error", Message = "Unset." });
+        })));
+
+        conditions[0].Message.ShouldBe(conditions.Single(condition => condition.Type == "ContainerdCompatible").Message);
+    }
+
+    [Fact]
+    public void Pod_that_is_replaced_is_not_blamed_on_a_firewall()
+    {
+        var seen = Seen(Report(_ => { }) with { UnreachableSince = s_now, Error = "a firewall rejects the connection" });
+
+        Conditions(seen with { Pod = new() { Metadata = new() { DeletionTimestamp = s_now } } })[0].Message.ShouldNotContain("firewall");
+        Conditions(seen with { Pod = new() { Metadata = new() { Name = "new" }, Status = new() { Phase = "Pending" } } })[0].Message
+            .ShouldNotContain("firewall");
+    }
+
+    [Fact]
+    public void Failing_pod_keeps_its_message_while_kubelet_retries()
+    {
+        var ended = new ContainerState { Terminated = new() { ExitCode = 1, Message = "peili-agent: the port is taken" } };
+        MessageOf(Waiting("CrashLoopBackOff", "back-off 20s"), ended).ShouldBe(MessageOf(ended, ended));
+        MessageOf(Waiting("ImagePullBackOff", "Back-off pulling image \"a\": ErrImagePull: not found"), null)
+            .ShouldBe(MessageOf(Waiting("ErrImagePull", "not found"), null));
+
+        static ContainerState Waiting(string reason, string message) => new() { Waiting = new() { Reason = reason, Message = message } };
+
+        static string MessageOf(ContainerState state, ContainerState? last)
+        {
+            var pod = new Pod { Status = new() { ContainerStatuses = [new() { State = state, LastState = last }] } };
+            return Conditions(Seen(new AgentReport { UnreachableSince = s_now }) with { Pod = pod })[0].Message;
+        }
+    }
+
     internal static NodeObservation Seen(AgentReport? report) => new(
         s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, 3, new Pod(), "privileged");
 

@@ -53,7 +53,7 @@ public sealed class ManualTests
 
     private static async Task InstallWithPluginAsync(RealCluster cluster, ManualReader reader)
     {
-        (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +unknown +Compatible +False");
+        (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +generic +Compatible +- +Inspecting");
         await reader.RunAsync(Install, "install --mode Inspect");
         (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
         await reader.RunAsync(Install, "kubectl label nodes");

@@ -1,0 +1,35 @@
+using Peili.Crds;
+using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Status.Nodes;
+using Peili.Kubectl.Status.Overview;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Features.Install;
+
+/// <summary>Writes the result of <c>install</c>: the nodes, and the advice that <c>status</c> gives for them.</summary>
+internal static class Verdicts
+{
+    public static void Write(TextReport report, Rollout rollout, string inNamespace, DateTimeOffset now)
+    {
+        report.Line();
+        NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, now);
+        var nodes = rollout.WrongNodes.Concat(rollout.Nodes.Where(node => node.Status?.Verdict == Verdict.Unsupported));
+        var startup = new AgentStartup(rollout.Mirrors, rollout.AgentPods, now);
+        foreach (var problem in new NodeProblems(inNamespace, rollout.Mirrors, startup).Find(nodes))
+        {
+            report.Line();
+            report.Instructions(problem.What);
+            if (problem.Next.Length > 0)
+            {
+                report.Line("What to do: ", new Cell(problem.Next, Tint.Bold));
+            }
+        }
+
+        // An offer switches the mode too.
+        var hasOffer = rollout.WrongNodes.Any(node => RemediationOffer.For(node, rollout.Mirrors) is not null);
+        if (!hasOffer && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
+        {
+            report.Line($"The agents only report. To mirror, run: {MirrorAdvice.TurnOnWithPlugin(inNamespace)}");
+        }
+    }
+}
