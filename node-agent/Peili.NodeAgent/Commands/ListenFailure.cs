@@ -22,15 +22,13 @@ internal static class ListenFailure
             return $"cannot listen on {addresses}: {socket.Message}. {Advise(socket.SocketErrorCode, listener: null)}";
         }
 
-        if (exception.InnerException is not (AddressInUseException or SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }))
+        if (exception.InnerException is not AddressInUseException)
         {
             return null;
         }
 
-        // Kestrel names the address only in its message. Only the peer port is also bound without Kestrel, for UDP.
-        var taken = exception.InnerException is AddressInUseException
-            ? Array.Find(listeners, listener => exception.Message.Contains($"//{listener.Address}:", StringComparison.Ordinal)).Name
-            : "peer";
+        // Kestrel names the address only in its message.
+        var taken = Array.Find(listeners, listener => exception.Message.Contains($"//{listener.Address}:", StringComparison.Ordinal)).Name;
         var exposure = taken == "registry"
             ? ". While the hosts files name this port, its owner receives pull secrets and the registry secret, and chooses the images"
             : "";
