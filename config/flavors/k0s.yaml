@@ -33,12 +33,12 @@ steps:
     text: |
       version = 2
       [plugins."io.containerd.grpc.v1.cri".registry]
-        config_path = "/etc/k0s/containerd.d/certs.d"
+        config_path = "{hosts}"
   - config: 3
     text: |
       version = 3
       [plugins."io.containerd.cri.v1.images".registry]
-        config_path = "/etc/k0s/containerd.d/certs.d"
+        config_path = "{hosts}"
 - finding: LayersDiscarded
   text: 'k0s keeps layers by default. Remove the setting from the file in /etc/k0s/containerd.d that the finding names. k0s then restarts containerd.'
 confidence: SourceRead

@@ -23,7 +23,7 @@ public static partial class FindingRemedies
     /// <summary>Returns true if a person must remove the finding first, because other remedies harm or fail beside it.</summary>
     public static bool IsObstacle(this Finding finding) => finding.EndangersRestart() || finding
         is Finding.ConfigurationNotVisible or Finding.ConfigurationUnmanaged or Finding.ContentPathNotMounted
-        or Finding.HostsDirectoryShared or Finding.HostsDirectoryReadOnly;
+        or Finding.HostsDirectoryShared or Finding.HostsDirectoryReadOnly or Finding.DropInOutdated;
 
     /// <summary>Removes the advice to run <c>peili-agent remediate</c>, for users of kubectl: their nodes lack that program.</summary>
     public static string WithoutAgentCommand(string remedy) => AgentCommand().Replace(remedy, "");
