@@ -26,7 +26,8 @@ internal sealed partial class BlobDirectoryWatch : IDisposable
     /// <param name="store">Whose blobs.</param>
     /// <param name="changes">Told of what happens, from a thread of the watch's own.</param>
     /// <param name="logger">Told why the directory cannot be watched.</param>
-    public BlobDirectoryWatch(ContentStore store, StoreChanges changes, ILogger logger)
+    /// <param name="failed">Gets an exception of that thread, which then goes on.</param>
+    public BlobDirectoryWatch(ContentStore store, StoreChanges changes, ILogger logger, Action<Exception>? failed = null)
     {
         Store = store;
         _directory = store.BlobDirectory;
@@ -41,7 +42,7 @@ internal sealed partial class BlobDirectoryWatch : IDisposable
         }
 
         _watch.Attach();
-        new Thread(Run, StackSize) { IsBackground = true, Name = "blob directory" }.Start();
+        new Thread(() => Run(failed), StackSize) { IsBackground = true, Name = "blob directory" }.Start();
     }
 
     /// <summary>The store, as given.</summary>
@@ -76,27 +77,36 @@ internal sealed partial class BlobDirectoryWatch : IDisposable
         }
     }
 
-    private void Run()
+    private void Run(Action<Exception>? failed)
     {
         using (_inotify)
         {
             var buffer = new byte[BufferSize];
-            while (!_disposed)
-            {
-                _inotify.Wait(PollMilliseconds);
-                while (_inotify.Read(buffer) is > 0 and var length)
-                {
-                    Report(buffer.AsSpan(0, length));
-                }
-
-                if (_watch.Attach())
-                {
-                    _changes.ReportEverything();
-                }
-            }
+            WatchThread.Repeat(() => Turn(buffer), failed);
         }
 
         _watch.End();
+    }
+
+    private bool Turn(byte[] buffer)
+    {
+        if (_disposed)
+        {
+            return false;
+        }
+
+        _inotify.Wait(PollMilliseconds);
+        while (_inotify.Read(buffer) is > 0 and var length)
+        {
+            Report(buffer.AsSpan(0, length));
+        }
+
+        if (_watch.Attach())
+        {
+            _changes.ReportEverything();
+        }
+
+        return true;
     }
 
     [LoggerMessage(

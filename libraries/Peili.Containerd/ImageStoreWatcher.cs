@@ -194,7 +194,7 @@ public sealed partial class ImageStoreWatcher
         // First the subscription and the watch, then the list, so that nothing falls between them.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var subscription = await _client.SubscribeAsync(_filters, ending.Token);
-        using var blobs = _contentStore is { } store ? new BlobDirectoryWatch(store, _changes, _logger) : null;
+        using var blobs = _contentStore is { } store ? new BlobDirectoryWatch(store, _changes, _logger, _options.ThreadFailed) : null;
         await using var periodic = _timeProvider.CreateTimer(
             _ => _changes.ReportEverything(), null, _options.RelistPeriod, _options.RelistPeriod);
         var pump = PumpAsync(subscription, blobs, ending.Token);

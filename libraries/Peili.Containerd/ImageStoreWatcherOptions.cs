@@ -14,4 +14,7 @@ public sealed record ImageStoreWatcherOptions
 
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>Gets an exception of the watching thread, which then goes on. Without it, the exception is unhandled.</summary>
+    public Action<Exception>? ThreadFailed { get; init; }
 }

@@ -113,6 +113,9 @@ public enum Finding
     /// <summary>containerd is older than 1.6.25 or 1.7.10, so kubelet may delete this node's copies of loaded images.</summary>
     PinningUnsupported,
 
+    /// <summary>Work of the agent fails, such as a background job or the reading of a blob. The finding clears itself.</summary>
+    JobFailing,
+
     /// <summary>The agent cannot ask a registry by itself, so pulls of images that the nodes hold wait for containerd's probe.</summary>
     RegistryProbed,
 

@@ -1,8 +1,8 @@
 namespace Peili.Hosting;
 
 /// <summary>
-/// Something that goes on until the program stops. One that fails takes the program down: half a program would look alive,
-/// while the supervisor brings back a whole one.
+/// Runs a job until the program stops. Only the exception of a vital job gets here, and it takes the program down: half a program would
+/// look alive, while the supervisor brings back a whole one.
 /// </summary>
 public sealed partial class BackgroundLoop(
     string name, Func<CancellationToken, Task> run, IHostApplicationLifetime lifetime, ILogger<BackgroundLoop> logger) : BackgroundService

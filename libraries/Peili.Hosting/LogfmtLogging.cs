@@ -20,6 +20,9 @@ public static class LogfmtLogging
         {
             console.FormatterName = LogfmtFormatter.FormatterName;
             console.LogToStandardErrorThreshold = LogLevel.Trace;
+
+            // If nobody reads the log, lines are dropped and counted. Otherwise every pull that logs would wait.
+            console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite;
         });
         logging.Services.AddSingleton<ConsoleFormatter, LogfmtFormatter>();
     }

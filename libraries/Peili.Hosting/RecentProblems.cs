@@ -44,12 +44,18 @@ public sealed partial class RecentProblems(TimeProvider time) : ILoggerProvider
         // What was kept is memory alone.
     }
 
-    private void Add(LogLevel level, string component, string text)
+    /// <summary>Masks credentials in a text, and shortens it.</summary>
+    internal static string Redact(string text)
     {
         // The word at the cut may be half a secret.
         text = text.Length > MaxText ? text[..(text.LastIndexOf(' ', MaxText) + 1)] : text;
         var open = Called().Replace(UserAndPassword().Replace(text, "://***@"), "${name}***");
-        var message = open.Length > MaxMessage ? string.Concat(open.AsSpan(0, MaxMessage), "...") : open;
+        return open.Length > MaxMessage ? string.Concat(open.AsSpan(0, MaxMessage), "...") : open;
+    }
+
+    private void Add(LogLevel level, string component, string text)
+    {
+        var message = Redact(text);
         var name = level switch { LogLevel.Warning => "warning", LogLevel.Error => "error", _ => "critical" };
         var kind = KindOf(name, component, message);
         var now = time.GetUtcNow();

@@ -73,7 +73,7 @@ public sealed class IngestWatcher : IDisposable
             Scan();
         }
 
-        _thread = new Thread(Run, StackSize) { IsBackground = true, Name = "ingests" };
+        _thread = new Thread(() => Run(options?.ThreadFailed), StackSize) { IsBackground = true, Name = "ingests" };
         _thread.Start();
     }
 
@@ -131,17 +131,25 @@ public sealed class IngestWatcher : IDisposable
         }
     }
 
-    private void Run()
+    private bool TurnAndTell()
     {
-        while (Turn() is { } hasHappened)
+        if (Turn() is not { } hasHappened)
         {
-            Tell();
-            if (hasHappened)
-            {
-                Thread.Sleep(CoalescingMilliseconds);
-            }
+            return false;
         }
 
+        Tell();
+        if (hasHappened)
+        {
+            Thread.Sleep(CoalescingMilliseconds);
+        }
+
+        return true;
+    }
+
+    private void Run(Action<Exception>? failed)
+    {
+        WatchThread.Repeat(TurnAndTell, failed);
         _directory.Abandon();
         _blobs.Clear();
         _inotify.Dispose();

@@ -18,4 +18,7 @@ public sealed record IngestWatcherOptions
     /// <summary>The clock that stalls are measured by.</summary>
     /// <value>The system's.</value>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>Gets an exception of the watching thread, which then goes on. Without it, the exception is unhandled.</summary>
+    public Action<Exception>? ThreadFailed { get; init; }
 }

@@ -21,6 +21,7 @@ internal static class StatusTable
             page.Paragraph(new Cell($"What to do: {advice}", Tint.Yellow));
         }
 
+        WriteProblems(status.Problems ?? [], page);
         WriteMembers(status.Overlay.Members, page);
         WriteTransfers(status.Active, page);
     }
@@ -50,6 +51,21 @@ internal static class StatusTable
             .. isWide ? One("lookups", $"{overlay.Lookups}, {overlay.LookupsHedged} asked a second node; {overlay.Deaths} members marked as dead; {ByteCount.Format(overlay.BytesSent)} of gossip sent") : [],
             .. isWide ? One("cold starts", $"{status.Relay.Origins} blobs fetched from upstream for others, {status.Relay.Children} nodes streaming from here") : [],
         ];
+    }
+
+    private static void WriteProblems(IReadOnlyList<ProblemReport> problems, TextReport page)
+    {
+        foreach (var problem in problems)
+        {
+            page.Line();
+            page.Paragraph(new Cell($"{problem.Reason}  {problem.Evidence}".TrimEnd(), Tint.Red));
+            page.Paragraph(problem.Message, 2);
+            if (problem.Remedy.Split('\n') is [{ Length: > 0 } remedy, .. var snippet])
+            {
+                page.Paragraph($"What to do: {remedy}", 2);
+                Array.ForEach(snippet, line => page.Verbatim(line, 6));
+            }
+        }
     }
 
     private static Cell Upstream(UpstreamReport registry) => registry.IsUp

@@ -65,15 +65,15 @@ internal static class AgentHost
         services.AddSingleton<IHostLifetime, SignalLifetime>();
         services.AddHostedService<AgentLifecycle>();
         services.AddSingleton<ReadyAnnouncement>();
-        services.AddLoop<ReadyAnnouncement>("ready announcement", announcement => announcement.RunAsync);
+        services.AddJob<ReadyAnnouncement>("ready announcement", announcement => announcement.RunAsync);
         services.AddSingleton<IMemoryPoolFactory<byte>, ResponseMemory>();
         services.AddSingleton<RestingMemory>();
-        services.AddLoop<RestingMemory>("memory at rest", memory => memory.RunAsync);
+        services.AddJob<RestingMemory>("memory at rest", memory => memory.RunAsync);
         if (SystemdNotifier.FromEnvironment() is { } notifier)
         {
             services.AddSingleton(notifier);
             services.AddSingleton<SystemdWatchdog>();
-            services.AddLoop<SystemdWatchdog>("systemd watchdog", watchdog => watchdog.RunAsync);
+            services.AddJob<SystemdWatchdog>("systemd watchdog", watchdog => watchdog.RunAsync);
         }
     }
 }

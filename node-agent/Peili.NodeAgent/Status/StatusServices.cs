@@ -20,6 +20,8 @@ internal static class StatusServices
     private static void AddOperations(IServiceCollection services)
     {
         services.AddSingleton<Readiness>();
+        services.AddSingleton<NodeHealth>();
+        services.AddAlias<IMetricsSource, NodeHealth>();
         services.AddSingleton<Holders>();
         services.AddSingleton<OverlayReport>();
         services.AddSingleton<RelayRoles>();
@@ -37,7 +39,7 @@ internal static class StatusServices
         {
             services.AddSingleton(options.MetricsFiles);
             services.AddSingleton<MetricsCredentials>();
-            services.AddLoop<MetricsCredentials>("metrics credentials watch", credentials => credentials.RunAsync);
+            services.AddJob<MetricsCredentials>("metrics credentials watch", credentials => credentials.RunAsync);
         }
     }
 
@@ -52,6 +54,6 @@ internal static class StatusServices
             return new Route(Listener.Peer, endpoint.Has, endpoint.HandleAsync);
         });
         services.AddSingleton<ChangeTeller>();
-        services.AddLoop<ChangeTeller>("status changes", teller => teller.RunAsync);
+        services.AddJob<ChangeTeller>("status changes", teller => teller.RunAsync);
     }
 }

@@ -29,7 +29,7 @@ internal static class ClusterServices
         services.AddSingleton<FailureLog>();
         services.AddSingleton(provider =>
             new ClusterCache(provider.GetRequiredService<ApiClient>(), options, provider.GetRequiredService<FailureLog>()));
-        services.AddLoop<ClusterCache>("informers", cache => cache.RunAsync);
+        services.AddVitalJob<ClusterCache>("informers", cache => cache.RunAsync);
         services.AddSingleton(provider => new EventRecorder(
             provider.GetRequiredService<ApiClient>(),
             new EventRecorderOptions
@@ -38,7 +38,7 @@ internal static class ClusterServices
                 Instance = options.Identity,
                 Failed = provider.GetRequiredService<FailureLog>().Recorded,
             }));
-        services.AddLoop<EventRecorder>("events", events => events.RunAsync);
+        services.AddJob<EventRecorder>("events", events => events.RunAsync);
 
         services.AddSingleton(_ => FlavorCatalog.Load());
         services.AddSingleton<Refusals>();

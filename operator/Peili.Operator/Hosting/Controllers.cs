@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Peili.Hosting;
 using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Common;
@@ -14,6 +15,7 @@ internal sealed partial class Controllers(
     AgentReports reports,
     AgentPoller poller,
     OperatorCredentials credentials,
+    JobRunner jobs,
     ILogger<Controllers> logger)
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(300);
@@ -37,7 +39,7 @@ internal sealed partial class Controllers(
             await Task.Delay(s_period, cancellationToken);
         }
 
-        await poller.RunAsync(cancellationToken);
+        await jobs.RunAsync(new Job("agent polling", poller.RunAsync), cancellationToken);
     }
 
     /// <summary>A new leader knows nothing of the agents; until it has caught up, statuses are those that it found.</summary>

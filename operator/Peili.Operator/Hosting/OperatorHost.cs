@@ -105,7 +105,7 @@ internal static class OperatorHost
         services.AddSingleton<Controllers>();
         services.AddSingleton<LeaderState>();
         services.AddSingleton<Leadership>();
-        services.AddLoop<Leadership>("leadership", leadership => leadership.RunAsync);
+        services.AddVitalJob<Leadership>("leadership", leadership => leadership.RunAsync);
     }
 
     /// <summary>Alive: the process answers. Ready: it knows the cluster; whether it leads does not matter.</summary>

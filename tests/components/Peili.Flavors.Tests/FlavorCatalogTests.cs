@@ -28,7 +28,7 @@ public sealed class FlavorCatalogTests
         [
             Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported,
             Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused, Finding.ConfigurationUnmanaged,
-            Finding.DropInOutdated, Finding.HostsDirectoryShared, Finding.HostsDirectoryReadOnly,
+            Finding.DropInOutdated, Finding.HostsDirectoryShared, Finding.HostsDirectoryReadOnly, Finding.JobFailing,
         ];
         foreach (var finding in Enum.GetValues<Finding>().Except(withoutStep))
         {

@@ -13,6 +13,7 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="LastMirrored">When the last transfer between this node and another ended; null for never.</param>
 /// <param name="Upstreams">Upstream registries that the agent has tested; null from agents before 0.3.0.</param>
 /// <param name="Pulls">The recent pulls, the newest first; null from agents before 0.3.0.</param>
+/// <param name="Problems">Findings and failing jobs that need a person; null from agents before 0.7.0.</param>
 internal sealed record AgentStatus(
     string Version,
     string NodeName,
@@ -25,4 +26,5 @@ internal sealed record AgentStatus(
     DateTimeOffset? Started = null,
     DateTimeOffset? LastMirrored = null,
     IReadOnlyList<UpstreamReport>? Upstreams = null,
-    IReadOnlyList<PullReport>? Pulls = null);
+    IReadOnlyList<PullReport>? Pulls = null,
+    IReadOnlyList<ProblemReport>? Problems = null);

@@ -4,7 +4,6 @@ using Peili.AgentApi.Reports.Status;
 using Peili.Containerd;
 using Peili.Hosting;
 using Peili.Hosting.Pages;
-using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Status.Operations;
 
@@ -20,7 +19,7 @@ internal sealed class AgentPage : IOperationsRoutes
     private readonly StatusReport _status;
     private readonly ImageList _images;
     private readonly ImageStoreWatcher _watcher;
-    private readonly NodeChecker _checker;
+    private readonly NodeHealth _nodeHealth;
     private readonly RecentProblems _problems;
     private readonly HostsKeeper? _hosts;
     private ImageStoreSnapshot? _shown;
@@ -30,7 +29,7 @@ internal sealed class AgentPage : IOperationsRoutes
         StatusReport status,
         ImageList images,
         ImageStoreWatcher watcher,
-        NodeChecker checker,
+        NodeHealth nodeHealth,
         RecentProblems problems,
         IHostApplicationLifetime lifetime,
         TimeProvider time,
@@ -38,7 +37,7 @@ internal sealed class AgentPage : IOperationsRoutes
     {
         _status = status;
         _watcher = watcher;
-        _checker = checker;
+        _nodeHealth = nodeHealth;
         _problems = problems;
         _hosts = hosts;
         _images = images;
@@ -84,7 +83,7 @@ internal sealed class AgentPage : IOperationsRoutes
         ];
     }
 
-    private byte[] ReadCheck() => _checker.Report is { } report
+    private byte[] ReadCheck() => _nodeHealth.ReadCheck() is { } report
         ? JsonSerializer.SerializeToUtf8Bytes(report, OperationsJson.Default.CheckReport)
         : "null"u8.ToArray();
 

@@ -94,9 +94,9 @@ internal sealed partial class ImageReconciler<TImage>(
             await list.PlaceAsync(image, cancellationToken);
             return null;
         }
-        catch (Exception failure) when (cancellationToken.IsCancellationRequested
-            || failure is IOException or RpcException or UnauthorizedAccessException or InvalidDataException or NotSupportedException
-                or TimeoutException or OperationCanceledException)
+#pragma warning disable CA1031 // Whatever it is concerns this image: the list reports it, and the other images go on.
+        catch (Exception failure)
+#pragma warning restore CA1031
         {
             return failure;
         }

@@ -18,7 +18,7 @@ internal static class PlacingServices
     public static void AddReconciler<TList, TImage>(this IServiceCollection services, string name)
         where TList : ImageList<TImage>
         where TImage : WantedImage =>
-        services.AddLoop<IServiceProvider>(name, provider => new ImageReconciler<TImage>(
+        services.AddJob<IServiceProvider>(name, provider => new ImageReconciler<TImage>(
             provider.GetRequiredService<TList>(),
             provider.GetRequiredService<INodeStore>(),
             provider.GetRequiredService<TimeProvider>(),

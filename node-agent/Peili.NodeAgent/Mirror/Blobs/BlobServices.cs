@@ -20,7 +20,7 @@ internal static class BlobServices
     public static void AddBlobs(this IServiceCollection services, AgentOptions options)
     {
         services.AddFetchEngine(options.Relay);
-        services.AddLoop<IngestFollower>("ingests", follower => follower.RunAsync);
+        services.AddJob<IngestFollower>("ingests", follower => follower.RunAsync);
         services.AddSingleton<ILocalContainerd, LocalContainerd>();
         services.AddSingleton<INodeLoad>(provider => new NodeLoad(provider.GetRequiredService<TimeProvider>(), root: "/"));
         services.AddSingleton<GrowingBlobs>();
@@ -33,7 +33,7 @@ internal static class BlobServices
         services.AddRoute<LinkTestEndpoint>(Listener.Peer, LinkTestEndpoint.Has, endpoint => endpoint.HandleAsync);
         services.AddSingleton<AllHolders>();
         services.AddSingleton<UpstreamBytes>();
-        services.AddLoop<UpstreamBytes>("upstream bytes", bytes => bytes.RunAsync);
+        services.AddJob<UpstreamBytes>("upstream bytes", bytes => bytes.RunAsync);
     }
 
     /// <summary>

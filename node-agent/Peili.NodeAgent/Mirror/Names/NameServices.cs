@@ -27,8 +27,8 @@ internal static class NameServices
         if (options.UsesGrants)
         {
             services.AddSingleton<GrantKeeper>();
-            services.AddLoop<GrantKeeper>("held repositories", keeper => keeper.FollowAsync);
-            services.AddLoop<GrantKeeper>("grant checks", keeper => keeper.CheckAsync);
+            services.AddJob<GrantKeeper>("held repositories", keeper => keeper.FollowAsync);
+            services.AddJob<GrantKeeper>("grant checks", keeper => keeper.CheckAsync);
         }
     }
 

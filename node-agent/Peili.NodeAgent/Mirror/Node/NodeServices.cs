@@ -16,9 +16,13 @@ internal static class NodeServices
     {
         services.AddSingleton(provider =>
             new ContainerdClient(options.ContainerdSocket, options.ContainerdNamespace, provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(new ImageStoreWatcherOptions { ContentPath = options.ContentPath });
+        services.AddSingleton(provider => new ImageStoreWatcherOptions
+        {
+            ContentPath = options.ContentPath,
+            ThreadFailed = provider.GetRequiredService<FailureTable>().RecorderFor("blob directory watch"),
+        });
         services.AddSingleton<ImageStoreWatcher>();
-        services.AddLoop<ImageStoreWatcher>("containerd watcher", watcher => watcher.RunAsync);
+        services.AddJob<ImageStoreWatcher>("containerd watcher", watcher => watcher.RunAsync);
 
         services.AddSingleton<DiskGauge>();
         services.AddAlias<IDiskGauge, DiskGauge>();
@@ -27,7 +31,7 @@ internal static class NodeServices
 
         services.AddSingleton<NodeSandbox>();
         services.AddSingleton<NodeChecker>();
-        services.AddLoop<NodeChecker>("node check", checker => checker.RunAsync);
+        services.AddJob<NodeChecker>("node check", checker => checker.RunAsync);
         AddHostsFiles(services, options);
     }
 
@@ -36,7 +40,7 @@ internal static class NodeServices
     {
         services.AddSingleton<DiskTenants>(provider => provider.GetServices<IDiskTenant>);
         services.AddSingleton<NodeDisk>();
-        services.AddLoop<NodeDisk>("disk", disk => disk.RunAsync);
+        services.AddJob<NodeDisk>("disk", disk => disk.RunAsync);
     }
 
     private static void AddKeptLayers(IServiceCollection services)
@@ -48,7 +52,7 @@ internal static class NodeServices
         services.AddSingleton<LayerKeeper>();
         services.AddAlias<ILayerKeeper, LayerKeeper>();
         services.AddAlias<IDiskTenant, LayerKeeper>();
-        services.AddLoop<LayerKeeper>("layer keeper", keeper => keeper.RunAsync);
+        services.AddJob<LayerKeeper>(LayerKeeper.JobName, keeper => keeper.RunAsync);
     }
 
     private static void AddHostsFiles(IServiceCollection services, AgentOptions options)
@@ -60,9 +64,9 @@ internal static class NodeServices
         if (options.HostsDirectory is not null)
         {
             services.AddSingleton<HostsKeeper>();
-            services.AddLoop<HostsKeeper>("hosts keeper", keeper => keeper.RunAsync);
+            services.AddJob<HostsKeeper>("hosts keeper", keeper => keeper.RunAsync);
             services.AddSingleton<HostsGuard>();
-            services.AddLoop<HostsGuard>("hosts guard", guard => guard.RunAsync);
+            services.AddJob<HostsGuard>("hosts guard", guard => guard.RunAsync);
         }
     }
 }

@@ -20,7 +20,7 @@ internal static class PeerServices
             services.AddSingleton<Refusals>();
             services.AddSingleton<ProvenConnections>();
             services.AddSingleton<MutualTls>();
-            services.AddLoop<CredentialsSource>("certificate watch", credentials => credentials.RunAsync);
+            services.AddJob<CredentialsSource>("certificate watch", credentials => credentials.RunAsync);
         }
 
         services.AddSingleton<ClusterKeysFile>();
@@ -31,10 +31,11 @@ internal static class PeerServices
         services.AddRoute<BulkEndpoint>(Listener.Peer, request => request.Path == BulkEndpoint.Path, bulk => bulk.HandleAsync);
         services.AddSingleton<ClusterOverlay>();
         services.AddAlias<IOverlayHost, ClusterOverlay>();
-        services.AddLoop<ClusterOverlay>("overlay", overlay => overlay.RunAsync);
+        services.AddVitalJob<ClusterOverlay>("overlay", overlay => overlay.RunAsync);
+        services.AddJob<ClusterOverlay>("overlay upkeep", overlay => overlay.FollowAsync);
         services.AddSingleton<OtherMembers>(provider => () => provider.GetRequiredService<ClusterOverlay>().Others);
         services.AddSingleton<MemberAddresses>();
         services.AddSingleton<Announcer>();
-        services.AddLoop<Announcer>("announcements", announcer => announcer.RunAsync);
+        services.AddJob<Announcer>("announcements", announcer => announcer.RunAsync);
     }
 }

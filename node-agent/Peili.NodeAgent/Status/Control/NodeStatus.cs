@@ -26,6 +26,7 @@ internal sealed class NodeStatus(
     AgentOptions options,
     Readiness readiness,
     NodeChecker checker,
+    NodeHealth nodeHealth,
     NodeSandbox sandbox,
     ImageStoreWatcher watcher,
     ClusterOverlay overlay,
@@ -120,7 +121,7 @@ internal sealed class NodeStatus(
             Zone = overlay.Zone,
             SandboxImage = sandbox.Find()?.Pinned ?? string.Empty,
             LeadsColdStart = sessions.Load > 0,
-            Check = checker.Report is { } report ? CheckOf(report) : null,
+            Check = nodeHealth.ReadCheck() is { } report ? CheckOf(report) : null,
         };
         foreach (var feature in features)
         {

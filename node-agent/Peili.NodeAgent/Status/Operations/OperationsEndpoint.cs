@@ -13,7 +13,7 @@ internal sealed class OperationsEndpoint(
     Readiness readiness,
     StatusReport status,
     Holders holders,
-    NodeChecker checker,
+    NodeHealth nodeHealth,
     ProbeLog probes,
     AgentMetrics metrics,
     IEnumerable<IOperationsRoutes> features)
@@ -45,7 +45,7 @@ internal sealed class OperationsEndpoint(
             MetricsEndpoint.Path => metrics.ScrapeAsync(http),
             "/locate" => LocateAsync(http),
             "/probe" => WriteJsonAsync(http, Probe(http), ProbeReportJson.Default.ProbeReport),
-            "/check" when checker.Report is { } report => WriteJsonAsync(http, report, OperationsJson.Default.CheckReport),
+            "/check" when nodeHealth.ReadCheck() is { } report => WriteJsonAsync(http, report, OperationsJson.Default.CheckReport),
             "/check" => WriteLineAsync(http, HttpStatusCode.ServiceUnavailable, "the first check is still running"),
             _ => AnswerOtherAsync(http),
         });

@@ -27,6 +27,7 @@ internal sealed class StatusReport(
     RelayRoles roles,
     Admission admission,
     RegistryHealth health,
+    NodeHealth nodeHealth,
     TimeProvider time)
 {
     private readonly DateTimeOffset _started = time.GetUtcNow();
@@ -44,7 +45,8 @@ internal sealed class StatusReport(
         _started,
         statistics.LastMirrored,
         UpstreamReports.Of(health.Snapshot()),
-        pulls.List());
+        pulls.List(),
+        nodeHealth.ReadProblems());
 
     private ContainerdStatus Containerd()
     {

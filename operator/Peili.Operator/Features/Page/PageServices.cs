@@ -21,7 +21,7 @@ internal static class PageServices
 
         services.AddSingleton<SavingsHistory>();
         services.AddSingleton<SavingsStore>();
-        services.AddLoop<SavingsStore>("savings", savings => savings.RunAsync);
+        services.AddJob<SavingsStore>("savings", savings => savings.RunAsync);
 
         services.AddSingleton<ReadAgents>(provider => () =>
             provider.GetRequiredService<OperatorCredentials>().Follow(provider.GetRequiredService<ClusterCache>(), options.Namespace)
@@ -29,6 +29,6 @@ internal static class PageServices
                 : ReadOnlyDictionary<string, IPEndPoint>.Empty);
         services.AddSingleton<ColdStartWatch>();
         services.AddSingleton<ReadColdStarts>(provider => provider.GetRequiredService<ColdStartWatch>().Look);
-        services.AddLoop<ColdStartWatch>("cold starts", watch => watch.RunAsync);
+        services.AddJob<ColdStartWatch>("cold starts", watch => watch.RunAsync);
     }
 }

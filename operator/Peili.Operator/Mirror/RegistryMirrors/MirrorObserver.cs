@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Hosting;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
@@ -20,6 +21,7 @@ internal sealed class MirrorObserver(
     StartupTaint taint,
     Refusals refusals,
     ReconcileFailures failures,
+    FailureTable jobs,
     OperatorOptions options)
 {
     /// <summary>Reads the inputs of the steps.</summary>
@@ -79,7 +81,7 @@ internal sealed class MirrorObserver(
             Bootstrap = pass.Bootstrap,
             AwaitingImage = [.. pass.AgentPods.Where(pod => imageSources.Any(source => source.IsPending(pod))).Select(pod => pod.Key.Name)],
             Refused = [.. refusals.Of(pass.Name), .. refusedPods],
-            Failures = failures.Of(pass.Name),
+            Failures = [.. failures.Of(pass.Name), .. jobs.Read().Select(failure => $"its job {failure.Message}")],
             IsStuck = pass.Error is not (null or ApiException { IsRefused: true }),
             Outages = RegistryOutages.Of(pass.Nodes.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Status))),
             Tainted = [.. tainted.OrderBy(node => node.Name, StringComparer.Ordinal)],

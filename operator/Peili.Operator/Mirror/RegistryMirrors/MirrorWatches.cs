@@ -1,4 +1,5 @@
 using Peili.Crds.BuiltIn;
+using Peili.Hosting;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Controllers;
@@ -13,7 +14,8 @@ internal sealed class MirrorWatches(
     ClusterCache cache,
     AgentReports reports,
     Refusals refusals,
-    ReconcileFailures failures) : IControllerWatches
+    ReconcileFailures failures,
+    FailureTable jobs) : IControllerWatches
 {
     public void Subscribe()
     {
@@ -27,6 +29,7 @@ internal sealed class MirrorWatches(
         reports.BootstrapChanged += EnqueueAll;
         refusals.Changed += EnqueueAll;
         failures.Changed += EnqueueAll;
+        jobs.Changed += EnqueueAll;
 
         void EnqueueAll()
         {

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.Containerd.Cri;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Names;
 using Peili.NodeAgent.Mirror.Names.Grants;
@@ -110,6 +111,7 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
     private ServiceProvider Build()
     {
         var services = new ServiceCollection().AddLogging().AddSingleton(_options).AddSingleton<TimeProvider>(_scene.Clock);
+        services.AddSingleton<FailureTable>();
         services.AddRegistryHealth();
         services.AddResolver(_options);
         services.AddSingleton<ReadClientSettings>(() => Settings);

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Features.Placing;
 using Peili.NodeAgent.Mirror.Blobs;
@@ -44,6 +45,7 @@ internal sealed class VirtualAgent : IDisposable
             .AddSingleton<PeerBlobs>()
             .AddSingleton(new RegistryPolicy([], []))
             .AddSingleton<AgentMeters>()
+            .AddSingleton<FailureTable>()
             .AddSingleton<TimeProvider>(cluster.Clock)
             .AddSingleton(new PeerClient(new PeerNetwork(this)))
             .AddSingleton<IOverlayHost>(Overlay)

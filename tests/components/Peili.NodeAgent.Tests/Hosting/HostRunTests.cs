@@ -32,7 +32,7 @@ public sealed class HostRunTests
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen((IPEndPoint)taken.LocalEndpoint));
         builder.Services.AddSingleton<object>();
-        builder.Services.AddLoop<object>("endless", _ => token => Task.Delay(Timeout.Infinite, token));
+        builder.Services.AddVitalJob<object>("endless", _ => token => Task.Delay(Timeout.Infinite, token));
         await using var host = builder.Build();
 
         await Should.ThrowAsync<IOException>(() => host.RunUntilStoppedAsync(TestContext.Current.CancellationToken));

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.NodeAgent.Mirror.Upstream.Health;
@@ -18,6 +19,7 @@ internal sealed class HealthWithoutCri : IDisposable
     {
         var options = TestOptions.Default with { HostsDirectory = hostsDirectory };
         var services = new ServiceCollection().AddLogging().AddSingleton(options).AddSingleton(time);
+        services.AddSingleton<FailureTable>();
         services.AddRegistryHealth();
         services.AddSingleton(provider => RegistryHandlers.Through(proxy, provider.GetRequiredService<NodeResolver>(), time));
         services.AddSingleton<IContainerdProbe, NoCri>();

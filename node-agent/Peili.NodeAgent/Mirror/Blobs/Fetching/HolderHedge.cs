@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
@@ -30,7 +31,7 @@ internal sealed class HolderHedge(FetchServices services, PeerRequest request, F
         var hedge = OpenOtherHolderAsync(parent, hedging.Token);
         if (await Task.WhenAny(asking, hedge) == hedge && await hedge is { } body)
         {
-            _ = DiscardAsync(asking);
+            DiscardAsync(asking).Detach("peer requests");
             return body.Answer;
         }
 

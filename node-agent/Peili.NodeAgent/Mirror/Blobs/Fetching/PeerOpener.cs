@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
@@ -79,7 +80,7 @@ internal sealed partial class PeerOpener(
         finally
         {
             // Slower holders are still awaited, so that a silent one is reported.
-            attempts.ForEach(attempt => _ = DiscardAsync(attempt));
+            attempts.ForEach(attempt => DiscardAsync(attempt).Detach("peer requests"));
         }
     }
 

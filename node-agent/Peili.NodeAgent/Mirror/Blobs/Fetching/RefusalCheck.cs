@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Peili.Containerd.Ingests;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Client;
@@ -49,7 +50,7 @@ internal sealed class RefusalCheck(WrongContent wrong, Salvage salvage, TimeProv
         {
             // Opened now: containerd may delete what it refused before the agent looks at it.
             var reader = ingest.TryOpenReader();
-            _ = Task.Run(() => CheckAsync(ingest, reader, all, parts));
+            Task.Run(() => CheckAsync(ingest, reader, all, parts)).Detach("check of a refused blob");
         }
     }
 

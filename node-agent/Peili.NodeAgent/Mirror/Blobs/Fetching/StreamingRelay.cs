@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
@@ -53,7 +54,7 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
         hash.AppendData(tail);
         if (Digest.Of(hash.GetCurrentHash()) != digest)
         {
-            _ = wrong.ReportOneOfAsync(fetch.Contributors, digest);
+            wrong.ReportOneOfAsync(fetch.Contributors, digest).Detach("report of a wrong blob");
             await wrong.TakeBackAsync(digest);
             return (TransferOutcome.WrongDigest, end - tail.Length);
         }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
@@ -17,7 +18,7 @@ internal sealed partial class WrongContent(
         foreach (var peer in senders)
         {
             peers.Health.ReportWrongBlob(peer, digest);
-            _ = HaveVerifiedAsync(peer, digest);
+            HaveVerifiedAsync(peer, digest).Detach("report of a wrong blob");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Peili.Containerd.Ingests;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Peers.Membership;
@@ -16,7 +17,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 /// That tree is separate from the tree of pulls (<see cref="BlobSession.Key"/>). A background fetch stays with a slow holder that a
 /// pull would leave for upstream, so no pull may wait behind it.
 /// </remarks>
-internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost overlay, TimeProvider time)
+internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost overlay, FailureTable failures, TimeProvider time)
 {
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
 
@@ -39,7 +40,7 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
 
         try
         {
-            await using var timer = time.CreateTimer(_ => Heartbeat(session), null, TransferTiming.Heartbeat, TransferTiming.Heartbeat);
+            await using var timer = time.CreateTimer(_ => Beat(session), null, TransferTiming.Heartbeat, TransferTiming.Heartbeat);
             return await fetch(session);
         }
         finally
@@ -51,6 +52,19 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
 
     /// <summary>Trackers know no holders under this key. So each zone has a tree, whose gateway finds the nearest ones.</summary>
     private DirectoryKey KeyOf(Digest digest) => DirectoryKey.OfName($"background {digest} {overlay.Zone}");
+
+    /// <summary>Does not throw: the disposal of a timer would wait for ever for a callback that has.</summary>
+    private void Beat(BlobSession session)
+    {
+        try
+        {
+            Heartbeat(session);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            failures.RecordOnce("background relay", "", exception);
+        }
+    }
 
     private void Heartbeat(BlobSession session)
     {

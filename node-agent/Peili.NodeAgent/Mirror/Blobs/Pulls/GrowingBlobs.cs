@@ -1,12 +1,14 @@
 using Peili.Containerd;
 using Peili.Containerd.Ingests;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 
 /// <summary>What this node's containerd is receiving. Follows the content store to wherever containerd says that it is.</summary>
-internal sealed class GrowingBlobs(AgentOptions options, ImageStoreWatcher images, TimeProvider time, ILogger<IngestWatcher> logger) : IDisposable
+internal sealed class GrowingBlobs(
+    AgentOptions options, ImageStoreWatcher images, FailureTable failures, TimeProvider time, ILogger<IngestWatcher> logger) : IDisposable
 {
     private readonly Lock _lock = new();
     private ContentStore? _store;
@@ -31,7 +33,12 @@ internal sealed class GrowingBlobs(AgentOptions options, ImageStoreWatcher image
             if (!ReferenceEquals(store, _store))
             {
                 _watcher?.Dispose();
-                var timing = new IngestWatcherOptions { TimeProvider = time, StallAfter = TransferTiming.MaxSilence };
+                var timing = new IngestWatcherOptions
+                {
+                    TimeProvider = time,
+                    StallAfter = TransferTiming.MaxSilence,
+                    ThreadFailed = failures.RecorderFor("ingest watch"),
+                };
                 _watcher = new IngestWatcher(
                     store, options.ContainerdNamespace, timing, (blob, state) => Changed?.Invoke(blob, state), logger);
                 _store = store;

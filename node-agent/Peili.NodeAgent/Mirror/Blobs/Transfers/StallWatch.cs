@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Transfers;
@@ -65,7 +66,7 @@ internal sealed class StallWatch : IDisposable
         }
         else if (now > askAt && _keepWaiting is { } keepWaiting && Interlocked.CompareExchange(ref _askAt, long.MaxValue, askAt) == askAt)
         {
-            _ = AskAsync(keepWaiting, deadline);
+            AskAsync(keepWaiting, deadline).Detach("stall watch");
         }
     }
 

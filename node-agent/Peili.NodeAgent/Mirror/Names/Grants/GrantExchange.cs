@@ -2,6 +2,7 @@ using System.Net;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Peers.Client;
@@ -75,7 +76,7 @@ internal sealed partial class GrantExchange(
 
         if (store.Merge(theirs))
         {
-            _ = ExchangeAsync(store.Get(theirs.Repository), Reach.Few, CancellationToken.None);
+            ExchangeAsync(store.Get(theirs.Repository), Reach.Few, CancellationToken.None).Detach("grant exchange");
         }
 
         await ProtobufBody.WriteAsync(http, store.Get(theirs.Repository).ToByteArray(), time);

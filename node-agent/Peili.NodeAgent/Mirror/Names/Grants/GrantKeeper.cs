@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Membership;
@@ -10,7 +11,7 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// Keeps the grants of the repositories that this node holds current without any pull: it announces the repositories, fetches their
 /// lists, and has each checked once a day. So a public image gets its grant also if it was here before the agent.
 /// </summary>
-internal sealed partial class GrantKeeper(
+internal sealed class GrantKeeper(
     AgentOptions options,
     ImageStoreWatcher watcher,
     RegistryPolicy policy,
@@ -22,7 +23,7 @@ internal sealed partial class GrantKeeper(
     AnonymousCheckScope scope,
     GrantStatistics statistics,
     TimeProvider time,
-    ILogger<GrantKeeper> logger)
+    FailureTable failures)
 {
     /// <summary>
     /// The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.
@@ -53,7 +54,7 @@ internal sealed partial class GrantKeeper(
                 node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
                 foreach (var repository in last is null ? [] : added)
                 {
-                    _ = exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+                    exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken).Detach("grant exchange");
                 }
             }
 
@@ -92,7 +93,7 @@ internal sealed partial class GrantKeeper(
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            LogUnexpected(exception, repository);
+            failures.RecordOnce("grants", repository, exception);
             return false;
         }
     }
@@ -144,9 +145,6 @@ internal sealed partial class GrantKeeper(
             }
         }
     }
-
-    [LoggerMessage(EventId = 525, Level = LogLevel.Error, Message = "The check of {Repository} failed unexpectedly")]
-    private partial void LogUnexpected(Exception exception, string repository);
 
     /// <summary>The next check of a repository.</summary>
     /// <param name="At">Its time.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -6,13 +7,13 @@ using Peili.NodeAgent.Mirror.Upstream.Probes;
 namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>Follows the pulls of this node, and has their grants made, removed or counted. No pull waits for it.</summary>
-internal sealed partial class GrantWriter(
+internal sealed class GrantWriter(
     AgentOptions options,
     GrantRecorder recorder,
     GrantReader reader,
     GrantStatistics statistics,
     KnownRegistries known,
-    ILogger<GrantWriter> logger) : IDisposable
+    FailureTable failures) : IDisposable
 {
     /// <summary>Of each kind. Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
     private const int MaxJobs = 128;
@@ -85,7 +86,7 @@ internal sealed partial class GrantWriter(
             }
             catch (Exception exception) when (!_stopping.IsCancellationRequested)
             {
-                LogUnexpected(exception, request.Repository);
+                failures.RecordOnce("grants", request.Repository, exception);
             }
             finally
             {
@@ -93,7 +94,4 @@ internal sealed partial class GrantWriter(
             }
         });
     }
-
-    [LoggerMessage(EventId = 523, Level = LogLevel.Error, Message = "Updating the grants of {Repository} failed unexpectedly")]
-    private partial void LogUnexpected(Exception exception, string repository);
 }

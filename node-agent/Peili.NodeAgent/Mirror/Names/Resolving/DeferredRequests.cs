@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 
@@ -7,8 +8,8 @@ namespace Peili.NodeAgent.Mirror.Names.Resolving;
 /// Follows the pulls that go to the registry without waiting for a probe. One that goes on gets its grant. One that does not is probed,
 /// so that the status and kubelet's retry have the reason.
 /// </summary>
-internal sealed partial class DeferredRequests(
-    RegistryHealth health, GrantWriter writer, GrantStore store, TimeProvider time, ILogger<DeferredRequests> logger) : IDisposable
+internal sealed class DeferredRequests(
+    RegistryHealth health, GrantWriter writer, GrantStore store, TimeProvider time, FailureTable failures) : IDisposable
 {
     /// <summary>Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
     private const int MaxPending = 128;
@@ -31,7 +32,7 @@ internal sealed partial class DeferredRequests(
     {
         if (Volatile.Read(ref _pending) < MaxPending)
         {
-            _ = FollowAsync(resolution, _stopping.Token);
+            FollowAsync(resolution, _stopping.Token).Detach("deferred requests");
         }
     }
 
@@ -55,7 +56,7 @@ internal sealed partial class DeferredRequests(
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            LogUnexpected(exception, request.Repository);
+            failures.RecordOnce("grants", request.Repository, exception);
         }
         finally
         {
@@ -79,7 +80,4 @@ internal sealed partial class DeferredRequests(
             }
         }
     }
-
-    [LoggerMessage(EventId = 526, Level = LogLevel.Error, Message = "Following a pull of {Repository} failed unexpectedly")]
-    private partial void LogUnexpected(Exception exception, string repository);
 }

@@ -147,12 +147,13 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     {
         while (true)
         {
-            await _used.WaitAsync(cancellationToken);
             while (tenants().Any(tenant => tenant.UsesSpace))
             {
                 await Task.Delay(s_reclaimPeriod, time, cancellationToken);
                 await ReclaimAsync(cancellationToken);
             }
+
+            await _used.WaitAsync(cancellationToken);
         }
     }
 

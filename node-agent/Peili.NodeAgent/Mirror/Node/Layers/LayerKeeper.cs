@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Layers;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Node.Disk;
@@ -21,8 +22,11 @@ internal sealed partial class LayerKeeper(
     LayersInUse inUse,
     ImageSetLayers imageSets,
     NodeDisk disk,
+    FailureTable failures,
     ILogger<LayerKeeper> logger) : ILayerKeeper, IDiskTenant, IDisposable
 {
+    public const string JobName = "layer keeper";
+
     private readonly LayerLabels _labels = new(containerd);
 
     /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
@@ -174,12 +178,35 @@ internal sealed partial class LayerKeeper(
             : found.Value > 0 && (!isOn || snapshot.ImagesOf(found.Key).Count > 0));
 
         // After a start, the order of the pulls stands in for the order of serving.
-        foreach (var manifest in due.Select(found => found.Key).OrderBy(manifest => store.GetWriteTime(manifest).Ticks))
+        foreach (var manifest in SortReadable(due.Select(found => found.Key), store))
         {
-            await SyncAsync(manifest, IsWanted(manifest) ? Goal.Reconcile : Goal.Release, cancellationToken);
+            var goal = IsWanted(manifest) ? Goal.Reconcile : Goal.Release;
+            await failures.TryAsync(JobName, manifest.ToString(), () => SyncAsync(manifest, goal, cancellationToken), cancellationToken);
         }
 
+        failures.ClearItems(JobName, manifest => !snapshot.TryGetSize(Digest.Parse(manifest), out _));
+
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
+    }
+
+    /// <summary>Sorts by age. A manifest that cannot be read is reported, and keeps the labels that it has.</summary>
+    private IEnumerable<Digest> SortReadable(IEnumerable<Digest> manifests, ContentStore store)
+    {
+        var written = new Dictionary<Digest, DateTime>();
+        foreach (var manifest in manifests)
+        {
+            try
+            {
+                store.TryReadChildren(manifest);
+                written[manifest] = store.GetWriteTime(manifest);
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                failures.RecordOnce(JobName, manifest.ToString(), exception);
+            }
+        }
+
+        return written.Keys.OrderBy(manifest => written[manifest]);
     }
 
     private async Task<ManifestLabels?> SyncAsync(Digest manifest, Goal goal, CancellationToken cancellationToken)

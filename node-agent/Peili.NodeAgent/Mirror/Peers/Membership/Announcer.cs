@@ -6,6 +6,7 @@ namespace Peili.NodeAgent.Mirror.Peers.Membership;
 /// <summary>Tells the overlay what containerd has committed, and takes back what it has no more.</summary>
 internal sealed class Announcer(ImageStoreWatcher watcher, RegistryPolicy policy, ClusterOverlay overlay)
 {
+    private ImageStoreSnapshot _announced = ImageStoreSnapshot.Empty;
     private int _count;
 
     /// <summary>How many keys the other nodes are told of.</summary>
@@ -15,14 +16,13 @@ internal sealed class Announcer(ImageStoreWatcher watcher, RegistryPolicy policy
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var node = await overlay.WaitForStartAsync(cancellationToken);
-        var announced = ImageStoreSnapshot.Empty;
         await foreach (var snapshot in watcher.WatchAsync(cancellationToken))
         {
-            var (added, removed) = AnnouncedKeys.Compare(announced, snapshot, policy);
+            var (added, removed) = AnnouncedKeys.Compare(_announced, snapshot, policy);
             node.Withdraw([.. removed]);
             node.Announce([.. added]);
             Interlocked.Add(ref _count, added.Count - removed.Count);
-            announced = snapshot;
+            _announced = snapshot;
         }
     }
 }

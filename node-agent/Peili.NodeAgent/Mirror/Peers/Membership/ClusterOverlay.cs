@@ -32,6 +32,7 @@ internal sealed partial class ClusterOverlay(
     private readonly TaskCompletionSource<OverlayNode> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _leaving = new();
     private UdpTransport? _transport;
+    private AddressWatch? _addresses;
     private long _faultsBefore;
     private readonly long[] _droppedBefore = new long[Enum.GetValues<DropReason>().Length];
 
@@ -76,11 +77,11 @@ internal sealed partial class ClusterOverlay(
     {
         await ListenersStandAsync(cancellationToken);
         var listen = new IPEndPoint(options.PeerAddress.Address, PeerPort());
-        var addresses = new AddressWatch(
+        _addresses = new AddressWatch(
             options.AdvertiseAddress?.Address,
             Membership.AdvertisedAddress.IsLocal,
             current => Membership.AdvertisedAddress.Find(listen.Address, current));
-        AdvertisedAddress = new IPEndPoint(addresses.Refresh(), options.AdvertiseAddress is { Port: > 0 } said ? said.Port : listen.Port);
+        AdvertisedAddress = new IPEndPoint(_addresses.Refresh(), options.AdvertiseAddress is { Port: > 0 } said ? said.Port : listen.Port);
         await using var transport = _transport = Bind(listen);
         using var node = Create(transport);
         transport.Start(node);
@@ -90,7 +91,7 @@ internal sealed partial class ClusterOverlay(
         Save(node);
         try
         {
-            await FollowAsync(node, addresses, cancellationToken);
+            await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
         }
         finally
         {
@@ -98,15 +99,10 @@ internal sealed partial class ClusterOverlay(
         }
     }
 
-    private async Task ListenersStandAsync(CancellationToken cancellationToken)
+    /// <summary>Follows the keys and the node's address, and saves the known peers.</summary>
+    public async Task FollowAsync(CancellationToken cancellationToken)
     {
-        var standing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var started = lifetime.ApplicationStarted.Register(standing.SetResult);
-        await standing.Task.WaitAsync(cancellationToken);
-    }
-
-    private async Task FollowAsync(OverlayNode node, AddressWatch addresses, CancellationToken cancellationToken)
-    {
+        var node = await WaitForStartAsync(cancellationToken);
         using var timer = new PeriodicTimer(WatchedFiles.Period, time);
         for (var period = 1; await timer.WaitForNextTickAsync(cancellationToken); period++)
         {
@@ -115,7 +111,7 @@ internal sealed partial class ClusterOverlay(
                 node.UpdateKeys(keys.Current);
             }
 
-            if (addresses.Refresh() is var address && !address.Equals(AdvertisedAddress!.Address))
+            if (_addresses!.Refresh() is var address && !address.Equals(AdvertisedAddress!.Address))
             {
                 AdvertisedAddress = new IPEndPoint(address, AdvertisedAddress.Port);
                 node.MoveTo(PeerAddress.From(AdvertisedAddress));
@@ -129,6 +125,13 @@ internal sealed partial class ClusterOverlay(
                 Save(node);
             }
         }
+    }
+
+    private async Task ListenersStandAsync(CancellationToken cancellationToken)
+    {
+        var standing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var started = lifetime.ApplicationStarted.Register(standing.SetResult);
+        await standing.Task.WaitAsync(cancellationToken);
     }
 
     private UdpTransport Bind(IPEndPoint listen)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Peili.Containerd.Cri;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -97,7 +98,7 @@ internal sealed partial class DirectRequests(
 
             // Other credentials may have no right to the image that caused the suspension.
             var path = suspension.Credentials is null ? request.Path : suspension.Path;
-            _ = RetryAsync(request with { Path = path, NeedsDescriptor = false, Logins = null }, suspension);
+            RetryAsync(request with { Path = path, NeedsDescriptor = false, Logins = null }, suspension).Detach("registry probes");
         }
     }
 

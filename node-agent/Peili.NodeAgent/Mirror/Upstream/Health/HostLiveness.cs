@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -26,7 +27,7 @@ internal sealed class HostLiveness(IContainerdProbe containerd, RegistryClient o
         var state = hosts.Of(request.Host);
         if (!state.HasAnsweredSince(since) && state.TryBeginCheck())
         {
-            _ = CheckAsync(request.Base, state);
+            CheckAsync(request.Base, state).Detach("registry probes");
         }
     }
 

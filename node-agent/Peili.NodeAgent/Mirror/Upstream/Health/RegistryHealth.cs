@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -50,13 +51,13 @@ internal sealed partial class RegistryHealth(
 
     /// <summary>Probes a registry without waiting for the result, unless it has just answered or must not be probed.</summary>
     /// <remarks>Runs on another thread, because <see cref="KnownRegistries"/> reads folders.</remarks>
-    public void ProbeInBackground(ProbeRequest request) => _ = Task.Run(() =>
+    public void ProbeInBackground(ProbeRequest request) => Task.Run(() =>
     {
         if (known.Contains(request.Registry) && StateOf(request.Registry) is { HasJustAnswered: false } state)
         {
             Start(state, request, ProbeReuse.AnyRequest);
         }
-    });
+    }).Detach("registry probes");
 
     /// <summary>Returns the answer that containerd gets for a request; null if the wait ends first.</summary>
     /// <param name="request">The request. The caller checks that its registry may be probed.</param>
@@ -165,7 +166,7 @@ internal sealed partial class RegistryHealth(
         var probe = state.Request(request, reuse, out var isNew);
         if (isNew)
         {
-            _ = Task.Run(() => RunAsync(state, probe!, request));
+            Task.Run(() => RunAsync(state, probe!, request)).Detach("registry probes");
         }
 
         return probe;
@@ -206,7 +207,7 @@ internal sealed partial class RegistryHealth(
         {
             LogDown(state.Registry, answer.Message);
             var watcher = _watchers[state] = new object();
-            _ = WatchAsync(state, watcher);
+            WatchAsync(state, watcher).Detach("registry probes");
         }
     }
 
@@ -241,7 +242,7 @@ internal sealed partial class RegistryHealth(
 
                 // No pull waits for these probes, so they may overlap.
                 var request = new ProbeRequest(state.Registry, outage.Path);
-                _ = RunAsync(state, new RegistryProbe(request, state.Now), request);
+                RunAsync(state, new RegistryProbe(request, state.Now), request).Detach("registry probes");
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

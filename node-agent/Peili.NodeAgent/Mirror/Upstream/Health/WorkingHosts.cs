@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Peili.Containerd.Hosts;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Mirror.Upstream.Health;
@@ -48,7 +49,7 @@ internal sealed partial class WorkingHosts(AgentOptions options, TimeProvider ti
             _hasChanged = !_isDisposed;
         }
 
-        _ = Task.Run(Write);
+        Task.Run(Write).Detach("working hosts");
     }
 
     /// <summary>Writes what is pending. Afterwards the state path is no longer this agent's.</summary>

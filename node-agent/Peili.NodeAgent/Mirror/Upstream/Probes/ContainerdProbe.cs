@@ -3,6 +3,7 @@ using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Cri;
 using Peili.Containerd.Hosts;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Upstream.Client;
 
@@ -142,7 +143,7 @@ internal sealed partial class ContainerdProbe(
 
         if (answer is { Outcome: HostOutcome.Found } || pull.Resolved.IsCompleted)
         {
-            _ = AbortIngestAsync(marker);
+            AbortIngestAsync(marker).Detach("registry probes");
         }
 
         return answer;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
 using Peili.AgentApi;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Features.Bootstrap;
 using Peili.NodeAgent.Features.ImageSets;
@@ -23,6 +24,7 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
     private readonly VirtualClock _clock = new();
     private readonly AgentOptions _options;
     private ServiceProvider? _services;
+    private bool _hasJobFailed;
 
     private PlacingNode(string directory, ScriptedImage? forNewNodes)
     {
@@ -138,6 +140,7 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
             .AddSingleton<ILayerKeeper>(provider => provider.GetRequiredService<FakeLayerKeeper>())
             .AddSingleton<IDiskTenant>(provider => provider.GetRequiredService<FakeLayerKeeper>());
         _services = services.BuildServiceProvider();
+        Get<FailureTable>().Changed = () => _hasJobFailed = true;
         foreach (var loop in _services.GetServices<IHostedService>())
         {
             await loop.StartAsync(CancellationToken.None);
@@ -153,7 +156,7 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
             await loop.StopAsync(CancellationToken.None);
         }
 
-        Get<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested.ShouldBeFalse("a loop has failed");
+        _hasJobFailed.ShouldBeFalse();
         await _services!.DisposeAsync();
     }
 }
