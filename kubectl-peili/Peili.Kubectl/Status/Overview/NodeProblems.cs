@@ -73,7 +73,9 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
             return new(false, $"{subject} not support mirroring{names}.{message}", "");
         }
 
-        var fault = $"{subject} not mirror{names}, {reason}.{message}";
+        // Beside k3s' embedded registry, the agent serves pulls all the same.
+        var state = reason == nameof(Flavors.Finding.EmbeddedRegistry) ? "mirror, but beside another mirror" : "not mirror";
+        var fault = $"{subject} {state}{names}, {reason}.{message}";
         if (offer is not null)
         {
             return new(true, $"{fault}\nOr leave the repair to Peili. {RemediationOffer.Explanation}", offer);

@@ -63,12 +63,9 @@ internal static class NodeConditions
         // A pod that does not run explains the silence. The network's symptoms would mislead, and change with each restart.
         var isPodDown = seen.Pod is { Trouble: not null } or { Status.Phase: "Pending" } or { Metadata.DeletionTimestamp: not null };
         var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member)}";
-        return False(
-            AgentReachable,
-            hasAnswered ? Lost : "NotStarted",
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"The agent has not responded since {since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} {cause}.{PodTrouble(seen)}"));
+        var time = since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        var message = $"The agent has not responded since {time}{cause}.{PodTrouble(seen)}";
+        return False(AgentReachable, hasAnswered ? Lost : "NotStarted", message);
     }
 
     private static string HowPeersSeeIt(Member? member) => member?.State switch
