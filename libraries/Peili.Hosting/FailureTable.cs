@@ -118,7 +118,7 @@ public sealed partial class FailureTable(TimeProvider time, ILogger<FailureTable
         }
     }
 
-    [LoggerMessage(EventId = 102, Level = LogLevel.Warning, Message = "Failing: {Failure}")]
+    [LoggerMessage(EventId = 102, Level = LogLevel.Error, Message = "Failing: {Failure}")]
     private partial void LogFailing(Exception? exception, string failure);
 
     [LoggerMessage(EventId = 103, Level = LogLevel.Information, Message = "No longer failing: {Failure}")]

@@ -7,7 +7,8 @@ internal static class EditedFile
     public static HostsChange Apply(FileOperations files, FileEdit edit)
     {
         var isOurs = edit.Current is not null && edit.Backup.IsOurs(edit.Current.Bytes);
-        if (!isOurs)
+        var isBackupLost = isOurs && edit.Original is { } original && edit.Backup.Original?.Bytes.SequenceEqual(original.Bytes) != true;
+        if (!isOurs || isBackupLost)
         {
             edit.Backup.Save(edit.Original, hadFolder: Directory.Exists(Path.GetDirectoryName(edit.Path)) && edit.HadFolder);
         }

@@ -50,7 +50,11 @@ public sealed class HostsDirectory
     }
 
     /// <summary>The folder that <see cref="Configure"/> wrote to last with this state path, as the host names it; null when it never did, or all is put back.</summary>
-    public static string? Recorded(string statePath) => RecordOf(statePath) is var record && File.Exists(record) ? File.ReadAllText(record) : null;
+    public static string? Recorded(string statePath)
+    {
+        var directory = File.Exists(RecordOf(statePath)) ? File.ReadAllText(RecordOf(statePath)) : "";
+        return HostsTree.IsPath(directory) ? directory : null;
+    }
 
     /// <summary>A registry on loopback is another one on each node, and none of ours.</summary>
     public static bool IsLoopback(string folder) =>
@@ -152,6 +156,9 @@ public sealed class HostsDirectory
         hosts.FirstOrDefault(other => other.Endpoint(registry) == host.Endpoint(registry)) is { } same
             ? host.Contents.Where(wanted => _tree.IsUsable(wanted.File, wanted.Content)).All(wanted => same.Files.Contains(wanted.File))
             : host.Is(registry);
+
+    /// <summary>For the start of an agent: restores the files that a loss of power has emptied, before their backups are replaced.</summary>
+    public IReadOnlyList<HostsChange> RestoreEmptied() => [.. _tree.BackedUpFolders().Select(_restorer.RestoreEmptied).OfType<HostsChange>()];
 
     /// <summary>Writes our hosts for each registry. A file that already is as it should be is not touched, nor one that cannot be edited.</summary>
     /// <param name="settings">What is to stand there.</param>

@@ -18,6 +18,25 @@ internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
         return [new HostsChange(Path.GetFullPath(stray.File), HostsAction.Removed)];
     }
 
+    /// <summary>Restores a file of ours that is empty, or has only zeros. Returns null for any other.</summary>
+    public HostsChange? RestoreEmptied(string folder)
+    {
+        try
+        {
+            var existing = tree.Existing(folder);
+            if (existing.Current is not { } current || current.Bytes.AsSpan().ContainsAnyExcept((byte)0) || !existing.Backup.Exists)
+            {
+                return null;
+            }
+
+            return EditedFile.Restore(files, existing.File, existing.Backup) with { Remark = "it had lost its content" };
+        }
+        catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            return new HostsChange(tree.FileOf(folder), HostsAction.Left, exception.Message);
+        }
+    }
+
     private HostsChange Keep(string folder, HostsCopy copy)
     {
         var existing = tree.Existing(folder);

@@ -16,6 +16,9 @@ internal sealed class HostsTree(HostRoot root, string hostPath, string backups, 
 
     public static string Normal(string folder) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder, "/"));
 
+    /// <summary>Returns false for what a loss of power leaves of a stored path.</summary>
+    public static bool IsPath(string text) => text.Length > 0 && !text.Contains('\0');
+
     public static bool IsRegistry(string folder) => !folder.StartsWith('.') && !IsOfSpegel(folder) && !HostsDirectory.IsLoopback(folder);
 
     /// <summary>Whether a folder is Spegel's backup, or lies in it.</summary>
@@ -74,7 +77,8 @@ internal sealed class HostsTree(HostRoot root, string hostPath, string backups, 
     }
 
     /// <summary>What these directories have is in our files, and must stay there when <c>config_path</c> names ours alone.</summary>
-    public string[] ReadFurther() => File.Exists(FurtherList) ? [.. File.ReadAllLines(FurtherList).Select(Normal)] : [];
+    public string[] ReadFurther() =>
+        File.Exists(FurtherList) ? [.. File.ReadAllLines(FurtherList).Where(IsPath).Select(Normal)] : [];
 
     /// <summary>The directories that we copied from, and that containerd no longer reads.</summary>
     /// <param name="read">The directories that it reads; null if they are unknown.</param>
@@ -120,6 +124,6 @@ internal sealed class HostsTree(HostRoot root, string hostPath, string backups, 
             return !existing.HadFolder && folder.Others.Count == 0 ? null : folder with { Toml = null };
         }
 
-        return folder with { Toml = existing.IsOurs ? existing.Backup.Original!.Bytes : existing.Unmarked() };
+        return folder with { Toml = existing.IsOurs ? existing.Original!.Bytes : existing.Unmarked() };
     }
 }

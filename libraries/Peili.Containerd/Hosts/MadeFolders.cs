@@ -49,5 +49,5 @@ internal sealed class MadeFolders(string statePath, HostRoot root, FileOperation
         files.Delete(_list);
     }
 
-    private string[] Read() => File.Exists(_list) ? File.ReadAllLines(_list) : [];
+    private string[] Read() => File.Exists(_list) ? [.. File.ReadAllLines(_list).Where(HostsTree.IsPath)] : [];
 }

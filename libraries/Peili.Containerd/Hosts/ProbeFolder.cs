@@ -72,5 +72,9 @@ public sealed class ProbeFolder : IDisposable
         {
             // Already deleted: k3s empties certs.d when it starts, and so does a cleanup.
         }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // certs.d has turned read-only, which must not cost the probe's answer. Listings skip the folder, and a start deletes it.
+        }
     }
 }

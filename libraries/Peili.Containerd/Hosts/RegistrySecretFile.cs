@@ -20,21 +20,24 @@ public static class RegistrySecretFile
 
     /// <summary>Reads the secret, or makes one: 32 random bytes in base64url, in a file of mode 0600.</summary>
     /// <param name="statePath">The agent's state folder; made when absent.</param>
+    /// <param name="replacesInvalid">True for a caller that puts the secret into the hosts files, so that a new one works.</param>
     /// <exception cref="IOException">The folder cannot be written.</exception>
     /// <exception cref="InvalidDataException">The file holds something else; the message names it.</exception>
-    public static string ReadOrCreate(string statePath)
+    public static string ReadOrCreate(string statePath, bool replacesInvalid = false)
     {
         Directory.CreateDirectory(statePath);
         var path = Path.Combine(statePath, FileName);
-        if (!File.Exists(path))
+        if (!File.Exists(path) || (replacesInvalid && !IsValid(File.ReadAllText(path).Trim())))
         {
             var made = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(SecretBytes));
             AtomicFile.Write(path, Encoding.ASCII.GetBytes(made + "\n"), OwnerOnly);
         }
 
         var secret = File.ReadAllText(path).Trim();
-        return Base64Url.IsValid(secret, out var length) && length == SecretBytes
+        return IsValid(secret)
             ? secret
             : throw new InvalidDataException($"{path} must hold {SecretBytes} bytes in base64url; remove it and a new secret is made.");
     }
+
+    private static bool IsValid(string secret) => Base64Url.IsValid(secret, out var length) && length == SecretBytes;
 }

@@ -31,6 +31,7 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         });
 
         await EventuallyAsync(async () => Blames(puller, damaged) && !await ServesAsync(damaged, image));
+        (await StatusAsync(damaged)).ShouldContain($"{image.Image.Layers[0].Digest}: this blob of");
         Blames(puller, good).ShouldBeFalse(puller.Agent.Log);
         (await ServesAsync(good, image)).ShouldBeTrue();
         var sent = await MirroredCluster.ReadTotalAsync(good, "uploadedBytes", Cancelled);
@@ -47,7 +48,10 @@ public sealed class DamagedCopyTests(Cluster2_1 nodes) : ClusterTest(nodes), ICl
         await damaged.Containerd.RemoveImageAsync(image.ByTag, Cancelled);
         await PullAsync(damaged, image.ByDigest);
         await EventuallyAsync(() => ServesAsync(damaged, image));
+        await EventuallyAsync(async () => !(await StatusAsync(damaged)).Contains("is damaged", StringComparison.Ordinal));
     }
+
+    private static async Task<string> StatusAsync(ClusterNode node) => (await AgentCommand.RunAsync(node, ["status"], Cancelled)).Output;
 
     private static bool Blames(ClusterNode node, ClusterNode other) =>
         node.Agent.Log.Contains($"Peer {other.Name} ({other.Agent.AdvertisedEndpoint}) sent bytes that are not", StringComparison.Ordinal);

@@ -102,6 +102,8 @@ internal static class CheckupTable
 
     private static string NextOf(NodeCheckup check) => check switch
     {
+        { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.ToPlan().Steps.Count > 0 =>
+            "The node is ready, but needs the steps above.",
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",
         { Verdict: Verdict.Unsupported } => "Nodes of this flavor do not support mirroring. They pull from upstream, as without Peili.",
         { Verdict: Verdict.NeedsConfiguration, Node.Status: { } status } when RemediationOffer.CanRepair(status.Flavor, check.Findings) =>

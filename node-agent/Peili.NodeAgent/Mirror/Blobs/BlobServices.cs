@@ -28,6 +28,8 @@ internal static class BlobServices
         services.AddSingleton<LocalContent>();
         services.AddAlias<ILocalContent, LocalContent>();
         services.AddSingleton<OwnCopies>();
+        services.AddSingleton<DamagedBlobs>();
+        services.AddJob<DamagedBlobs>("damage reports", blobs => blobs.RunAsync);
         services.AddRoute<OwnCopies>(Listener.Peer, OwnCopies.Has, copies => copies.HandleAsync);
         services.AddSingleton<LinkTestEndpoint>();
         services.AddRoute<LinkTestEndpoint>(Listener.Peer, LinkTestEndpoint.Has, endpoint => endpoint.HandleAsync);

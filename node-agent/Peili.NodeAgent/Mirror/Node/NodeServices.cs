@@ -31,7 +31,7 @@ internal static class NodeServices
 
         services.AddSingleton<NodeSandbox>();
         services.AddSingleton<NodeChecker>();
-        services.AddJob<NodeChecker>("node check", checker => checker.RunAsync);
+        services.AddJob<NodeChecker>(NodeChecker.JobName, checker => checker.RunAsync);
         AddHostsFiles(services, options);
     }
 

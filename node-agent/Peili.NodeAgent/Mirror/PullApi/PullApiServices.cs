@@ -11,7 +11,9 @@ internal static class PullApiServices
     public static void AddPullApi(this IServiceCollection services, AgentOptions options)
     {
         var demandsSecret = options.RegistryAuthentication == RegistryAuthentication.Header;
-        services.AddSingleton(new RegistryAccess(demandsSecret ? RegistrySecretFile.ReadOrCreate(options.StatePath) : null));
+        var writesHosts = options.HostsDirectory is not null;
+        var secret = demandsSecret ? RegistrySecretFile.ReadOrCreate(options.StatePath, replacesInvalid: writesHosts) : null;
+        services.AddSingleton(new RegistryAccess(secret));
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<ContainerdAnswers>();
         services.AddSingleton<NameResolution>();

@@ -39,6 +39,17 @@ public sealed class ProblemFinderTests
         problems.Any(problem => problem.IsWrong).ShouldBe(isWrong);
     }
 
+    [Fact]
+    public void A_failing_job_of_a_ready_node_is_wrong_and_has_its_remedy()
+    {
+        var finding = new NodeFinding { Reason = "JobFailing", Severity = FindingSeverity.Warning, Message = "disk: full", Remedy = "Do so." };
+        var node = Node("a", Verdict.Compatible, "True", "Mirroring");
+
+        var problems = Find(s_operator, [s_mirror], node with { Status = node.Status! with { Findings = [finding] } });
+
+        problems.ShouldHaveSingleItem().ShouldBe(new Problem(true, "On a, a job of the agent fails: disk: full.", "Do so."));
+    }
+
     [Theory]
     [InlineData("HostsLeftOver", true)]
     [InlineData("HostsDirectoryUnused", false)]

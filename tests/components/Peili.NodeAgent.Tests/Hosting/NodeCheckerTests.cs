@@ -2,9 +2,11 @@ using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
+using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
@@ -53,6 +55,27 @@ public sealed class NodeCheckerTests : IDisposable
         checker.Report.ShouldNotBeNull().Findings.ShouldNotContain(finding => finding.Reason == Finding.HostsFileInvalid);
     }
 
+    [Fact]
+    public async Task A_verdict_that_cannot_be_renewed_is_unknown_until_it_can()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await using var agent = await StartAgentAsync(containerd);
+        var failures = new FailureTable(TimeProvider.System, NullLogger<FailureTable>.Instance);
+        var checker = ActivatorUtilities.CreateInstance<NodeChecker>(agent.Services, failures);
+
+        foreach (var host in new[] { HostRoot.Own, new UnreadableHost(), new UnreadableHost() })
+        {
+            await checker.CheckAsync(host, TestContext.Current.CancellationToken);
+        }
+
+        checker.Report!.Verdict.ShouldBe(FlavorVerdict.Unknown);
+        failures.Read().ShouldHaveSingleItem().Remedy.ShouldContain("owner");
+
+        await checker.CheckAsync(HostRoot.Own, TestContext.Current.CancellationToken);
+        checker.Report.Verdict.ShouldNotBe(FlavorVerdict.Unknown);
+        failures.Read().ShouldBeEmpty();
+    }
+
     /// <summary>The agent only inspects the node, so that the test alone writes to certs.d.</summary>
     private Task<TestAgent> StartAgentAsync(ContainerdProcess containerd)
     {
@@ -66,18 +89,26 @@ public sealed class NodeCheckerTests : IDisposable
     private async Task ShouldReportUntilDeletedAsync()
     {
         await using var containerd = await ContainerdProcess.StartAsync();
+        Directory.CreateDirectory(_files.PathOf("certs.d/other"));
+        var other = _files.Write("certs.d/other/hosts.toml", "not TOML");
         await using var agent = await StartAgentAsync(containerd);
         var checker = agent.Services.GetRequiredService<NodeChecker>();
         var stopping = agent.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
 
         await Eventually.IsTrueAsync(() => stopping.IsCancellationRequested || IsReported(), "the check names the file");
         stopping.IsCancellationRequested.ShouldBeFalse(string.Join('\n', agent.Log.Errors));
+        checker.Report!.Findings.ShouldContain(finding => finding.Evidence == other, "one file hides no other");
 
         File.Delete(_hostsFile);
         await Eventually.IsTrueAsync(() => !IsReported(), "the finding ends");
 
         bool IsReported() => checker.Report is { } report && report.Findings.Any(finding =>
             finding.Reason == Finding.HostsFileInvalid && finding.Message.Contains(_hostsFile, StringComparison.Ordinal));
+    }
+
+    private sealed class UnreadableHost() : HostRoot("/")
+    {
+        public override string At(string path) => throw new UnauthorizedAccessException(path);
     }
 
     /// <summary>Removes a file's folder at the moment when the file is about to be read.</summary>

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
@@ -45,7 +46,8 @@ public sealed class BlobSenderTests : IAsyncDisposable
         {
             RegistryPath.TryParse(http.Request.Path.Value!, out var path, out _).ShouldBeTrue();
             using var content = new LocalBlob(_blob.Digest, "application/octet-stream", new ContentStore(_store.FullName).TryOpenBlob(_blob.Digest)!);
-            await new BlobSender(_statistics, new UploadRate(null, _time), _time, NullLogger<BlobSender>.Instance)
+            var failures = new FailureTable(TimeProvider.System, NullLogger<FailureTable>.Instance);
+            await new BlobSender(_statistics, new UploadRate(null, _time), _time, failures)
                 .SendAsync(new MirrorRequest(http, Listener.Registry, new ContentRequest(path, null), null, Asked: 0), content);
         });
     }

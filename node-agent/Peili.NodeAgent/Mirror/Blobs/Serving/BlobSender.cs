@@ -1,3 +1,4 @@
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.Overlay.ColdStart;
@@ -5,7 +6,7 @@ using Peili.Overlay.ColdStart;
 namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
 /// <summary>Sends a blob from a file of this node into the client's buffers, whether the file is complete or still grows.</summary>
-internal sealed partial class BlobSender(TransferStatistics statistics, UploadRate rate, TimeProvider time, ILogger<BlobSender> logger)
+internal sealed class BlobSender(TransferStatistics statistics, UploadRate rate, TimeProvider time, FailureTable failures)
 {
     /// <summary>Answers <paramref name="request"/> with a complete blob of the content store.</summary>
     public Task<TransferOutcome> SendAsync(MirrorRequest request, LocalBlob blob, Upload? upload = null) => SendAsync(
@@ -41,7 +42,7 @@ internal sealed partial class BlobSender(TransferStatistics statistics, UploadRa
             }
             catch (IOException exception)
             {
-                LogUnreadable(digest, offset, exception.Message);
+                failures.RecordOnce(DamagedBlobs.JobName, digest.ToString(), exception);
             }
 
             offset += count;
@@ -66,8 +67,4 @@ internal sealed partial class BlobSender(TransferStatistics statistics, UploadRa
 
         return TransferOutcome.Complete;
     }
-
-    [LoggerMessage(EventId = 400, Level = LogLevel.Error, Message =
-        "Cannot read {Digest} at byte {Offset}: {Reason}. Check this node's disk")]
-    private partial void LogUnreadable(Digest digest, long offset, string reason);
 }

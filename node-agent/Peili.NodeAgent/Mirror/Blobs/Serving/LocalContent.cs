@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.Hosting;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
@@ -7,8 +8,8 @@ using Peili.NodeAgent.Mirror.Blobs.Transfers;
 namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
 /// <summary>What this node's containerd holds in the configured namespace.</summary>
-internal sealed partial class LocalContent(
-    ImageStoreWatcher watcher, BlobSessions sessions, RegistryPolicy policy, OwnCopies copies, ILogger<LocalContent> logger)
+internal sealed class LocalContent(
+    ImageStoreWatcher watcher, BlobSessions sessions, RegistryPolicy policy, OwnCopies copies, DamagedBlobs damaged, FailureTable failures)
     : ILocalContent
 {
     /// <summary>Opens what <paramref name="request"/> names; null when it is not here, damaged, or not to be mirrored.</summary>
@@ -19,6 +20,11 @@ internal sealed partial class LocalContent(
             || TryRead(digest, () => store.TryOpenBlob(digest)) is not { } file)
         {
             return null;
+        }
+
+        if (snapshot is not null && snapshot.TryGetSize(digest, out var size) && size != file.Length)
+        {
+            damaged.Report(digest, File.GetLastWriteTimeUtc(file.Handle));
         }
 
         // The store is shared by containerd's namespaces: a file there need not be ours.
@@ -60,9 +66,9 @@ internal sealed partial class LocalContent(
         {
             return read();
         }
-        catch (IOException exception)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            LogUnreadable(digest, exception.Message);
+            failures.RecordOnce(DamagedBlobs.JobName, digest.ToString(), exception);
             return null;
         }
     }
@@ -83,7 +89,4 @@ internal sealed partial class LocalContent(
         var read = RandomAccess.Read(file.Handle, bytes, 0);
         return ContentTypes.Of(request.Path.Kind, bytes.AsSpan(0, read));
     }
-
-    [LoggerMessage(EventId = 401, Level = LogLevel.Error, Message = "Cannot read {Digest}: {Reason}. Check this node's disk and the agent's mounts")]
-    private partial void LogUnreadable(Digest digest, string reason);
 }

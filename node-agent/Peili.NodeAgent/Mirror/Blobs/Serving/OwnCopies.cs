@@ -9,7 +9,8 @@ namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 /// Hashes a blob of this node for a peer that received it wrong, perhaps from several nodes. A damaged copy is not served any more until its file changes, so it fails
 /// one pull in the cluster, not one on each node. No peer's word is taken for that.
 /// </summary>
-internal sealed partial class OwnCopies(ImageStoreWatcher watcher, TimeProvider time, ILogger<OwnCopies> logger) : IDisposable
+internal sealed partial class OwnCopies(ImageStoreWatcher watcher, DamagedBlobs damaged, TimeProvider time, ILogger<OwnCopies> logger)
+    : IDisposable
 {
     /// <summary>A POST on the peer listener, with a slash and the digest behind it. 0.1.0 answers 405.</summary>
     public const string Path = "/peili/v1/Verify";
@@ -77,6 +78,7 @@ internal sealed partial class OwnCopies(ImageStoreWatcher watcher, TimeProvider 
             if (isDamaged)
             {
                 LogDamaged(digest);
+                damaged.Report(digest, writtenAt);
             }
 
             return isDamaged;

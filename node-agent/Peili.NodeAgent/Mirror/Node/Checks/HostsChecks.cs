@@ -32,13 +32,26 @@ internal static class HostsChecks
                 $"containerd reads hosts.toml files in {configPath.Value}, not in {node.HostsDirectory}. Set --hosts-dir {first}", configPath.Source?.ToString());
         }
 
-        var registries = RegistryHosts.ReadAll(node.Host, directories, configuration.Release);
+        var unreadable = new List<Exception>();
+        var registries = RegistryHosts.ReadAll(node.Host, directories, configuration.Release, node.IsRunningAgent ? unreadable.Add : null);
+        foreach (var exception in unreadable)
+        {
+            yield return Unreadable(node, exception);
+        }
+
         foreach (var finding in IsOwned(node, registries).Concat(Hidden(node, registries)).Concat(MissesDockerHub(node, registries))
             .Concat(registries.SelectMany(registry => Broken(node, configuration.Release, registry))).Concat(Outdated(node, configuration)))
         {
             yield return finding;
         }
     }
+
+    public static NodeFinding Unreadable(NodeUnderCheck node, Exception exception) => new(
+        Finding.HostsFileInvalid,
+        FindingSeverity.Warning,
+        $"the agent cannot read a hosts file: {exception.Message}",
+        node.HostsDirectory,
+        exception is UnauthorizedAccessException ? "Make root the owner of that file." : "Correct or remove that file.");
 
     /// <summary>Where the system writes these files and takes ours away, the agent must be among what it was told.</summary>
     private static IEnumerable<NodeFinding> IsOwned(NodeUnderCheck node, IReadOnlyList<RegistryHosts> registries)

@@ -2,6 +2,7 @@ using Peili.AgentApi.Reports.Checks;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Flavors;
+using Peili.NodeAgent.Mirror.Node.Hosts;
 
 namespace Peili.NodeAgent.Mirror.Node.Checks;
 
@@ -82,17 +83,18 @@ internal static class NodeCheck
     /// <summary>A file that has vanished during the check is no finding. Its exception passes, and the check is repeated.</summary>
     private static List<NodeFinding> FindInHosts(NodeUnderCheck node, EffectiveConfiguration configuration)
     {
+        var findings = new List<NodeFinding>();
         try
         {
-            return [.. HostsChecks.Find(node, configuration), .. LeftoverChecks.Find(node)];
+            findings.AddRange(HostsChecks.Find(node, configuration));
+            findings.AddRange(LeftoverChecks.Find(node));
         }
-        catch (Exception exception) when (node.IsRunningAgent
-            && exception is IOException or UnauthorizedAccessException or InvalidDataException
-            && exception is not (FileNotFoundException or DirectoryNotFoundException))
+        catch (Exception exception) when (node.IsRunningAgent && RegistryHosts.IsUnreadable(exception))
         {
-            var message = $"the agent cannot read a hosts file: {exception.Message}";
-            return [new(Finding.HostsFileInvalid, FindingSeverity.Warning, message, node.HostsDirectory, "Correct or remove that file.")];
+            findings.Add(HostsChecks.Unreadable(node, exception));
         }
+
+        return [.. findings.Distinct()];
     }
 
     private static CheckReport Report(NodeUnderCheck node, EffectiveConfiguration? configuration, IReadOnlyList<NodeFinding> findings)

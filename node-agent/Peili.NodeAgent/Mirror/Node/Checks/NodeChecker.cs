@@ -1,6 +1,7 @@
 using Peili.AgentApi.Reports.Checks;
 using Peili.Containerd;
 using Peili.Flavors;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Node.Layers;
@@ -12,8 +13,13 @@ namespace Peili.NodeAgent.Mirror.Node.Checks;
 /// times after that, for a containerd that was restarted needs a while, and once a minute in any case.
 /// </summary>
 internal sealed partial class NodeChecker(
-    AgentOptions options, LayerKeeper layers, LinkProbe link, TimeProvider time, ILogger<NodeChecker> logger, HostsKeeper? hosts = null)
+    AgentOptions options, LayerKeeper layers, LinkProbe link, FailureTable failures, TimeProvider time, ILogger<NodeChecker> logger,
+    HostsKeeper? hosts = null)
 {
+    public const string JobName = "node check";
+
+    private const string Item = "containerd's files";
+
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
@@ -22,7 +28,7 @@ internal sealed partial class NodeChecker(
     private ObservedHost _host = new();
     private long _checkedAt;
     private long _changedAt;
-    private string? _failure;
+    private bool _hasFailed;
     private NodeFinding? _obstacle;
     private volatile CheckReport? _report;
 
@@ -46,7 +52,7 @@ internal sealed partial class NodeChecker(
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 
-    /// <summary>Checks once. Others change the node's files at any moment, so a failed read keeps the last report until the next.</summary>
+    /// <summary>Checks once. Others change the node's files at any moment, so only a second failure in a row ends the verdict.</summary>
     public async Task CheckAsync(HostRoot host, CancellationToken cancellationToken)
     {
         try
@@ -55,23 +61,52 @@ internal sealed partial class NodeChecker(
             var report = NodeCheck.Run(node);
             _obstacle = hosts?.State.Obstacle;
             _report = _obstacle is { } obstacle ? report.With(node, [obstacle]) : report;
-            _failure = null;
+            _hasFailed = false;
+            failures.Clear(JobName, Item);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            if (_failure != exception.Message)
+            if (_hasFailed)
+            {
+                failures.Record(Failure.Of(JobName, Item, exception), exception);
+                _report = WithoutVerdict();
+            }
+            else
             {
                 LogFailed(exception.Message);
             }
 
-            _failure = exception.Message;
+            _hasFailed = true;
         }
+    }
+
+    /// <summary>The last known settings and notes stay, because pulls and kept layers go by them.</summary>
+    private CheckReport WithoutVerdict()
+    {
+        if (_report is { } last)
+        {
+            var notes = last.Findings.Where(finding => finding.Severity == FindingSeverity.Information);
+            return last with { Verdict = FlavorVerdict.Unknown, Findings = [.. notes] };
+        }
+
+        var flavor = options.Flavor is { } name ? _flavors.Get(name) : _flavors.Unknown;
+        return new CheckReport
+        {
+            Flavor = flavor.Name,
+            FlavorTitle = flavor.Title,
+            ContainerdVersion = null,
+            Verdict = FlavorVerdict.Unknown,
+            Socket = options.ContainerdSocket,
+            ConfigFiles = [],
+            ConfigPath = "",
+            Findings = [],
+        };
     }
 
     /// <summary>A containerd that did not answer may do so again without a trace in any file.</summary>
     private bool IsDue()
     {
-        if (_failure is not null || _host.HasChanged() || _obstacle != hosts?.State.Obstacle)
+        if (_hasFailed || _host.HasChanged() || _obstacle != hosts?.State.Obstacle)
         {
             _changedAt = time.GetTimestamp();
         }

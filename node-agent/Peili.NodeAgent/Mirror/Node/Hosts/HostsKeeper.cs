@@ -67,9 +67,21 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         await _listening.Task.WaitAsync(cancellationToken);
-        var periodic = KeepPeriodicallyAsync(cancellationToken);
-        await await Task.WhenAny(KeepWhenVersionIsKnownAsync(cancellationToken), periodic);
-        await periodic;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            var periodic = KeepPeriodicallyAsync(ending.Token);
+            await await Task.WhenAny(KeepWhenVersionIsKnownAsync(ending.Token), periodic);
+            await periodic;
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The job starts again. Meanwhile the agent is ready for its peers, as after any failed write.
+            await ending.CancelAsync();
+            _state = new HostsState(HostsStep.Failed, exception.Message);
+            _firstWrite.TrySetResult();
+            throw;
+        }
     }
 
     /// <summary>Allows the first write. Before it, another process may own the registry port.</summary>
@@ -239,6 +251,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         if (!_ownsBackups)
         {
             HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath);
+            LogChanges(options.Inspect ? [] : _hosts.RestoreEmptied());
             LogChanges(_former.Release(Read(HostRoot.Own, _release).Folders));
             foreach (var former in _former.FindUnrestored())
             {

@@ -16,13 +16,32 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
     /// <param name="host">The host.</param>
     /// <param name="directories">The folders that <c>config_path</c> names.</param>
     /// <param name="release">The containerd release.</param>
-    public static IReadOnlyList<RegistryHosts> ReadAll(HostRoot host, IReadOnlyList<string> directories, ReleaseNumber release) =>
-    [
-        .. directories.SelectMany(host.FoldersIn)
+    /// <param name="unreadable">Gets the error of each registry that is left out. Without it, that error is thrown.</param>
+    public static IReadOnlyList<RegistryHosts> ReadAll(
+        HostRoot host, IReadOnlyList<string> directories, ReleaseNumber release, Action<Exception>? unreadable = null)
+    {
+        var registries = directories.SelectMany(host.FoldersIn)
             .Where(folder => !folder.StartsWith('.') && folder != HostsDirectory.SpegelBackup)
-            .Select(HostsDirectory.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(MaxFolders)
-            .Select(registry => Read(registry, HostsInForce.Find(directories, registry, release, path => HostsFolder.Read(host, path)))),
-    ];
+            .Select(HostsDirectory.RegistryOf).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(MaxFolders);
+        var found = new List<RegistryHosts>();
+        foreach (var registry in registries)
+        {
+            try
+            {
+                found.Add(Read(registry, HostsInForce.Find(directories, registry, release, path => HostsFolder.Read(host, path))));
+            }
+            catch (Exception exception) when (unreadable is not null && IsUnreadable(exception))
+            {
+                unreadable(exception);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns true for the error of a file that is there, unlike one that has vanished while it was read.</summary>
+    public static bool IsUnreadable(Exception exception) => exception
+        is (IOException or UnauthorizedAccessException or InvalidDataException) and not (FileNotFoundException or DirectoryNotFoundException);
 
     /// <summary>Reads a registry's own folder, which overrides <c>_default</c>; null if it has none.</summary>
     public static RegistryHosts? ReadOwn(HostRoot host, string directory, string registry)

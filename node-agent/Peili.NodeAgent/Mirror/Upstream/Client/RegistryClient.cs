@@ -107,6 +107,11 @@ internal sealed class RegistryClient(RegistryHandlerFactory createHandler, ReadC
 
     private static HostOutcome OutcomeOf(Exception exception)
     {
+        if (LocalShortage.HasCaused(exception) || LocalShortage.Find() is not null)
+        {
+            return HostOutcome.Refused;
+        }
+
         // A server that wants a client certificate sends an alert, with TLS 1.3 after the handshake. containerd may have the certificate.
         var cause = exception.GetBaseException();
         if (cause is CryptographicException && cause.Message.Contains(" alert ", StringComparison.Ordinal)

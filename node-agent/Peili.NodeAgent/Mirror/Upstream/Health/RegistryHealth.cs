@@ -11,9 +11,12 @@ namespace Peili.NodeAgent.Mirror.Upstream.Health;
 /// A failed one is probed in the background until it recovers.
 /// </summary>
 internal sealed partial class RegistryHealth(
-    KnownRegistries known, HostSequence hosts, Logins logins, TimeProvider time, ILogger<RegistryHealth> logger)
+    KnownRegistries known, HostSequence hosts, Logins logins, TimeProvider time, FailureTable failures,
+    ILogger<RegistryHealth> logger)
     : IRegistryHealth, IDisposable
 {
+    private const string JobName = "registry probes";
+
     private const int MaxRegistries = 256;
 
     /// <summary>An image that no registry has. If the request for it fails too, an outage is general.</summary>
@@ -57,7 +60,7 @@ internal sealed partial class RegistryHealth(
         {
             Start(state, request, ProbeReuse.AnyRequest);
         }
-    }).Detach("registry probes");
+    }).Detach(JobName);
 
     /// <summary>Returns the answer that containerd gets for a request; null if the wait ends first.</summary>
     /// <param name="request">The request. The caller checks that its registry may be probed.</param>
@@ -166,7 +169,7 @@ internal sealed partial class RegistryHealth(
         var probe = state.Request(request, reuse, out var isNew);
         if (isNew)
         {
-            Task.Run(() => RunAsync(state, probe!, request)).Detach("registry probes");
+            Task.Run(() => RunAsync(state, probe!, request)).Detach(JobName);
         }
 
         return probe;
@@ -177,6 +180,11 @@ internal sealed partial class RegistryHealth(
         try
         {
             var answer = await hosts.AskAsync(request, () => state.RecordSilence(probe), _stopping.Token);
+            if (answer is { IsOutage: true, Status: null } && LocalShortage.Find() is { } shortage)
+            {
+                throw shortage;
+            }
+
             answer = logins.Record(request, answer);
             if (state.Record(probe, answer))
             {
@@ -187,12 +195,12 @@ internal sealed partial class RegistryHealth(
         }
         catch (Exception exception)
         {
-            // The agent stops, or has a defect. Neither is an outage, so the registry decides.
+            // The agent stops, lacks resources, or has a defect. None is an outage, so the registry decides.
             probe.EndedAt = state.Now;
             probe.Result.TrySetResult(new HostAnswer(HostOutcome.Refused, exception.Message));
             if (!_stopping.IsCancellationRequested)
             {
-                LogUnexpected(exception, state.Registry);
+                failures.RecordOnce(JobName, "", exception);
             }
         }
     }
@@ -207,7 +215,7 @@ internal sealed partial class RegistryHealth(
         {
             LogDown(state.Registry, answer.Message);
             var watcher = _watchers[state] = new object();
-            WatchAsync(state, watcher).Detach("registry probes");
+            WatchAsync(state, watcher).Detach(JobName);
         }
     }
 
@@ -242,7 +250,7 @@ internal sealed partial class RegistryHealth(
 
                 // No pull waits for these probes, so they may overlap.
                 var request = new ProbeRequest(state.Registry, outage.Path);
-                RunAsync(state, new RegistryProbe(request, state.Now), request).Detach("registry probes");
+                RunAsync(state, new RegistryProbe(request, state.Now), request).Detach(JobName);
             }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -279,7 +287,4 @@ internal sealed partial class RegistryHealth(
 
     [LoggerMessage(EventId = 501, Level = LogLevel.Information, Message = "Registry {Registry} responds again")]
     private partial void LogUp(string registry);
-
-    [LoggerMessage(EventId = 502, Level = LogLevel.Error, Message = "The probe of registry {Registry} failed unexpectedly")]
-    private partial void LogUnexpected(Exception exception, string registry);
 }

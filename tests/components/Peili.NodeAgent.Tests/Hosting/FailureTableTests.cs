@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Peili.Hosting;
+
+namespace Peili.NodeAgent.Tests.Hosting;
+
+public sealed class FailureTableTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly FailureTable _table;
+
+    public FailureTableTests() => _table = new FailureTable(_time, NullLogger<FailureTable>.Instance);
+
+    [Fact]
+    public void A_lasting_fault_keeps_its_text_and_one_that_does_not_recur_expires()
+    {
+        _table.RecordOnce("job", "", new IOException("cannot write .tmp-1"));
+        _time.Advance(FailureTable.DefaultLifetime / 2);
+        _table.RecordOnce("job", "", new IOException("cannot write .tmp-2"));
+        _time.Advance(FailureTable.DefaultLifetime / 2);
+
+        _table.Read().ShouldHaveSingleItem().Message.ShouldBe("job: cannot write .tmp-1");
+
+        _time.Advance(FailureTable.DefaultLifetime / 2);
+        _table.Read().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_full_disk_gets_its_remedy_and_a_success_clears_only_that_item()
+    {
+        var token = TestContext.Current.CancellationToken;
+        await _table.TryAsync("job", "a", () => File.AppendAllTextAsync("/dev/full", "text", token), token);
+        await _table.TryAsync("job", "b", () => throw new InvalidOperationException(), token);
+
+        await _table.TryAsync("job", "b", () => Task.CompletedTask, token);
+
+        _table.Read().ShouldHaveSingleItem().Remedy.ShouldBe("Free space on that disk.");
+    }
+
+    [Fact]
+    public void One_job_cannot_fill_the_table_and_no_entry_has_a_password()
+    {
+        foreach (var item in Enumerable.Range(0, 100))
+        {
+            _table.RecordOnce("job", $"{item}", new IOException("https://user:hidden@registry.test failed"));
+        }
+
+        _table.Read().Count.ShouldBe(FailureTable.MaxItemsPerJob);
+        _table.Read()[0].Message.ShouldNotContain("hidden");
+    }
+}
