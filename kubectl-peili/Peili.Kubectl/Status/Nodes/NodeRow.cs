@@ -31,11 +31,18 @@ internal static class NodeRow
             : failed.Find(condition => condition is { Type: "ContainerdCompatible", Reason: not "RestartPending" })?.Message;
     }
 
+    /// <summary>Returns the plan, or the steps for a containerd that does not respond, which may also just be restarting.</summary>
+    public static string? StepsOf(NodeMirrorStatus node)
+    {
+        var message = node.Status?.Conditions.FirstOrDefault(condition => condition.Type == "ContainerdCompatible")?.Message ?? "";
+        return ReadyOf(node)?.Reason == "AgentNotReady" && message.Contains('\n', StringComparison.Ordinal) ? message : PlanOf(node);
+    }
+
     /// <summary>Returns the message of Ready, followed by the plan if Ready reports another fault.</summary>
     public static string Explain(NodeMirrorStatus node)
     {
         var message = ReadyOf(node)?.Message ?? "";
-        return PlanOf(node) is { } plan && plan != message ? $"{message}\n{plan}" : message;
+        return StepsOf(node) is { } plan && plan != message ? $"{message}\n{plan}" : message;
     }
 
     /// <summary>The flavor <c>unknown</c> is plain containerd, and no fault. A wide table has the value of the API.</summary>

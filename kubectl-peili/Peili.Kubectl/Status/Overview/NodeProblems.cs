@@ -20,7 +20,7 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
             node.Status?.Verdict,
             NodeRow.ReadyOf(node)?.Reason,
             Cause: CauseOf(node),
-            Plan: NodeRow.PlanOf(node),
+            Steps: NodeRow.StepsOf(node),
             Offer: RemediationOffer.For(node, mirrors),
             TurnOn: AdviseTurningOn(node)));
         foreach (var group in groups.OrderByDescending(group => group.Count()))

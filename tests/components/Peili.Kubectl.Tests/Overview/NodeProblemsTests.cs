@@ -62,6 +62,16 @@ public sealed class NodeProblemsTests
         new AgentStartup([RollingMirror()], [PodOn("a", ageSeconds, waiting)], Now).IsWaiting(NodeOf("a", "Unreachable"))
             .ShouldBe(isWaiting);
 
+    [Fact]
+    public void Containerd_that_does_not_respond_has_its_steps()
+    {
+        var node = NodeWithPlan("a", Verdict.Unknown, otherFault: "AgentNotReady");
+        var containerd = node.Status!.Conditions[1] with { Status = "Unknown", Reason = "NotChecked" };
+        node = node with { Status = node.Status with { Conditions = [node.Status.Conditions[0], containerd] } };
+
+        Print(Find(RollingMirror("RolloutStopped"), node)).ShouldContain(Paste);
+    }
+
     private static IReadOnlyList<Problem> Find(RegistryMirror mirror, params NodeMirrorStatus[] nodes) =>
         ProblemFinder.Find("peili-system", s_operator, [], [mirror], [], nodes, Now);
 
