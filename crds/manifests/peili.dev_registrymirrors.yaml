@@ -112,8 +112,9 @@ spec:
                     message: "must be docker.io for Docker Hub: containerd uses this name"
               filters:
                 description: >-
-                  Images that are never mirrored, as regular expressions (RE2) that are matched against host/repository:tag and host/repository@digest.
-                  An expression matches anywhere in the name unless it is anchored. At most 32, each of at most 512 characters.
+                  Image names that the nodes do not serve, as regular expressions (RE2) that are matched against host/repository:tag and host/repository@digest.
+                  To keep an image on its node, match the repository: with a filter on a tag, the nodes still share the image by digest. An expression
+                  matches anywhere in the name unless it is anchored. At most 32, each of at most 512 characters.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -1389,11 +1390,13 @@ spec:
                       type: string
                       maxLength: 64
                     message:
-                      description: "Description of the finding."
+                      description: >-
+                        Description of that finding, and of the others on the first node that has it.
                       type: string
                       maxLength: 2048
                     remedy:
-                      description: "Remedy for the finding. Empty if nothing has to be done."
+                      description: >-
+                        Steps for these nodes, or where to find them if the nodes differ. Empty if nothing has to be done.
                       type: string
                       maxLength: 4096
               outages:

@@ -1,6 +1,6 @@
 namespace Peili.Flavors;
 
-/// <summary>The ordered steps that make a node mirror. All advice, and the decision to repair a node automatically, comes from it.</summary>
+/// <summary>The ordered steps that make a node mirror. All advice, and the decision to remediate, comes from it.</summary>
 public sealed class NodePlan
 {
     private const string SnippetIndent = "    ";

@@ -10,7 +10,7 @@ public sealed record Failure(string Job, string Item, string Cause, string Remed
     /// <summary>The time of the first failure in a row. The table sets it.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>For work that nobody retries: the entry clears after this time without a repeat. Null if only a success clears it.</summary>
+    /// <summary>For work that nobody retries: the entry clears after this time without a repeat. Null if only a success does.</summary>
     public TimeSpan? Lifetime { get; init; }
 
     /// <summary>Job, item and cause in one line.</summary>

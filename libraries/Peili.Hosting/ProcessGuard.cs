@@ -16,7 +16,8 @@ public static class ProcessGuard
         s_failures = failures;
 
         // The pool outlives a failed callback. A thread of our own would not, so each has a handler in its loop.
-        ExceptionHandling.SetUnhandledExceptionHandler(exception => Thread.CurrentThread.IsThreadPoolThread && TryReport("timers", exception));
+        ExceptionHandling.SetUnhandledExceptionHandler(
+            exception => Thread.CurrentThread.IsThreadPoolThread && TryReport("timers", exception));
     }
 
     /// <summary>Lets a task run on without a waiter, and reports its exception under the name of a job.</summary>

@@ -49,7 +49,7 @@ spec:
       type: string
       description: "Whether the node mirrors images."
       jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-    - name: Peers
+    - name: Agents
       type: integer
       description: "Number of agents that respond, including the node's own."
       jsonPath: ".status.overlay.alive"
@@ -519,7 +519,7 @@ spec:
       type: string
       description: "Whether the node mirrors images."
       jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
-    - name: Peers
+    - name: Agents
       type: integer
       description: "Number of agents that respond, including the node's own."
       jsonPath: ".status.overlay.alive"

@@ -51,6 +51,14 @@ spec:
         summary: >-
           The agent on {{ "{{" }} $labels.node {{ "}}" }} cannot write certs.d, or has reverted its changes
         runbook_url: "docs/reference/alerts.md#peilihostsnotwritten"
+    - alert: PeiliAgentJobFailing
+      expr: "peili_agent_jobs_failing > 0"
+      for: "15m"
+      labels:
+        severity: warning
+      annotations:
+        summary: "A job of the agent on {{ "{{" }} $labels.node {{ "}}" }} keeps failing"
+        runbook_url: "docs/reference/alerts.md#peiliagentjobfailing"
     - alert: PeiliHostsRewritten
       expr: "increase(peili_agent_hosts_written_total[1h]) > 30"
       for: "1h"

@@ -74,6 +74,12 @@ internal sealed record ExistingHosts(string Folder, string File, FileContent? Cu
             return false;
         }
 
+        // 0.1.0 set no mark in a new file, and wrote the registry's own address outside of its section.
+        if (Original is null && settings == $"server = \"{RegistryHost.DefaultUrl(HostsFile.RegistryOf(Folder))}\"")
+        {
+            return false;
+        }
+
         var saved = MadeMark.Essence(Encoding.UTF8.GetString(Original?.Bytes ?? []).TrimStart('\ufeff'));
         return saved != settings && (saved.Contains('\0') || settings.StartsWith(saved, StringComparison.Ordinal));
     }

@@ -157,8 +157,9 @@ public sealed class HostsDirectory
             ? host.Contents.Where(wanted => _tree.IsUsable(wanted.File, wanted.Content)).All(wanted => same.Files.Contains(wanted.File))
             : host.Is(registry);
 
-    /// <summary>For the start of an agent: restores the files that a loss of power has emptied, before their backups are replaced.</summary>
-    public IReadOnlyList<HostsChange> RestoreEmptied() => [.. _tree.BackedUpFolders().Select(_restorer.RestoreEmptied).OfType<HostsChange>()];
+    /// <summary>At a start, restores the files that a loss of power has emptied, before their backups are replaced.</summary>
+    public IReadOnlyList<HostsChange> RestoreEmptied() =>
+        [.. _tree.BackedUpFolders().Select(_restorer.RestoreEmptied).OfType<HostsChange>()];
 
     /// <summary>Writes our hosts for each registry. A file that already is as it should be is not touched, nor one that cannot be edited.</summary>
     /// <param name="settings">What is to stand there.</param>

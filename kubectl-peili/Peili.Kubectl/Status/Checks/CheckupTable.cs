@@ -57,7 +57,8 @@ internal static class CheckupTable
     }
 
     private static bool IsReasonBelow(NodeCheckup check) =>
-        check is { IsReady: false, Verdict: Verdict.Compatible or Verdict.Unknown } && NodeRow.ReadyOf(check.Node) is { Message.Length: > 0 };
+        check is { IsReady: false, Verdict: Verdict.Compatible or Verdict.Unknown }
+        && NodeRow.ReadyOf(check.Node) is { Message.Length: > 0 };
 
     private static void WriteFinding(TextReport report, NodeFinding finding)
     {
@@ -109,7 +110,8 @@ internal static class CheckupTable
         { Verdict: Verdict.NeedsConfiguration, Node.Status: { } status } when RemediationOffer.CanRepair(status.Flavor, check.Findings) =>
             "Take the steps above on the node, in that order, or let the operator do it: "
             + "set spec.containerd.remediation: Restart in the RegistryMirror.",
-        { Verdict: Verdict.NeedsConfiguration } => "Take the steps above, in that order. The operator's remediation cannot repair this node.",
+        { Verdict: Verdict.NeedsConfiguration } =>
+            "Take the steps above, in that order. The operator's remediation cannot repair this node.",
         _ when IsReasonBelow(check) => $"Reason: {NodeRow.ReadyOf(check.Node)!.Message.Split('\n')[0]}",
         _ => "The status is not known yet. Try again in a minute, then run kubectl peili status.",
     };

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Peili.NodeAgent.Mirror.Upstream;
 
-/// <summary>Tells the agent's own lack of descriptors or memory from an outage, which would open images that the registry refuses.</summary>
+/// <summary>Tells the agent's own lack of descriptors or memory from an outage, which would open private images.</summary>
 internal static class LocalShortage
 {
     /// <summary>A probe needs sockets to containerd, name server, registry and token server, and reads files meanwhile.</summary>

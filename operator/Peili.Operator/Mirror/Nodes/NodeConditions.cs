@@ -125,9 +125,12 @@ internal static class NodeConditions
             : True(Ready, "Mirroring", "The node mirrors images.");
     }
 
-    public static Condition True(string type, string reason, string message) => new() { Type = type, Status = "True", Reason = reason, Message = message };
+    public static Condition True(string type, string reason, string message) =>
+        new() { Type = type, Status = "True", Reason = reason, Message = message };
 
-    public static Condition False(string type, string reason, string message) => new() { Type = type, Status = "False", Reason = reason, Message = message };
+    public static Condition False(string type, string reason, string message) =>
+        new() { Type = type, Status = "False", Reason = reason, Message = message };
 
-    public static Condition Unknown(string type, string reason, string message) => new() { Type = type, Status = "Unknown", Reason = reason, Message = message };
+    public static Condition Unknown(string type, string reason, string message) =>
+        new() { Type = type, Status = "Unknown", Reason = reason, Message = message };
 }

@@ -64,7 +64,8 @@ public sealed class DamagedStateTests : IDisposable
         Damage(Path.Combine(_certs.StatePath, "registry.secret"), "empty");
 
         Should.Throw<InvalidDataException>(() => RegistrySecretFile.ReadOrCreate(_certs.StatePath));
-        RegistrySecretFile.ReadOrCreate(_certs.StatePath, replacesInvalid: true).ShouldBe(RegistrySecretFile.ReadOrCreate(_certs.StatePath));
+        RegistrySecretFile.ReadOrCreate(_certs.StatePath, replacesInvalid: true)
+            .ShouldBe(RegistrySecretFile.ReadOrCreate(_certs.StatePath));
     }
 
     private static void Damage(string file, string damage)

@@ -42,12 +42,12 @@ public sealed class ProblemFinderTests
     [Fact]
     public void A_failing_job_of_a_ready_node_is_wrong_and_has_its_remedy()
     {
-        var finding = new NodeFinding { Reason = "JobFailing", Severity = FindingSeverity.Warning, Message = "disk: full", Remedy = "Do so." };
+        var finding = new NodeFinding { Reason = "JobFailing", Severity = FindingSeverity.Warning, Message = "full", Remedy = "Do so." };
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
 
         var problems = Find(s_operator, [s_mirror], node with { Status = node.Status! with { Findings = [finding] } });
 
-        problems.ShouldHaveSingleItem().ShouldBe(new Problem(true, "On a, a job of the agent fails: disk: full.", "Do so."));
+        problems.ShouldHaveSingleItem().ShouldBe(new Problem(true, "On a, a job of the agent fails: full.", "Do so."));
     }
 
     [Theory]

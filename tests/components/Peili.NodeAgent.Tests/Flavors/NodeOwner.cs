@@ -5,7 +5,7 @@ using Peili.Containerd.Toml;
 
 namespace Peili.NodeAgent.Tests.Flavors;
 
-/// <summary>A person who configures a host, and later does what the words of a step say. A generated file stands for its template.</summary>
+/// <summary>A person who configures a host, and later does what a step says. A generated file stands for its template.</summary>
 internal sealed class NodeOwner(GoldenHost host)
 {
     public const string Registry = "registry.corp.test";

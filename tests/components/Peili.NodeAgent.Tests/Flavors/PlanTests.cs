@@ -13,7 +13,8 @@ namespace Peili.NodeAgent.Tests.Flavors;
 /// <summary>The plan of every test host, as shipped and as owners change it.</summary>
 public sealed partial class PlanTests
 {
-    public static MatrixTheoryData<string, OwnersChange> Hosts => new(GoldenHost.Names.Where(HasContainerd), Enum.GetValues<OwnersChange>());
+    public static MatrixTheoryData<string, OwnersChange> Hosts =>
+        new(GoldenHost.Names.Where(HasContainerd), Enum.GetValues<OwnersChange>());
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -16,7 +16,8 @@ internal static class ConfigurationChecks
     {
         if (configuration.Refusal is { } refusal)
         {
-            var invalid = Error(Finding.ConfigurationInvalid, $"containerd will fail to start after a restart: {refusal.Value}", refusal.Source);
+            var invalid = Error(
+                Finding.ConfigurationInvalid, $"containerd will fail to start after a restart: {refusal.Value}", refusal.Source);
             yield return invalid;
             if (HasMixedVersions(configuration))
             {
@@ -144,7 +145,7 @@ internal static class ConfigurationChecks
 
         if (configuration.Release.RejectsTlsWithConfigPath && images.ConfigsWithTls is [var config, ..])
         {
-            var message = $"registry.configs.\"{config.Value}\".tls is set, with which the CRI plugin does not load if config_path is set too";
+            var message = $"registry.configs.\"{config.Value}\".tls is set, which stops the CRI plugin if config_path is set too";
             yield return Error(Finding.LegacyTls, message, config.Source);
         }
     }

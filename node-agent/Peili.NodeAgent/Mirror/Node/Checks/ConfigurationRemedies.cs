@@ -18,7 +18,8 @@ internal sealed class ConfigurationRemedies
     public ConfigurationRemedies(NodeUnderCheck node, EffectiveConfiguration configuration)
     {
         _configuration = configuration;
-        _isUnmanaged = node.Flavor.MergedDropIns is { } folder && !K0sDropIn.IsManaged(node.Host.At(node.ConfigFile)) && !TakesDropIn(folder);
+        _isUnmanaged = node.Flavor.MergedDropIns is { } folder
+            && !K0sDropIn.IsManaged(node.Host.At(node.ConfigFile)) && !TakesDropIn(folder);
         _node = _isUnmanaged ? node with { Flavor = Unmanaged(node.Flavor) } : node;
     }
 

@@ -24,7 +24,8 @@ internal static class DaemonChecks
         if (daemon.ContentRoot is { } content && !Directory.Exists(node.Host.At(content)) && !Directory.Exists(node.Host.At(Path.GetDirectoryName(content)!)))
         {
             yield return new NodeFinding(
-                Finding.ContentPathNotMounted, FindingSeverity.Error, $"containerd's content store {content} is not mounted into the agent's container",
+                Finding.ContentPathNotMounted, FindingSeverity.Error,
+                $"containerd's content store {content} is not mounted into the agent's container",
                 node.SocketPath, node.Moved?.Remedy);
         }
     }

@@ -20,7 +20,8 @@ internal sealed class LegacyRemedy(NodeUnderCheck node, EffectiveConfiguration c
     private const int MaxSnippetLength = 2400;
 
     /// <summary>True if there are such tables, and the platform leaves the hosts files to the node's owner.</summary>
-    public bool Applies => Mirrors.Count + Tls.Count > 0 && node.Flavor.RegistryAuth && !node.Flavor.HasOwnStepFor(Finding.HostsDirectoryOwned);
+    public bool Applies =>
+        Mirrors.Count + Tls.Count > 0 && node.Flavor.RegistryAuth && !node.Flavor.HasOwnStepFor(Finding.HostsDirectoryOwned);
 
     private IReadOnlyList<Setting<string>> Mirrors => configuration.Images.Mirrors;
 

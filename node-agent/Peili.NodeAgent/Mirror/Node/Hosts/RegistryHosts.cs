@@ -41,7 +41,8 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
 
     /// <summary>Returns true for the error of a file that is there, unlike one that has vanished while it was read.</summary>
     public static bool IsUnreadable(Exception exception) => exception
-        is (IOException or UnauthorizedAccessException or InvalidDataException) and not (FileNotFoundException or DirectoryNotFoundException);
+        is (IOException or UnauthorizedAccessException or InvalidDataException)
+        and not (FileNotFoundException or DirectoryNotFoundException);
 
     /// <summary>Reads a registry's own folder, which overrides <c>_default</c>; null if it has none.</summary>
     public static RegistryHosts? ReadOwn(HostRoot host, string directory, string registry)
