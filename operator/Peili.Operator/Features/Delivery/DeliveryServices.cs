@@ -1,5 +1,6 @@
 using Peili.Hosting;
 using Peili.Operator.Cluster.Controllers;
+using Peili.Operator.Mirror.Budget;
 using Peili.Operator.Mirror.RegistryMirrors;
 
 namespace Peili.Operator.Features.Delivery;
@@ -10,6 +11,7 @@ internal static class DeliveryServices
     public static void AddDelivery(this IServiceCollection services)
     {
         services.AddSingleton<ImageCopier>();
+        services.AddSingleton<IEvictionGate, DeliveryGate>();
 
         // Each copy passes through the API server twice, so few run at once.
         services.AddController<DeliveryController, DeliveryWatches>("delivery", workers: 8);

@@ -1,6 +1,7 @@
 using Peili.Hosting;
 using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Features.LoadedImages.Drains;
+using Peili.Operator.Mirror.Budget;
 
 namespace Peili.Operator.Features.LoadedImages;
 
@@ -18,6 +19,7 @@ internal static class LoadedImageServices
 
         services.AddSingleton<GuardBudgets>();
         services.AddSingleton<DrainEvents>();
+        services.AddSingleton<IEvictionGate, GuardGate>();
         services.AddController<DrainController, DrainWatches>("drain", workers: 1);
     }
 }

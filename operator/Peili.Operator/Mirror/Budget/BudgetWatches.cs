@@ -16,6 +16,7 @@ internal sealed class BudgetWatches(
     {
         queue.Add(options.Namespace);
         cache.OperatorPods.Subscribe(_ => queue.Add(options.Namespace));
+        cache.Pods.Subscribe(_ => queue.AddSoon(options.Namespace));
         cache.Nodes.Subscribe(_ => queue.AddSoon(options.Namespace));
         cache.ConfigMaps.Subscribe(_ => queue.AddSoon(options.Namespace));
         cache.Mirrors.SubscribeToSpecs(() => queue.AddSoon(options.Namespace));

@@ -48,7 +48,7 @@ internal sealed class GuardChanges
     public List<DrainRule> ListRulesDuringChange()
     {
         var changing = Keep.Where(guard => GuardPod.RuleOf(guard.Pod) != guard.Rule).Select(guard => guard.Pod);
-        var ending = Delete.Where(pod => pod.IsReady && !HasEnded(pod));
+        var ending = Delete.Where(pod => pod.IsReady && !GuardPod.HasEnded(pod));
         return [.. ListRulesAfterChange(), .. changing.Concat(ending).Select(GuardPod.RuleOf)];
     }
 
@@ -61,8 +61,6 @@ internal sealed class GuardChanges
         var justBlocked = Keep.Where(guard => guard.Rule == DrainRule.Blocked && _now - GuardPod.BlockedAt(guard.Pod) < s_maxEvictionTime);
         return [.. Keep.Select(guard => guard.Rule), .. justBlocked.Select(_ => DrainRule.OneAtATime)];
     }
-
-    private static bool HasEnded(Pod pod) => pod.Status?.Phase is "Failed" or "Succeeded" || pod.Metadata.DeletionTimestamp is not null;
 
     private void Compare(DrainDecision decision, List<Pod> pods)
     {
@@ -81,8 +79,8 @@ internal sealed class GuardChanges
             return;
         }
 
-        Delete.AddRange(pods.Where(pod => HasEnded(pod) && !IsRecentlyRejected(pod)));
-        var live = pods.FindAll(pod => !HasEnded(pod));
+        Delete.AddRange(pods.Where(pod => GuardPod.HasEnded(pod) && !IsRecentlyRejected(pod)));
+        var live = pods.FindAll(pod => !GuardPod.HasEnded(pod));
 
         // A guard with former settings, such as a mistyped image, may never start.
         var stuck = live.FindAll(pod => !node.Node.IsLeaving && !pod.IsReady && GuardPod.IsOutdated(pod, node.Mirror.Spec.Agent));

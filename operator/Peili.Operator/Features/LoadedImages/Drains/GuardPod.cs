@@ -29,6 +29,8 @@ internal static class GuardPod
 
     public static bool IsGuard(Pod pod) => pod.Metadata.Labels?.GetValueOrDefault(NameLabel) == Name;
 
+    public static bool HasEnded(Pod pod) => pod.Status?.Phase is "Failed" or "Succeeded" || pod.Metadata.DeletionTimestamp is not null;
+
     /// <summary>Returns the two names that a node's guards alternate between. Fixed names make a repeated creation harmless.</summary>
     public static string[] NamesOn(string node)
     {

@@ -130,6 +130,20 @@ public sealed class GuardChangesTests
         pod["spec"]!["tolerations"]!.AsArray().Select(toleration => (string?)toleration!["effect"]).ShouldBe(["NoExecute"]);
     }
 
+    [Fact]
+    public void Guard_keeps_the_operator_only_if_it_holds_a_drain_or_would_hold_that_of_a_replica()
+    {
+        var guard = Guard(0, minutes: 1);
+        var cordoned = s_node.Cordoned().Node;
+        var replica = new Pod { Spec = new PodSpec { NodeName = s_node.Name } };
+
+        GuardGate.NeedsOperator(guard, cordoned, []).ShouldBeTrue();
+        GuardGate.NeedsOperator(Guard(0, minutes: 1, DrainRule.OneAtATime), s_node.Node, [replica]).ShouldBeTrue();
+        GuardGate.NeedsOperator(guard, s_node.Node, []).ShouldBeFalse();
+        GuardGate.NeedsOperator(Guard(0, minutes: 1, DrainRule.None), cordoned, [replica]).ShouldBeFalse();
+        GuardGate.NeedsOperator(guard with { Status = new PodStatus { Phase = "Failed" } }, cordoned, [replica]).ShouldBeFalse();
+    }
+
     /// <summary>Returns the pod as the operator's patch leaves it.</summary>
     private static Pod Block(Pod pod, int secondsAgo)
     {
