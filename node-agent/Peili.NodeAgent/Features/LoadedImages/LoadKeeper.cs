@@ -26,6 +26,7 @@ internal sealed class LoadKeeper(
 
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Uploads _uploads = new(collector, time);
+    private readonly DroppedImages _dropped = new(store);
     private bool _hasDeletedLeftovers;
 
     /// <summary>The digest for which each name was last checked in containerd. A new list costs calls only for what it changes.</summary>
@@ -57,11 +58,13 @@ internal sealed class LoadKeeper(
             }
 
             var listed = list.ListRecords().Select(entry => entry.Name).ToHashSet(StringComparer.Ordinal);
-            var earlier = names.List.ListRecords().Concat(names.Unloaded);
+            var before = names.List;
+            var earlier = before.ListRecords().Concat(names.Unloaded);
             await DeleteLeftoversAsync(deadline.Token);
             await originals.BackUpAsync(list, earlier.Select(entry => entry.Name), deadline.Token);
             names.Set(list, [.. earlier.Where(entry => !listed.Contains(entry.Name))]);
             await ReconcileAsync(isRoutine: false, deadline.Token);
+            await _dropped.DeleteAsync(before, list, deadline.Token);
         }
     }
 

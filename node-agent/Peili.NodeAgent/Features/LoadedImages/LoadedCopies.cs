@@ -87,7 +87,9 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
         }
 
         // After a restart, the copies that are only to be verified must not wait for a transfer.
-        return [.. _wanted.Values.Where(copy => copy.Attempt is not null || !IsIntact(copy)).OrderByDescending(IsPinned)];
+        // In a drain, former digests must not take the room that tags need.
+        var missing = _wanted.Values.Where(copy => copy.Attempt is not null || !IsIntact(copy));
+        return [.. missing.OrderByDescending(IsPinned).ThenBy(copy => copy.Image.Entry.ByDigest)];
     }
 
     public override async Task PlaceAsync(WantedCopy image, CancellationToken cancellationToken)

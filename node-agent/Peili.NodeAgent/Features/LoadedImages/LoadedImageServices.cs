@@ -2,6 +2,7 @@ using Peili.AgentApi;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Features.Placing;
 using Peili.NodeAgent.Status.Control;
+using Peili.NodeAgent.Status.Operations;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
@@ -20,6 +21,7 @@ internal static class LoadedImageServices
 
         services.AddSingleton<LoadEndpoint>();
         services.AddRoute<LoadEndpoint>(Listener.Operations, LoadEndpoint.Has, endpoint => endpoint.HandleAsync);
+        services.AddSingleton<IOperationsRoutes, UsageEndpoint>();
         services.AddSingleton<IStatusSource, LoadingReport>();
         services.AddSingleton(provider => CreateLoadMethod(provider.GetRequiredService<LoadKeeper>()));
         services.AddSingleton(provider =>

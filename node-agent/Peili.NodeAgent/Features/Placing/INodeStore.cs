@@ -39,6 +39,9 @@ internal interface INodeStore
     /// <summary>Deletes a lease, if it exists. With <paramref name="waitForCollection"/>, its disk space is free afterwards.</summary>
     Task DeleteLeaseAsync(string lease, bool waitForCollection, CancellationToken cancellationToken);
 
+    /// <summary>Completes when the space of everything that nothing holds is free.</summary>
+    Task CollectGarbageAsync(CancellationToken cancellationToken);
+
     /// <summary>Adds everything in one lease to another.</summary>
     Task CopyLeaseAsync(string from, string to, CancellationToken cancellationToken);
 
@@ -61,6 +64,9 @@ internal interface INodeStore
 
     /// <summary>Lists the records whose names begin with a prefix.</summary>
     Task<IReadOnlyList<Image>> ListImagesAsync(string prefix, CancellationToken cancellationToken);
+
+    /// <summary>Lists the images of CRI's containers, running or not. Each is the name of a record, usually the image's ID.</summary>
+    Task<IReadOnlyList<string>> ListContainerImagesAsync(CancellationToken cancellationToken);
 
     /// <summary>Creates a record, or replaces its target and all its labels.</summary>
     Task PutImageAsync(Image image, CancellationToken cancellationToken);

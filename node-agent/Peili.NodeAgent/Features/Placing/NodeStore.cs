@@ -1,11 +1,13 @@
 using Peili.Containerd;
+using Peili.Containerd.Cri;
 using Peili.Containerd.Pinning;
 using Peili.Containerd.Unpacking;
+using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Features.Placing;
 
 /// <summary>The real containerd behind <see cref="INodeStore"/>.</summary>
-internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher watcher) : INodeStore
+internal sealed class NodeStore(AgentOptions options, ContainerdClient containerd, ImageStoreWatcher watcher) : INodeStore
 {
     private static readonly TimeSpan s_writeStall = TimeSpan.FromSeconds(60);
 
@@ -39,6 +41,8 @@ internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher w
     public Task DeleteLeaseAsync(string lease, bool waitForCollection, CancellationToken cancellationToken) =>
         _leases.DeleteAsync(lease, waitForCollection, cancellationToken);
 
+    public Task CollectGarbageAsync(CancellationToken cancellationToken) => containerd.CollectGarbageAsync(cancellationToken);
+
     public Task CopyLeaseAsync(string from, string to, CancellationToken cancellationToken) =>
         _leases.CopyAsync(from, to, cancellationToken);
 
@@ -60,6 +64,12 @@ internal sealed class NodeStore(ContainerdClient containerd, ImageStoreWatcher w
 
     public Task<IReadOnlyList<Image>> ListImagesAsync(string prefix, CancellationToken cancellationToken) =>
         _records.ListByPrefixAsync(prefix, cancellationToken);
+
+    public async Task<IReadOnlyList<string>> ListContainerImagesAsync(CancellationToken cancellationToken)
+    {
+        using var cri = new CriClient(options.ContainerdSocket);
+        return await cri.ListContainerImagesAsync(cancellationToken);
+    }
 
     public Task PutImageAsync(Image image, CancellationToken cancellationToken) =>
         _records.PutAsync(image, ["target", "labels"], cancellationToken);

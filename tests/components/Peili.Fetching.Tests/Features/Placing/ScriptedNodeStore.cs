@@ -34,6 +34,8 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
     /// <summary>Bytes a second.</summary>
     public double UnpackRate { get; set; } = 25e6;
 
+    public IReadOnlyList<string> ContainerImages { get; set; } = [];
+
     public bool IsPulling { get; set; }
 
     /// <summary>While true, the deletion of a lease fails.</summary>
@@ -115,6 +117,10 @@ internal sealed class ScriptedNodeStore(VirtualClock clock, string directory) : 
 
     public Task DeleteLeaseAsync(string lease, bool waitForCollection, CancellationToken cancellationToken) =>
         RefusesDeletes ? throw new RpcException(new Status(StatusCode.Internal, "refused")) : Change(() => _leases.Remove(lease));
+
+    public Task CollectGarbageAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<IReadOnlyList<string>> ListContainerImagesAsync(CancellationToken cancellationToken) => Task.FromResult(ContainerImages);
 
     public Task CopyLeaseAsync(string from, string to, CancellationToken cancellationToken) =>
         Change(() => _leases[to] = _leases[from] with { CreatedAt = _leases[to].CreatedAt });

@@ -25,7 +25,8 @@ public sealed class StagingLeasesTests
         using var client = new ContainerdClient(containerd.Socket, "k8s.io");
         using var state = new TestDirectory();
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-4));
-        var store = new NodeStore(client, new ImageStoreWatcher(client, options: null, NullLogger<ImageStoreWatcher>.Instance));
+        var watcher = new ImageStoreWatcher(client, options: null, NullLogger<ImageStoreWatcher>.Instance);
+        var store = new NodeStore(TestOptions.Default, client, watcher);
         var leases = new StagingLeases(TestOptions.Default with { StatePath = state.PathOf("state") }, store, time);
         var expired = new ListedImage($"docker.io/library/a@{default(Digest)}") { Result = StagingResult.Staged };
         await leases.AcquireAsync(expired, Cancellation);
