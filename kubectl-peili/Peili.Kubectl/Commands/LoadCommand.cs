@@ -3,6 +3,7 @@ using Peili.AgentApi.Arguments;
 using Peili.Crds;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.LoadedImages;
+using Peili.Kubectl.Features.LoadedImages.Room;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;
@@ -124,20 +125,13 @@ internal static class LoadCommand
 
             if (new ImageSelection(options, prefix, report).Select(bundle.Images) is [_, ..] images)
             {
-                // Reading a large bundle takes minutes, in which the cluster may have changed.
-                var existing = await LoadedImages.ListAsync(installation, cancellationToken);
-                var limits = new LoadLimits(options, await installation.ReadMirrorsAsync(cancellationToken));
-                var formers = new FormerDigests(installation, progress.WriteLine);
-                existing = await formers.AdmitAsync(limits, images, existing, cancellationToken);
-
                 await using var links = new AgentLinks(installation);
-                using var uploader = new ImageUploader(installation, links, options, progress.WriteLine);
-                using var upload = new BundleUpload(uploader, new LoadedBlobs(links, existing), report, progress);
+                using var room = new LoadRoom(installation, links, options, progress.WriteLine);
+                var existing = await room.AdmitAsync(images, cancellationToken);
+
+                using var uploader = new ImageUploader(installation, links, room, options, progress.WriteLine);
+                using var upload = new BundleUpload(uploader, room, new LoadedBlobs(links, existing), report, progress);
                 await upload.RunAsync(images, cancellationToken);
-                if (!upload.HasGivenUp)
-                {
-                    await formers.PruneAsync(images, cancellationToken);
-                }
             }
         }
         finally

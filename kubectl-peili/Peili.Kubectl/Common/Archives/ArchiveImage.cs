@@ -9,6 +9,9 @@ namespace Peili.Kubectl.Common.Archives;
 /// <param name="Source">Its blobs. A push leaves out the layers that the nodes have.</param>
 internal sealed record ArchiveImage(ImageReference? Name, Descriptor Target, IReadOnlyList<ArchivePlatform> Platforms, IBlobSource Source)
 {
+    /// <summary>The tag that has left this digest behind, if the archive is a backup of loaded images.</summary>
+    public ImageReference? FormerTag { get; init; }
+
     /// <summary>Each blob of these platforms once.</summary>
     public IEnumerable<Descriptor> Blobs => Platforms.SelectMany(platform => platform.Content.Blobs).DistinctBy(blob => blob.Digest);
 

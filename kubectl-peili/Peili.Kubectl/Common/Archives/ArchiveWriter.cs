@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Peili.Crds;
 using Peili.Oci;
 
 namespace Peili.Kubectl.Common.Archives;
@@ -42,10 +43,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>Names an image. Docker's classic store knows no index, and loads only <paramref name="manifest"/>.</summary>
-    public void AddImage(string name, Descriptor target, ManifestDocument manifest)
+    public void AddImage(string name, Descriptor target, ManifestDocument manifest, string? formerTag = null)
     {
         var entry = target.ToJson();
         entry["annotations"] = new JsonObject { [OciLayout.ContainerdName] = name, [OciLayout.ReferenceName] = name };
+        if (formerTag is not null)
+        {
+            entry["annotations"]![LoadedImage.FormerTagAnnotation] = formerTag;
+        }
+
         _index.Add((JsonNode)entry);
         _dockerImages.Add((JsonNode)new JsonObject
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Peili.Crds;
 using Peili.Kubernetes.Serialization;
 using Peili.Oci;
 
@@ -52,7 +53,8 @@ internal static class OciLayout
             }
             else if (contents.TryRead(subject, () => new PlatformReader(blobs).Read(name, ReadDescriptor(entry))) is { } image)
             {
-                contents.Images.Add(image);
+                var formerTag = ImageReference.ParseOrNull(entry.Field("annotations").Text(LoadedImage.FormerTagAnnotation));
+                contents.Images.Add(image with { FormerTag = formerTag });
             }
         }
     }

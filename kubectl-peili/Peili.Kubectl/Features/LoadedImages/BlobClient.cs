@@ -2,6 +2,8 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Peili.AgentApi.Reports.LoadedImages;
 using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
@@ -21,6 +23,8 @@ internal sealed class BlobClient : IAsyncDisposable
 
     /// <summary>The agent may fetch whole layers from its peers before it responds.</summary>
     private static readonly TimeSpan s_collection = TimeSpan.FromMinutes(30);
+
+    private static readonly TimeSpan s_reportTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A download fails if it is slower than this, in bytes per second.</summary>
     private const int MinRate = 32 * 1024;
@@ -100,6 +104,25 @@ internal sealed class BlobClient : IAsyncDisposable
         using var deadline = new CancellationTokenSource(s_stall + TimeSpan.FromSeconds(Math.Min(blob.Size / MinRate, 86_400)));
         using var request = new HttpRequestMessage(HttpMethod.Get, LoadRoutes.Blobs + blob.Digest);
         await CallAsync(request, consume, deadline, cancellationToken);
+    }
+
+    public async Task<T> ReadReportAsync<T>(string route, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(s_reportTimeout);
+        using var request = new HttpRequestMessage(HttpMethod.Get, route);
+        var json = "";
+        try
+        {
+            await CallAsync(request, async (body, either) => json = await ReadTextAsync(body, either), deadline, cancellationToken);
+            return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("null");
+        }
+        catch (Exception failure) when (failure is JsonException or AgentException { StatusCode: HttpStatusCode.NotFound })
+        {
+            throw new AgentException($"the agent of node {_node} does not report that; upgrade it to this plugin's version", failure)
+            {
+                StatusCode = HttpStatusCode.NotFound,
+            };
+        }
     }
 
     public ValueTask DisposeAsync()

@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using Peili.Crds;
 using Peili.Kubectl.Common.Archives;
+using Peili.Kubectl.Features.LoadedImages.Room;
 using Peili.Oci;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages;
 
 /// <summary>Uploads many images side by side, and waits for their copies. It goes on past an image that fails.</summary>
-internal sealed class BundleUpload(ImageUploader uploader, LoadedBlobs loaded, LoadReport report, Progress progress) : IDisposable
+internal sealed class BundleUpload(ImageUploader uploader, LoadRoom room, LoadedBlobs loaded, LoadReport report, Progress progress)
+    : IDisposable
 {
     private readonly SemaphoreSlim _slots = new(ImageUploader.MaxConcurrentUploads);
     private int _done;
@@ -16,11 +18,15 @@ internal sealed class BundleUpload(ImageUploader uploader, LoadedBlobs loaded, L
     /// <summary>Set after a failure that every further image would have too.</summary>
     private volatile bool _hasGivenUp;
 
-    public bool HasGivenUp => _hasGivenUp;
-
     public async Task RunAsync(IReadOnlyList<ArchiveImage> images, CancellationToken cancellationToken)
     {
         var uploaded = await UploadAllAsync(images, cancellationToken);
+        if (uploaded.Count > 0 && !_hasGivenUp)
+        {
+            var names = uploaded.Select(image => image.Spec.Image).ToHashSet(StringComparer.Ordinal);
+            await room.RecheckAsync([.. images.Where(image => names.Contains(image.Name!.ToString()))], cancellationToken);
+        }
+
         BeginPhase(uploaded is [var only] ? $"waiting for the copies of {only.Spec.Image}" : "images have their copies", uploaded.Count);
         var start = Stopwatch.GetTimestamp();
         await Task.WhenAll(uploaded.Select(image => RunStepAsync(image.Spec.Image, () => WaitAsync(image), cancellationToken)));

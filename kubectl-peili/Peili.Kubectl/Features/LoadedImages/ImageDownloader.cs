@@ -15,8 +15,9 @@ internal sealed class ImageDownloader(AgentLinks links, ArchiveWriter archive, P
         var target = LoadedImages.TargetOf(content);
         progress.Say($"saving {image.Spec.Image}");
         var node = await FindHolderAsync(image, target, cancellationToken);
-        var manifest = await links.UseAsync(node, agent => AddBlobsAsync(agent, content, cancellationToken), cancellationToken);
-        archive.AddImage(image.Spec.Image, target, manifest ?? throw new LoadException($"{image.Spec.Image} has no manifest"));
+        var manifest = await links.UseAsync(node, agent => AddBlobsAsync(agent, content, cancellationToken), cancellationToken)
+            ?? throw new LoadException($"{image.Spec.Image} has no manifest");
+        archive.AddImage(image.Spec.Image, target, manifest, FormerDigests.TagOf(image));
     }
 
     /// <summary>Returns the first manifest.</summary>

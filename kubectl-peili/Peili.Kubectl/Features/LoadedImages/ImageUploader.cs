@@ -1,22 +1,26 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Peili.Crds;
+using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Common.Archives;
+using Peili.Kubectl.Features.LoadedImages.Room;
 using Peili.Kubernetes.Rest;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages;
 
 /// <summary>Uploads images, from archives or pushed, to the agents that the operator chooses. Thread-safe.</summary>
-internal sealed class ImageUploader(Installation installation, AgentLinks links, LoadOptions options, Action<string> writeLine)
-    : IDisposable
+internal sealed class ImageUploader(
+    Installation installation, AgentLinks links, LoadRoom room, LoadOptions options, Action<string> writeLine) : IDisposable
 {
     /// <summary>A small image mostly waits for the operator, which plans all waiting uploads in one pass.</summary>
     public const int MaxConcurrentUploads = 8;
 
     /// <summary>After so many failures without progress, the node itself may be gone.</summary>
     private const int FailuresPerNode = 4;
+
+    private const int MaxAdmissions = 4;
 
     /// <summary>Covers the failover of the operator.</summary>
     private static readonly TimeSpan s_operatorTimeout = TimeSpan.FromSeconds(45);
@@ -35,7 +39,7 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
     private bool _hasWarnedOfSingleNode;
 
     /// <summary>Returns when one node has pinned the image, and the name means it. After a failure the name is as it was.</summary>
-    /// <param name="image">An image with a name that <see cref="LoadLimits"/> has admitted.</param>
+    /// <param name="image">An image with a name that <see cref="LoadRoom"/> has admitted.</param>
     /// <param name="loaded">What the cluster has.</param>
     /// <param name="progress">Shows the steps of this image.</param>
     /// <param name="cancellationToken">Withdraws the upload.</param>
@@ -45,7 +49,8 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
         var content = loaded.Widen(ImageSelection.ContentOf(image));
         var retry = CreateRetry(image.Name!.ToString());
         var known = loaded.Find(image.Name);
-        if (known is not null && IsCurrent(known, content) && !FormerDigests.IsFormer(known))
+        var formerTag = FormerDigests.FindRestoredTag(image, known);
+        if (known is not null && IsCurrent(known, content) && FormerDigests.TagOf(known) == formerTag)
         {
             var stamped = await retry.RunAsync(
                 () => LoadedImages.StampAsync(installation.Client, known, cancellationToken), cancellationToken);
@@ -56,7 +61,7 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
             }
         }
 
-        var request = new UploadRequest(installation.Client, image.Name.ToString(), content, known);
+        var request = new UploadRequest(installation.Client, image.Name.ToString(), content, known) { FormerTag = formerTag };
         using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var heartbeat = request.KeepAliveAsync(running.Token);
         var verification = _diffIds.VerifyAsync(image, loaded, running.Token);
@@ -67,7 +72,7 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
         };
         try
         {
-            return await retry.RunAsync(AttemptAsync, cancellationToken);
+            return await retry.RunAsync(() => RepeatAfterRivalsAsync(image, request, AttemptAsync, cancellationToken), cancellationToken);
         }
         catch
         {
@@ -92,7 +97,7 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
 
             progress.Say($"verifying the layers of {image.Name}");
             await verification;
-            await FormerDigests.KeepAsync(installation.Client, accepted, content, writeLine, cancellationToken);
+            await room.KeepFormerAsync(accepted, content, cancellationToken);
             var committed = await request.CommitAsync(options.Copies, cancellationToken);
             writeLine($"{image.Name}: sent {image.Layers.Count(transfer.Sent.Contains)} of {image.Layers.Count()} layers "
                 + $"({ByteCount.Format(transfer.SentBytes)} of {ByteCount.Format(content.Size)}) to {node}");
@@ -148,6 +153,32 @@ internal sealed class ImageUploader(Installation installation, AgentLinks links,
         {
             await Console.Error.WriteLineAsync(
                 $"kubectl peili: cannot withdraw the upload; the operator does so in a minute: {failure.Message}");
+        }
+    }
+
+    /// <summary>Repeats an upload if another command has taken its room, or has replaced it with the same image.</summary>
+    private async Task<LoadedImage> RepeatAfterRivalsAsync(
+        ArchiveImage image, UploadRequest request, Func<Task<LoadedImage>> attempt, CancellationToken cancellationToken)
+    {
+        var admissions = 1;
+        while (true)
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (LoadException refusal) when (refusal.Reason == "OverBudget" && admissions < MaxAdmissions)
+            {
+                admissions++;
+                await room.AdmitAsync([image], cancellationToken);
+            }
+            catch (Exception failure) when (failure is LoadException or AgentException { IsTransient: false })
+            {
+                if (!await request.WaitForEqualRivalAsync(options.Timeout, cancellationToken))
+                {
+                    throw;
+                }
+            }
         }
     }
 

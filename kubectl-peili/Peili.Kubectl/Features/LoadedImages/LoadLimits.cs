@@ -42,6 +42,13 @@ internal sealed class LoadLimits
         }
     }
 
+    public LoadForecast Forecast(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
+    {
+        var refused = FindRefused(images.Select(image => image.Name!));
+        var loading = images.ToDictionary(image => image.Name!.ToString(), ImageSelection.ContentOf, StringComparer.Ordinal);
+        return LoadForecast.Of(existing, loading, _mirrors.Select(mirror => WithPrefixes(mirror, FindPrefixes(mirror, refused))));
+    }
+
     /// <summary>Returns false if the images exceed the budget or the number of names.</summary>
     public bool HasRoomFor(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
     {
@@ -144,13 +151,6 @@ internal sealed class LoadLimits
     private static string? ExplainCount(LoadForecast forecast) => forecast.Names > LoadedImageNames.MaxNames
         ? $"the cluster would have {forecast.Names} loaded names, and can have {LoadedImageNames.MaxNames}. Unload others, or load fewer"
         : null;
-
-    private LoadForecast Forecast(IReadOnlyList<ArchiveImage> images, IReadOnlyList<LoadedImage> existing)
-    {
-        var refused = FindRefused(images.Select(image => image.Name!));
-        var loading = images.ToDictionary(image => image.Name!.ToString(), ImageSelection.ContentOf, StringComparer.Ordinal);
-        return LoadForecast.Of(existing, loading, _mirrors.Select(mirror => WithPrefixes(mirror, FindPrefixes(mirror, refused))));
-    }
 
     private List<ImageReference> FindRefused(IEnumerable<ImageReference> names) =>
         [.. names.Where(name => !LoadedImageNames.IsAllowed(_prefixes, name.ToString()))];

@@ -69,6 +69,11 @@ internal static class LoadedImages
         {
             var current = await installation.Client.GetAsync(CrdKinds.LoadedImage, image.Key, cancellationToken)
                 ?? throw new LoadException($"{image.Spec.Image} was unloaded meanwhile");
+            if (type == LoadedImageStatus.Uploading && current.Spec.Upload?.TokenDigest != image.Spec.Upload?.TokenDigest)
+            {
+                throw new LoadException($"{image.Spec.Image} was loaded by somebody else meanwhile");
+            }
+
             var condition = current.Status?.ObservedGeneration >= image.Metadata.Generation ? current.Status.Find(type) : null;
             var elapsed = Stopwatch.GetElapsedTime(start);
             if (condition?.Status == "True")
@@ -76,8 +81,8 @@ internal static class LoadedImages
                 return current;
             }
 
-            // The plugin has seen the prefix, which the operator may see a moment later.
-            var mayLag = condition?.Reason == "NameNotAllowed" && elapsed < s_cacheLag;
+            // The plugin has seen the prefix or made room, which the operator may see a moment later.
+            var mayLag = condition?.Reason is "NameNotAllowed" or "OverBudget" && elapsed < s_cacheLag;
             if ((condition?.Status == "False" && !mayLag) || elapsed > timeout)
             {
                 throw new LoadException($"{image.Spec.Image}: {Explain(condition, timeout)}")
@@ -92,9 +97,14 @@ internal static class LoadedImages
     }
 
     /// <summary>Records the time of a load that needs no upload. Returns the object as it is now; null if it is gone.</summary>
-    public static Task<LoadedImage?> StampAsync(ApiClient client, LoadedImage image, CancellationToken cancellationToken)
+    public static Task<LoadedImage?> StampAsync(ApiClient client, LoadedImage image, CancellationToken cancellationToken) =>
+        AnnotateAsync(client, image, LoadedImage.LoadedAtAnnotation, LoadedImage.FormatLoadedAt(DateTimeOffset.UtcNow), cancellationToken);
+
+    /// <summary>Sets an annotation, or removes it if the value is null. Returns the object as it is now; null if it is gone.</summary>
+    public static Task<LoadedImage?> AnnotateAsync(
+        ApiClient client, LoadedImage image, string key, string? value, CancellationToken cancellationToken)
     {
-        var annotations = new JsonObject { [LoadedImage.LoadedAtAnnotation] = LoadedImage.FormatLoadedAt(DateTimeOffset.UtcNow) };
+        var annotations = new JsonObject { [key] = value };
         var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
         return client.PatchAsync(CrdKinds.LoadedImage, image.Key, patch, cancellationToken);
     }

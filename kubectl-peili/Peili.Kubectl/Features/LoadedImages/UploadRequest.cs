@@ -21,6 +21,7 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     private const int MaxConflicts = 10;
 
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_rivalPoll = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The operator withdraws no upload so soon after a heartbeat.</summary>
     private static readonly TimeSpan s_minLife = TimeSpan.FromSeconds(45);
@@ -32,8 +33,14 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
     private bool _hasTried;
     private long? _confirmedAt;
 
+    /// <summary>Pauses the heartbeat, which would keep the upload of a dead rival alive.</summary>
+    private volatile bool _awaitsRival;
+
     /// <summary>The secret that the agent wants with each request. Only its digest is in the cluster.</summary>
     public string Token { get; private set; } = RandomNumberGenerator.GetHexString(64);
+
+    /// <summary>Marks the name as a former digest of this tag. If null, the name stays until it is unloaded.</summary>
+    public string? FormerTag { get; init; }
 
     private string TokenDigest => Digest.Compute(Encoding.UTF8.GetBytes(Token)).ToString();
 
@@ -56,6 +63,7 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
             {
                 _known = isFirst ? await ReplaceAsync(cancellationToken) : await ResumeAsync(wantsNewNode, cancellationToken);
                 _confirmedAt = Stopwatch.GetTimestamp();
+                _awaitsRival = false;
                 return _known;
             }
             catch (ApiException changed) when (changed.StatusCode == HttpStatusCode.Conflict && attempt < MaxConflicts)
@@ -65,12 +73,49 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
         }
     }
 
+    /// <summary>
+    /// Waits for an upload of the same image that has replaced this one. Returns true if that has finished or given up, so that this one
+    /// may begin again. Returns false if there is no such upload, or the time is up.
+    /// </summary>
+    public async Task<bool> WaitForEqualRivalAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var start = Stopwatch.GetTimestamp();
+        var current = await client.GetAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken);
+        while (current?.Spec.Upload is { } upload)
+        {
+            if (upload.TokenDigest == TokenDigest || upload.Content.Digest != content.Digest || Stopwatch.GetElapsedTime(start) > timeout)
+            {
+                return false;
+            }
+
+            _awaitsRival = true;
+            await Task.Delay(s_rivalPoll, cancellationToken);
+            current = await client.GetAsync(CrdKinds.LoadedImage, _blank.Key, cancellationToken);
+        }
+
+        var digest = current?.Spec.Content?.Digest;
+        var hasGivenUp = _awaitsRival && digest == _known?.Spec.Content?.Digest;
+        if (digest != content.Digest && !hasGivenUp)
+        {
+            return false;
+        }
+
+        _known = current;
+        _confirmedAt = null;
+        return true;
+    }
+
     /// <summary>Tells the operator that this process lives, until the token fires.</summary>
     public async Task KeepAliveAsync(CancellationToken cancellationToken)
     {
         for (var beat = 1; ; beat++)
         {
             await Task.Delay(s_heartbeat, cancellationToken);
+            if (_awaitsRival)
+            {
+                continue;
+            }
+
             var annotations = new JsonObject { [LoadedImage.HeartbeatAnnotation] = beat.ToString(CultureInfo.InvariantCulture) };
             var patch = Patch.Merge(new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } });
             try
@@ -170,13 +215,18 @@ internal sealed class UploadRequest(ApiClient client, string name, LoadedContent
 
     private LoadException Unloaded() => new($"{name} was unloaded meanwhile");
 
-    private Task<LoadedImage> CreateAsync(CancellationToken cancellationToken) =>
-        client.CreateAsync(CrdKinds.LoadedImage, _blank with { Spec = _blank.Spec with { Upload = Upload } }, cancellationToken);
+    private Task<LoadedImage> CreateAsync(CancellationToken cancellationToken)
+    {
+        var annotations = FormerTag is null ? null : new Dictionary<string, string> { [LoadedImage.FormerTagAnnotation] = FormerTag };
+        var metadata = _blank.Metadata with { Annotations = annotations };
+        var image = _blank with { Metadata = metadata, Spec = _blank.Spec with { Upload = Upload } };
+        return client.CreateAsync(CrdKinds.LoadedImage, image, cancellationToken);
+    }
 
-    /// <summary>Returns null if there is no object. A former digest that is loaded by its own name is kept like any other image.</summary>
+    /// <summary>Returns null if there is no object.</summary>
     private Task<LoadedImage?> TryPatchUploadAsync(string? resourceVersion, CancellationToken cancellationToken)
     {
-        var metadata = new JsonObject { ["annotations"] = new JsonObject { [LoadedImage.FormerTagAnnotation] = null } };
+        var metadata = new JsonObject { ["annotations"] = new JsonObject { [LoadedImage.FormerTagAnnotation] = FormerTag } };
         if (resourceVersion is not null)
         {
             metadata["resourceVersion"] = resourceVersion;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Peili.Crds;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Common.Archives;
+using Peili.Kubectl.Features.LoadedImages.Room;
 using Peili.Oci;
 using Peili.Terminal;
 
@@ -20,11 +21,8 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
     private readonly ImageUploader _uploader;
     private readonly PushCatalog _catalog;
     private readonly RunningLoads _running;
-    private readonly FormerDigests _formers;
+    private readonly LoadRoom _room;
     private readonly SemaphoreSlim _slots = new(ImageUploader.MaxConcurrentUploads);
-
-    /// <summary>Two additions of prefixes at once would conflict.</summary>
-    private readonly SemaphoreSlim _admissionTurn = new(1);
 
     private readonly ConcurrentDictionary<string, bool> _checkedRepositories = new(StringComparer.Ordinal);
 
@@ -40,10 +38,10 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
         _writeLine = writeLine;
         _stopping = stopping;
         _links = new AgentLinks(installation);
-        _uploader = new ImageUploader(installation, _links, options, writeLine);
+        _room = new LoadRoom(installation, _links, options, writeLine);
+        _uploader = new ImageUploader(installation, _links, _room, options, writeLine);
         _catalog = new PushCatalog(installation, _links, buffer, options, stopping);
         _running = new RunningLoads(writeLine, stopping);
-        _formers = new FormerDigests(installation, writeLine);
     }
 
     public async Task CheckRepositoryAsync(ImageReference name)
@@ -82,7 +80,7 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
         await _links.DisposeAsync();
         _uploader.Dispose();
         _slots.Dispose();
-        _admissionTurn.Dispose();
+        _room.Dispose();
     }
 
     private static void RefuseIfReserved(ImageReference name)
@@ -166,26 +164,13 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
         try
         {
             var runnable = ImageSelection.KeepNodePlatforms(image);
-            await AdmitAsync(runnable, loaded, cancellationToken);
-            await UploadAsync(runnable, loaded, cancellationToken);
+            var existing = await _room.AdmitAsync([runnable], cancellationToken);
+            await UploadAsync(runnable, new LoadedBlobs(_links, existing), cancellationToken);
             return true;
         }
         catch (LoadException refusal) when (mayBePart && refusal.IsForeignPlatform)
         {
             return false;
-        }
-    }
-
-    private async Task AdmitAsync(ArchiveImage image, LoadedBlobs loaded, CancellationToken cancellationToken)
-    {
-        await _admissionTurn.WaitAsync(cancellationToken);
-        try
-        {
-            await _formers.AdmitAsync(await ReadLimitsAsync(), [image], loaded.Images, cancellationToken);
-        }
-        finally
-        {
-            _admissionTurn.Release();
         }
     }
 
@@ -196,8 +181,8 @@ internal sealed class PushLoader : IPushTarget, IAsyncDisposable
         var uploaded = await _uploader.UploadAsync(image, loaded, Progress.None, cancellationToken);
         try
         {
-            var pruning = name.Digest is null ? _formers.PruneAsync([image], cancellationToken) : Task.CompletedTask;
-            await Task.WhenAll(_uploader.WaitForCopiesAsync(uploaded, Stopwatch.GetTimestamp(), cancellationToken), pruning);
+            await _room.RecheckAsync([image], cancellationToken);
+            await _uploader.WaitForCopiesAsync(uploaded, Stopwatch.GetTimestamp(), cancellationToken);
         }
         catch (OperationCanceledException) when (isNewDigest && !_stopping.IsCancellationRequested)
         {

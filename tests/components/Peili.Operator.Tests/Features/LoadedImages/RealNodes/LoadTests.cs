@@ -28,6 +28,7 @@ public sealed class LoadTests(SharedRealCluster shared)
         (await Task.WhenAll(nodes.Select(node => scene.RunPodAsync(node, "Always")))).ShouldAllBe(output => output == "1 layers");
         (await scene.PluginAsync(0, "images")).ShouldMatch($@"{scene.Name} +sha256:\w+ .* 2/2 +Stored +{holders[0]},{holders[1]}");
 
+        var former = $"local.peili.invalid/load-life@{(await scene.ReadAsync()).Spec.Content!.Digest}";
         var rebuilt = await scene.WriteArchiveAsync(LoadScene.Recipe(571, 3 * Megabyte, 1000));
         var second = await scene.ShellAsync($"gzip -1 <{rebuilt} | kubectl peili load -");
 
@@ -41,12 +42,13 @@ public sealed class LoadTests(SharedRealCluster shared)
         var backup = scene.PathOf("backup.tar");
         await scene.PluginAsync(0, "save", "--file", backup);
         await scene.DeployAsync("user", nodes[0]);
-        (await scene.PluginAsync(0, "unload", scene.Name)).ShouldContain("is used by Deployment load-life/user");
+        (await scene.PluginAsync(0, "unload", scene.Name, former)).ShouldContain("is used by Deployment load-life/user");
         await scene.WaitUntilNothingIsLeftAsync();
         (await nodes[0].Containerd.PullAsync(scene.Name, cancellationToken: Cancellation)).Succeeded.ShouldBeFalse();
 
         await scene.PluginAsync(0, "load", backup);
         (await scene.ReadAsync()).Spec.Content!.Digest.ShouldBe(digest);
+        (await scene.ReadAsync(former)).Metadata.Annotations![Crds.LoadedImage.FormerTagAnnotation].ShouldBe(scene.Name);
     }
 
     [Fact]

@@ -12,25 +12,39 @@ public sealed class MovedTagTests(SharedRealCluster shared)
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Former_digest_stays_while_a_workload_names_it_and_others_go_at_once()
+    public async Task Former_digests_stay_until_room_is_short_and_then_the_oldest_without_a_container_goes()
     {
         await using var scene = await LoadScene.StartAsync(shared, "moved-tag");
-        await LoadAsync(621);
-        var first = $"local.peili.invalid/moved-tag@{(await scene.ReadAsync()).Spec.Content!.Digest}";
-        await scene.Cluster.KubectlAsync("create", "deployment", "later", "-n", "moved-tag", "--replicas=0", $"--image={first}");
+        var pipeline = await CreatePipelineAsync(scene);
+        var first = await LoadAsync(621);
+        var second = await LoadAsync(622);
+        var third = await LoadAsync(623);
 
-        (await LoadAsync(622)).ShouldContain($"{first}: kept for");
-        await LoadAsync(623);
+        third.Output.ShouldNotContain("cannot be listed");
+        (await ListAsync()).ShouldBe([scene.Name, first.Name, second.Name], ignoreOrder: true);
+        (await scene.RunPodAsync(scene.Cluster.Nodes[0], "Always", first.Name)).ShouldBe("1 layers");
+        try
+        {
+            await SetBudgetAsync(scene, $"{(await scene.ReadAsync()).Spec.Content!.Size + 2_500_000}");
+            var fourth = await LoadAsync(628);
 
-        (await ListAsync()).ShouldBe([scene.Name, first], ignoreOrder: true);
-        (await scene.RunPodAsync(scene.Cluster.Nodes[0], "Always", first)).ShouldBe("1 layers");
+            fourth.Output.ShouldContain($"{first.Name}: kept for a container on {scene.Cluster.Nodes[0].Name}");
+            fourth.Output.ShouldContain($"{second.Name}: unloaded to make room");
+            fourth.Output.ShouldMatch("warning: .* cannot be listed: deployments.apps");
+            fourth.Output.ShouldNotContain("could not check the room");
+            (await ListAsync()).ShouldBe([scene.Name, first.Name, third.Name], ignoreOrder: true);
+        }
+        finally
+        {
+            await SetBudgetAsync(scene, null);
+        }
 
-        await scene.Cluster.KubectlAsync("delete", "deployments,replicasets,pods", "--all", "-n", "moved-tag");
-        await LoadAsync(623);
-        (await ListAsync()).ShouldBe([scene.Name]);
-
-        async Task<string> LoadAsync(int seed) =>
-            await scene.PluginAsync(0, "load", await scene.WriteArchiveAsync(LoadScene.Recipe(seed, 1000)));
+        async Task<(string Name, string Output)> LoadAsync(int seed)
+        {
+            var archive = await scene.WriteArchiveAsync(LoadScene.Recipe(seed, 1_000_000));
+            var output = await scene.PluginAsync(0, "load", archive, "--kubeconfig", pipeline);
+            return ($"local.peili.invalid/moved-tag@{(await scene.ReadAsync()).Spec.Content!.Digest}", output);
+        }
 
         async Task<string[]> ListAsync() =>
             (await scene.Cluster.KubectlAsync("get", "loadedimages", "-o", "jsonpath={..spec.image}")).Split(' ');
@@ -47,23 +61,17 @@ public sealed class MovedTagTests(SharedRealCluster shared)
         var rebuild = await scene.WriteArchiveAsync(LoadScene.Recipe(627, 2_000_000));
         try
         {
-            await SetBudgetAsync($"{first.Size + 1_000_000}");
+            await SetBudgetAsync(scene, $"{first.Size + 1_000_000}");
 
             (await scene.PluginAsync(1, "load", rebuild)).ShouldContain("OverBudget");
             (await scene.ReadAsync()).Spec.Content!.Digest.ShouldBe(first.Digest);
 
             await scene.Cluster.KubectlAsync("delete", "deployments,replicasets", "--all", "-n", "moved-budget");
-            await scene.PluginAsync(0, "load", rebuild);
+            (await scene.PluginAsync(0, "load", rebuild)).ShouldContain($"{first.Digest}: unloaded to make room");
         }
         finally
         {
-            await SetBudgetAsync(null);
-        }
-
-        Task SetBudgetAsync(string? size)
-        {
-            var patch = new JsonObject { ["spec"] = new JsonObject { ["loadedImages"] = new JsonObject { ["maxSize"] = size } } };
-            return scene.Cluster.KubectlAsync("patch", "registrymirror", "default", "--type=merge", "-p", patch.ToJsonString());
+            await SetBudgetAsync(scene, null);
         }
     }
 
@@ -90,5 +98,45 @@ public sealed class MovedTagTests(SharedRealCluster shared)
         await scene.PluginAsync(0, "load", large);
         await scene.PluginAsync(0, "unload", scene.Name);
         await scene.WaitUntilNothingIsLeftAsync();
+    }
+
+    [Fact]
+    public async Task Load_succeeds_if_a_later_one_brings_the_same_image()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "same-twice");
+        var archive = await scene.WriteArchiveAsync(LoadScene.Recipe(629, 10_000_000));
+        await using var link = new ApiLink(scene.Cluster.Kubernetes) { FallsSilentAfter = 5_000_000 };
+        var earlier = scene.PluginAsync(0, "load", archive, "--kubeconfig", link.KubeConfig);
+        await Task.WhenAny(link.Silent, earlier);
+
+        await scene.PluginAsync(0, "load", archive);
+        link.Reconnect();
+
+        (await earlier).ShouldContain("2 of 2 copies");
+    }
+
+    private static Task<string> SetBudgetAsync(LoadScene scene, string? size)
+    {
+        var patch = new JsonObject { ["spec"] = new JsonObject { ["loadedImages"] = new JsonObject { ["maxSize"] = size } } };
+        return scene.Cluster.KubectlAsync("patch", "registrymirror", "default", "--type=merge", "-p", patch.ToJsonString());
+    }
+
+    /// <summary>Returns the kubeconfig of a user that may load, but may not list workloads.</summary>
+    private static async Task<string> CreatePipelineAsync(LoadScene scene)
+    {
+        var path = scene.PathOf("pipeline.json");
+        var config = JsonNode.Parse(await scene.Cluster.KubectlAsync("config", "view", "--flatten", "--minify", "-o", "json"))!;
+        config["users"]![0]!["user"]!["as"] = "pipeline";
+        await File.WriteAllTextAsync(path, config.ToJsonString(), Cancellation);
+        var granted = await scene.ShellAsync("""
+            kubectl create clusterrolebinding pipeline --clusterrole=peili-image-loader --user=pipeline
+            kubectl -n peili-system create role pipeline --verb=get,list,create --resource=pods,pods/portforward
+            kubectl -n peili-system create rolebinding pipeline --role=pipeline --user=pipeline
+            """);
+        granted.OutputOrThrow("kubectl create");
+        await RealCluster.IsTrueAsync(
+            async () => (await scene.ShellAsync("kubectl auth can-i list pods -n peili-system --as=pipeline")).ExitCode == 0,
+            "the role applies");
+        return path;
     }
 }
