@@ -65,7 +65,7 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            await WriteAsync(http, StatusOf(failure), failure.Message);
+            await WriteAsync(http, upload.IsWithdrawn ? HttpStatusCode.Forbidden : StatusOf(failure), failure.Message);
         }
     }
 

@@ -14,6 +14,8 @@ internal sealed class Upload(LoadedImage image, PinHold hold) : IDisposable
 
     public PinHold Hold => hold;
 
+    public bool IsWithdrawn => _withdrawn.IsCancellationRequested;
+
     /// <summary>The blobs that the agent has asked for. It accepts no others.</summary>
     public IReadOnlyList<Descriptor> Missing { get; set; } = [];
 
@@ -43,7 +45,7 @@ internal sealed class Upload(LoadedImage image, PinHold hold) : IDisposable
                 _turn.Release();
             }
         }
-        catch (Exception cancelled) when (_withdrawn.IsCancellationRequested)
+        catch (Exception cancelled) when (IsWithdrawn)
         {
             throw new IOException("the upload was withdrawn or replaced by another one", cancelled);
         }
