@@ -74,8 +74,9 @@ internal sealed record ExistingHosts(string Folder, string File, FileContent? Cu
             return false;
         }
 
-        // 0.1.0 set no mark in a new file, and wrote the registry's own address outside of its section.
-        if (Original is null && settings == $"server = \"{RegistryHost.DefaultUrl(HostsFile.RegistryOf(Folder))}\"")
+        // 0.1.0 set no mark in a new file, and wrote its server and certificates outside of the section.
+        var hasTables = settings.Split('\n').Any(line => line.StartsWith('['));
+        if (Original is null && !hasTables && !Backup.IsRecordCurrent)
         {
             return false;
         }

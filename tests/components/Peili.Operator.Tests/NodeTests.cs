@@ -165,6 +165,7 @@ public sealed class NodeTests(SharedControlPlane shared)
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         await scene.ApplyAsync("default", new JsonObject { ["startupTaint"] = "Ignore" });
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status is not null, "the operator knows the setting");
         await scene.AddNodeAsync("a", isTainted: true);
         await scene.NodeIsReadyAsync("a");
         (await scene.NodeAsync("a"))!.HasStartupTaint().ShouldBeTrue();

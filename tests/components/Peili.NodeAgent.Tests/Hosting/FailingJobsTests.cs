@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Hosting;
 using Peili.LocalCluster.Network;
-using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Status.Control;
 using Peili.NodeAgent.Tests.Support;
