@@ -23,7 +23,7 @@ registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Set config_path to "{hosts}" in {config}. Add its table if the file has none. Then, in the node''s container: {restart}.{remediate} For a new cluster, put these lines under containerdConfigPatches.'
+  text: 'Set config_path to "{hosts}" in {config}. Use the table below, and add it only if the file lacks it. Then, in the node''s container: {restart}.{remediate} The same lines under containerdConfigPatches prepare a new cluster.'
   snippets:
   - config: 2
     text: |

@@ -19,7 +19,7 @@ podSecurity: 'The namespace needs the level privileged.'
 # These steps apply to every flavor that has no step of its own for the finding. Names in braces are replaced by the values of the flavor; {source} is where a setting lasts.
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Set config_path to "{hosts}" in {config}. Add its table if the file has none. Then, one node at a time: {restart}.{remediate}'
+  text: 'Set config_path to "{hosts}" in {config}. Use the table below, and add it only if the file lacks it. Then, one node at a time: {restart}.{remediate}'
   snippets:
   - config: 1
     text: |

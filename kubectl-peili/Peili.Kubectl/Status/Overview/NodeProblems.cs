@@ -78,7 +78,7 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
         var fault = $"{subject} {state}{names}, {reason}.{message}";
         if (offer is not null)
         {
-            return new(true, $"{fault}\nOr leave the repair to Peili. {RemediationOffer.Explanation}", offer);
+            return new(true, $"{fault}\nDo that by hand, or leave the repair to Peili with the command below. {RemediationOffer.Explanation}", offer);
         }
 
         if (reason == "HostsNotWritten")

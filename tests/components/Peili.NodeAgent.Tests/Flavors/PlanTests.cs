@@ -89,7 +89,7 @@ public sealed partial class PlanTests
 
         plan.Steps.Select(step => step.Reason).ShouldBe(["LegacyMirrors", "LegacyTls", "ConfigPathUnset"]);
         plan.Summary.ShouldMatch(@"^registry\.mirrors is set.*\.tls is set.*config_path is not set");
-        plan.Steps[^1].Remedy.ShouldStartWith("Only after the step for registry.mirrors and registry.configs.*.tls: Delete");
+        plan.Steps[^1].Remedy.ShouldStartWith("First take the earlier step, for registry.mirrors and registry.configs.*.tls. Delete");
         plan.Instructions.ShouldNotContain("remediate");
     }
 
@@ -107,6 +107,20 @@ public sealed partial class PlanTests
         host.Write("/etc/containerd/config.toml", $"version = 2\n[plugins.'io.containerd.grpc.v1.cri'.registry]\n{tables}\n");
 
         host.Check().Findings[0].Snippet.ShouldNotBeNull().ShouldContain($"# /etc/containerd/certs.d/{folder}/hosts.toml\n{text}");
+    }
+
+    [Fact]
+    public void A_drop_in_that_empties_config_path_is_the_cause_and_the_file_to_edit()
+    {
+        const string Setting = "[plugins.'io.containerd.cri.v1.images'.registry]\nconfig_path";
+        using var host = new GoldenHost("kubeadm-2.2") { Release = new(2, 1, 9) };
+        host.Write("/etc/containerd/config.toml", $"version = 3\nimports = ['/etc/site.toml']\n{Setting} = '/etc/containerd/certs.d'\n");
+        host.Write("/etc/site.toml", $"version = 3\n{Setting} = ''\n");
+
+        var step = PlanOf(host.Check()).Steps.ShouldHaveSingleItem();
+
+        (step.Reason, step.Evidence).ShouldBe(("ConfigPathUnset", "/etc/site.toml:3"));
+        step.Remedy.ShouldContain("in /etc/site.toml");
     }
 
     [Fact]

@@ -69,7 +69,7 @@ internal static class ConfigurationChecks
     {
         // Since 2.2 there is a default, a list, so what is ignored does not leave config_path empty.
         var isUnset = images.HostsDirectories.Count == 0;
-        if ((isUnset || (images.IsList && images.ConfigPath.Source is null)) && configuration.IgnoredConfigPaths is [var ignored, ..])
+        if ((isUnset || images.IsList) && images.ConfigPath.Source is null && configuration.IgnoredConfigPaths is [var ignored, ..])
         {
             yield return Error(Finding.VersionMixing, $"config_path is set, but ignored: {WhyIgnored(configuration)}", ignored.Source);
         }

@@ -64,7 +64,7 @@ internal sealed class ConfigurationRemedies
             return finding;
         }
 
-        return finding with { Remedy = $"Only after the step for {string.Join(" and ", earlier)}: {finding.Remedy}" };
+        return finding with { Remedy = $"First take the earlier step, for {string.Join(" and ", earlier)}. {finding.Remedy}" };
     }
 
     private static string NameOf(Finding danger) => danger switch
