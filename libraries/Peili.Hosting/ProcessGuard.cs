@@ -8,17 +8,12 @@ namespace Peili.Hosting;
 /// </summary>
 public static class ProcessGuard
 {
-    private static FailureTable? s_failures;
+    // The pool outlives a failed callback. A thread of our own would not, so each has a handler in its loop.
+    static ProcessGuard() => ExceptionHandling.SetUnhandledExceptionHandler(
+        exception => Thread.CurrentThread.IsThreadPoolThread && TryReport("timers", exception));
 
-    /// <summary>Begins to guard this process. Call it once.</summary>
-    public static void Install(FailureTable failures)
-    {
-        s_failures = failures;
-
-        // The pool outlives a failed callback. A thread of our own would not, so each has a handler in its loop.
-        ExceptionHandling.SetUnhandledExceptionHandler(
-            exception => Thread.CurrentThread.IsThreadPoolThread && TryReport("timers", exception));
-    }
+    /// <summary>The table of this process. Without one, nothing is guarded.</summary>
+    public static FailureTable? Failures { get; set; }
 
     /// <summary>Lets a task run on without a waiter, and reports its exception under the name of a job.</summary>
     public static void Detach(this Task task, string job)
@@ -33,7 +28,7 @@ public static class ProcessGuard
 
     private static bool TryReport(string job, Exception exception)
     {
-        s_failures?.RecordOnce(job, "", exception);
-        return s_failures is not null;
+        Failures?.RecordOnce(job, "", exception);
+        return Failures is not null;
     }
 }

@@ -39,7 +39,7 @@ internal static class ServeCommand
         await using var agent = AgentHost.Build(options, services => services.UseLogFormat(options.LogFormat));
         try
         {
-            ProcessGuard.Install(agent.Services.GetRequiredService<FailureTable>());
+            ProcessGuard.Failures = agent.Services.GetRequiredService<FailureTable>();
             await agent.RunUntilStoppedAsync(cancellationToken);
             return Environment.ExitCode;
         }

@@ -153,7 +153,7 @@ internal static class RunCommand
         };
         await using var host = OperatorHost.Build(options, ApiServerOptions.Read(parsed));
         var leadership = host.Services.GetRequiredService<Leadership>();
-        ProcessGuard.Install(host.Services.GetRequiredService<FailureTable>());
+        ProcessGuard.Failures = host.Services.GetRequiredService<FailureTable>();
         await host.RunUntilStoppedAsync(cancellationToken);
         return leadership.IsLost ? LeadershipLost : Environment.ExitCode;
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Peili.Hosting;
+using Peili.TestSupport;
 
 namespace Peili.NodeAgent.Tests.Hosting;
 
@@ -35,6 +36,26 @@ public sealed class FailureTableTests
         await _table.TryAsync("job", "b", () => Task.CompletedTask, token);
 
         _table.Read().ShouldHaveSingleItem().Remedy.ShouldBe("Free space on that disk.");
+    }
+
+    [Fact]
+    public async Task The_exceptions_of_a_timer_and_of_a_detached_task_become_entries()
+    {
+        ProcessGuard.Failures = _table;
+        try
+        {
+            ThrowInTimer();
+            Task.FromException(new ArithmeticException("unforeseen")).Detach("task");
+
+            await Eventually.IsTrueAsync(() => _table.Read().Count(failure => failure.Cause == "unforeseen") == 2, "both are reported");
+        }
+        finally
+        {
+            ProcessGuard.Failures = null;
+        }
+
+        static void ThrowInTimer() => TimeProvider.System.CreateTimer(
+            _ => throw new ArithmeticException("unforeseen"), null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
     [Fact]
