@@ -44,7 +44,7 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("node-name: a\nseed: {a: b}\n", 2, 7)]
     [InlineData("seed:\n  - a:1\n  - [b]\n", 3, 5)]
     [InlineData("node-name: \"open\n", 1, 12)]
-    [InlineData("node-name: a\n\tseed: b\n", 1, 12)]
+    [InlineData("node-name: a\n\tseed: b\n", 2, 1)]
     [InlineData("node-name: a\nnode-name: b\n", 2, 1)]
     [InlineData("seed: *nowhere\n", 1, 7)]
     public void A_file_of_the_wrong_form_is_refused_with_line_and_column(string yaml, int line, int column)

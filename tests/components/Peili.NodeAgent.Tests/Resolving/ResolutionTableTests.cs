@@ -11,8 +11,8 @@ public sealed class ResolutionTableTests
     [Theory]
     [InlineData("an answer:", nameof(RegistryVerdict.Answers), false)]
     [InlineData("404 for", nameof(RegistryVerdict.Missing), true)]
-    [InlineData("silence for 3 s", nameof(RegistryVerdict.Slow), false)]
-    [InlineData("an outage:", nameof(RegistryVerdict.Outage), false)]
+    [InlineData("no response for", nameof(RegistryVerdict.Slow), false)]
+    [InlineData("an outage", nameof(RegistryVerdict.Outage), false)]
     public void Each_documented_row_is_what_the_agent_does(string start, string row, bool isKept)
     {
         var cells = File.ReadLines(Checkout.PathOf("docs", "outages.md"))
