@@ -51,7 +51,7 @@ steps:
 - findings: [LegacyMirrors, LegacyTls]
   text: 'Write the hosts files that the finding prints, which replace these tables. Delete the tables when you set config_path, because containerd does not load the CRI plugin with both.'
 - finding: HostsDirectoryElsewhere
-  text: 'Set spec.containerd.hostsPath of the RegistryMirror, or --hosts-dir of the agent, to the directory in config_path.'
+  text: 'Set spec.containerd.hostsPath of the RegistryMirror, or --hosts-dir of the agent, to the directory in config_path.{own-mirror}'
 - finding: DefaultHidden
   text: 'Run peili-agent configure, or serve with --hosts-dir. Both add the agent to the hosts.toml file of every existing directory.'
 - finding: HostsFileInvalid
@@ -65,11 +65,11 @@ steps:
 - finding: AgentNotAdmitted
   text: 'Exclude these nodes from the RegistryMirror.'
 - finding: ContainerdUnreachable
-  text: 'Check that containerd is running. If its socket is elsewhere, set spec.containerd.socketPath of the RegistryMirror, or --containerd-socket of the agent.'
+  text: 'Check that containerd is running. If its socket is elsewhere, set spec.containerd.socketPath of the RegistryMirror, or --containerd-socket of the agent.{own-mirror}'
 - finding: ContainerdTooOld
   text: 'Update containerd to 1.6 or later.'
 - finding: ContentPathNotMounted
-  text: 'Set spec.containerd.contentPath of the RegistryMirror to the directory that the finding names. The operator then mounts it into the agent pod.'
+  text: 'Set spec.containerd.contentPath of the RegistryMirror to the directory that the finding names. The operator then mounts it into the agent pod.{own-mirror}'
 - finding: ContentIsolated
   text: 'Set content_sharing_policy to shared, the default, in {config}, unless you need isolated namespaces. Then: {restart}.'
   snippet: |
@@ -91,7 +91,7 @@ steps:
 - finding: ConfigurationInvalid
   text: 'Correct the line that the finding names. containerd cannot start with it.'
 - finding: ConfigurationNotVisible
-  text: 'Set spec.containerd.configPath of the RegistryMirror to this file. The operator then mounts its directory into the agent pod. Without the operator, run peili-agent check on the host, not in a container.'
+  text: 'Set spec.containerd.configPath of the RegistryMirror to this file. The operator then mounts its directory into the agent pod. Without the operator, run peili-agent check on the host, not in a container.{own-mirror}'
 - finding: VersionMixing
   text: 'Change the drop-in to the version of {config} and to the plugin names of that version. Then: {restart}.'
 - finding: EditedSinceStart

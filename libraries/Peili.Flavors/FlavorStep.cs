@@ -6,6 +6,10 @@ namespace Peili.Flavors;
 /// <param name="Snippets">What to paste, by version of containerd's configuration, the lowest first; none where there is nothing to paste.</param>
 public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<FlavorSnippet> Snippets)
 {
+    /// <summary>A path in a RegistryMirror applies to all its nodes, so setting it for one can break the others.</summary>
+    private const string OwnMirror = " If other nodes have another path, set this one in a copy of the RegistryMirror, "
+        + "with a spec.nodeSelector for these nodes and a higher spec.priority.";
+
     /// <summary>What to paste into, or beside, a configuration of this version; null where there is nothing.</summary>
     /// <param name="config">The version; 1 to 4.</param>
     public string? SnippetFor(int config) => FlavorSnippet.For(Snippets, config);
@@ -25,6 +29,7 @@ public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<Flav
             .Replace("{config}", flavor.Paths.Config ?? "containerd's configuration", StringComparison.Ordinal)
             .Replace("{hosts}", flavor.Paths.Hosts ?? "certs.d", StringComparison.Ordinal)
             .Replace("{restart}", flavor.Restart ?? "restart containerd", StringComparison.Ordinal)
+            .Replace("{own-mirror}", OwnMirror, StringComparison.Ordinal)
             .Replace("{remediate}", Remediate(""), StringComparison.Ordinal)
             .Replace("{remediate-unpacks}", Remediate(" --concurrent-unpacks NUMBER"), StringComparison.Ordinal)
             .Replace("{remediate-one-unpack}", Remediate(" --concurrent-unpacks 1"), StringComparison.Ordinal);
