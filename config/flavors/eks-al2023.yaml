@@ -83,7 +83,7 @@ steps:
             [plugins."io.containerd.cri.v1.images".registry]
               config_path = "/etc/containerd/certs.d"
 - finding: ConfigPathUnset
-  text: 'Set config_path to "{hosts}" in {config}. Use the table below, and add it only if the file lacks it. Do the same in the user data, from which nodeadm writes that file at each boot. Then, one node at a time: {restart}.{remediate}'
+  text: 'Set config_path to "{hosts}" in {config}. If the file has the table below, do not repeat its header. Do the same in the user data, from which nodeadm writes that file at each boot. Then, one node at a time: {restart}.{remediate}'
   snippets:
   - config: 2
     text: |

@@ -23,7 +23,7 @@ registryAuth: header
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Set config_path to "{hosts}" in {config}. Use the table below, and add it only if the file lacks it. Then, in the node''s container: {restart}.{remediate} The same lines under containerdConfigPatches prepare a new cluster.'
+  text: 'Set config_path to "{hosts}" in {config}. If the file has the table below, do not repeat its header. Then, in the node''s container: {restart}.{remediate} The same lines under containerdConfigPatches prepare a new cluster.'
   snippets:
   - config: 2
     text: |

@@ -19,7 +19,7 @@ podSecurity: 'The namespace needs the level privileged.'
 # These steps apply to every flavor that has no step of its own for the finding. Names in braces are replaced by the values of the flavor; {source} is where a setting lasts.
 steps:
 - findings: [ConfigPathUnset, ConfigPathList]
-  text: 'Set config_path to "{hosts}" in {config}. Use the table below, and add it only if the file lacks it. Then, one node at a time: {restart}.{remediate}'
+  text: 'Set config_path to "{hosts}" in {config}. If the file has the table below, do not repeat its header. Then, one node at a time: {restart}.{remediate}'
   snippets:
   - config: 1
     text: |
@@ -51,9 +51,9 @@ steps:
 - findings: [LegacyMirrors, LegacyTls]
   text: 'Write the hosts files that the finding prints, which replace these tables. Delete the tables when you set config_path, because containerd does not load the CRI plugin with both.'
 - finding: HostsDirectoryElsewhere
-  text: 'Set spec.containerd.hostsPath of the RegistryMirror, or --hosts-dir of the agent, to the directory in config_path.{own-mirror}'
+  text: 'Set spec.containerd.hostsPath of the RegistryMirror to the directory that containerd reads; without the operator, set --hosts-dir.{own-mirror}'
 - finding: DefaultHidden
-  text: 'Run peili-agent configure, or serve with --hosts-dir. Both add the agent to the hosts.toml file of every existing directory.'
+  text: 'An agent that writes the hosts files adds itself within a minute; if this lasts, its log has the cause. On a node that peili-agent configure has set up, run that again.'
 - finding: HostsFileInvalid
   text: 'Correct the line that the finding names. containerd reads the file again at the next pull.'
 - finding: ReferrersRefused

@@ -7,8 +7,8 @@ namespace Peili.Flavors;
 public sealed record FlavorStep(Finding Finding, string Text, IReadOnlyList<FlavorSnippet> Snippets)
 {
     /// <summary>A path in a RegistryMirror applies to all its nodes, so setting it for one can break the others.</summary>
-    private const string OwnMirror = " If other nodes have another path, set this one in a copy of the RegistryMirror, "
-        + "with a spec.nodeSelector for these nodes and a higher spec.priority.";
+    private const string OwnMirror = " That field applies to all nodes of the RegistryMirror. If only some need it, "
+        + "set it in a copy that has their labels in spec.nodeSelector, and a higher spec.priority.";
 
     /// <summary>What to paste into, or beside, a configuration of this version; null where there is nothing.</summary>
     /// <param name="config">The version; 1 to 4.</param>

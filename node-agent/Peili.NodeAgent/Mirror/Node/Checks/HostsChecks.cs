@@ -15,7 +15,7 @@ internal static class HostsChecks
 
     public static IEnumerable<NodeFinding> Find(NodeUnderCheck node, EffectiveConfiguration configuration)
     {
-        if (configuration.Images is not { HostsDirectories: [var first, ..] named, ConfigPath: var configPath })
+        if (configuration.Images is not { HostsDirectories: [_, ..] named, ConfigPath: var configPath })
         {
             yield break;
         }
@@ -29,7 +29,7 @@ internal static class HostsChecks
         {
             yield return new NodeFinding(
                 Finding.HostsDirectoryElsewhere, FindingSeverity.Error,
-                $"containerd reads hosts.toml files in {configPath.Value}, not in {node.HostsDirectory}. Set --hosts-dir {first}", configPath.Source?.ToString());
+                $"containerd reads hosts.toml files in {configPath.Value}, not in {node.HostsDirectory}", configPath.Source?.ToString());
         }
 
         var unreadable = new List<Exception>();
