@@ -25,7 +25,8 @@ internal static class ProblemFinder
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. features.SelectMany(feature => feature.Problems),
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]),
-            .. OfFullDisks(nodes), .. FailingJobs.Find(nodes), .. LeftoverHosts.Find(nodes), .. GrantProblems.Find(mirrors, nodes),
+            .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
+            .. GrantProblems.Find(mirrors, nodes),
             .. UnusedSettingNotes.Find(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
