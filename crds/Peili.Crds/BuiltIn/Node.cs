@@ -14,6 +14,10 @@ internal sealed record Node : ApiObject
 {
     public const string MirrorLabel = "peili.dev/mirror";
     public const string FlavorLabel = "peili.dev/flavor";
+
+    /// <summary>The end of <see cref="Pool"/> on nodes whose agent cannot mount /etc/resolv.conf.</summary>
+    public const string NoResolvConfSuffix = "-no-resolv-conf";
+
     public const string StartupTaint = "peili.dev/agent-not-ready";
 
     /// <summary>The same under the prefix by which Cluster Autoscaler knows taints that will go.</summary>
@@ -33,7 +37,14 @@ internal sealed record Node : ApiObject
     public string? Mirror => Metadata.Labels?.GetValueOrDefault(MirrorLabel);
 
     /// <summary>The flavor that its agent was made for; null for none.</summary>
-    public string? Flavor => Metadata.Labels?.GetValueOrDefault(FlavorLabel);
+    public string? Flavor => LacksResolvConf ? Pool![..^NoResolvConfSuffix.Length] : Pool;
+
+    /// <summary>The value of <see cref="FlavorLabel"/>, which selects its DaemonSet; null for none.</summary>
+    [JsonIgnore]
+    public string? Pool => Metadata.Labels?.GetValueOrDefault(FlavorLabel);
+
+    [JsonIgnore]
+    public bool LacksResolvConf => Pool?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true;
 
     /// <summary>The zone that it stands in; empty where it is not known.</summary>
     public string Architecture => Status?.NodeInfo?.Architecture is { Length: > 0 } architecture ? architecture : "amd64";

@@ -31,6 +31,7 @@ internal static class MirrorServices
         services.AddSingleton<NodeAssignments>();
         services.AddSingleton<StartupTaint>();
         services.AddSingleton<NodeCleanup>();
+        services.AddSingleton<MissingResolvConf>();
         services.AddSingleton<NodeReassignment>();
         services.AddSingleton<NodeStatusWriter>();
         services.AddController<NodeController, NodeWatches>("node", workers: 16);

@@ -36,7 +36,7 @@ public sealed partial class ReasonTests
         // States and reasons of pods
         "Pending", "Succeeded", "Failed", "PodScheduled", "Unschedulable", "FailedCreate", "ContainerCreating", "PodInitializing",
         "ContainerStatusUnknown", "DeadlineExceeded", "CreateContainerConfigError", "CreateContainerError", "RunContainerError",
-        "CrashLoopBackOff", "ErrImageNeverPull", "StartError", "ContainerCannotRun", "Terminated", "NodeShutdown",
+        "CrashLoopBackOff", "ErrImageNeverPull", "StartError", "ContainerCannotRun", "Terminated", "NodeShutdown", "FailedMount",
 
         // Words of agents, messages and headers
         "Alive", "Mirrored", "Timeout", "Authorization", "By",

@@ -26,7 +26,7 @@ internal sealed class NodeGroups
                let status = states.GetValueOrDefault(node.Name)
                let health = spec is null ? AgentHealth.Serving : HealthOf(node, pods[node.Name], status)
                let whyNot = FindObstacle(spec, status, health)
-               let pool = whyNot is null ? new AgentPool(node.Mirror!, node.Flavor ?? "") : null
+               let pool = whyNot is null ? new AgentPool(node.Mirror!, node.Pool ?? "") : null
                let system = node.Status?.NodeInfo?.OperatingSystem is { Length: > 0 } named ? named : "linux"
                let isInspected = pool is not null && spec!.Mode == MirrorMode.Inspect
                group node by (system, node.Architecture, pool, whyNot, health, isInspected) into alike

@@ -1,4 +1,5 @@
 using Peili.Containerd;
+using Peili.Containerd.Files;
 using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
@@ -17,7 +18,10 @@ internal static class UpstreamServices
         services.AddAlias<IRegistryHealth, RegistryHealth>();
         services.AddSingleton(provider =>
             new ContainerdProxy(options, HostRoot.Own, ContainerdProxy.OfThisProcess(), provider.GetRequiredService<TimeProvider>()));
-        services.AddSingleton(provider => new NodeResolver($"{NodeFiles.Root}/etc", provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => NodeResolver.Create(
+            new HostFileReader(provider.GetRequiredService<ContainerdClient>(), options.StatePath),
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<NodeResolver>>()));
         services.AddSingleton(provider => RegistryHandlers.Through(
             provider.GetRequiredService<ContainerdProxy>(),
             provider.GetRequiredService<NodeResolver>(),
@@ -35,7 +39,7 @@ internal static class UpstreamServices
     /// </summary>
     public static void AddRegistryHealth(this IServiceCollection services)
     {
-        services.AddSingleton(provider => new NodeResolver(etc: null, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => new NodeResolver(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<ReadClientSettings>(() => ClientSettings.Unknown);
         services.AddSingleton<HostStates>();
         services.AddSingleton<NamesWithoutRegistry>();

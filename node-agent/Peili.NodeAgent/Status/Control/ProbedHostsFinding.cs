@@ -32,7 +32,12 @@ internal static class ProbedHostsFinding
         ProbeReason.Rewrite => ("has a rewrite", "Put the prefix into the mirror's URL in place of the rewrite"),
         ProbeReason.Unverified => ("has no verified TLS", "Serve the registry by HTTPS, and name its CA in place of skip_verify"),
         ProbeReason.ResolverReplaced => (
-            "may have moved: the node has replaced /etc/hosts or /etc/resolv.conf", "Delete the agent's pod, to mount the new file"),
+            "may have moved: the agent cannot read the node's current /etc/hosts or /etc/resolv.conf",
+            "Upgrade containerd to 1.7 or later, and keep /var/lib/peili writable; the agent's debug log has the error"),
+        ProbeReason.UnknownAuthority => (
+            "has a CA that the agent cannot read, as when links lead out of /etc/ssl/certs",
+            "Copy the CA's certificate into /etc/ssl/certs as a file, not a link. Or put it into the registry's directory in certs.d, and "
+            + "name it in hosts.toml. On k3s and RKE2, put the ca_file of registries.yaml into agent/etc/containerd of the data directory"),
         ProbeReason.NodeCredentials => (
             "wants credentials that only containerd has", "Move the account from containerd's configuration into a pull secret"),
         ProbeReason.Login => (

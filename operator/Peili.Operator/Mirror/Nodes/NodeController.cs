@@ -10,7 +10,8 @@ namespace Peili.Operator.Mirror.Nodes;
 
 /// <summary>Reconciles a node: its startup taint, the RegistryMirror that it belongs to, and its NodeMirrorStatus.</summary>
 internal sealed class NodeController(
-    ClusterCache cache, NodeAssignments assignments, AgentReports reports, StartupTaint taint, NodeReassignment reassignment, NodeStatusWriter statuses) : IEntityController<Node>
+    ClusterCache cache, NodeAssignments assignments, AgentReports reports, StartupTaint taint, NodeReassignment reassignment,
+    MissingResolvConf resolvConf, NodeStatusWriter statuses) : IEntityController<Node>
 {
     public async Task<ReconciliationResult<Node>> ReconcileAsync(Node node, CancellationToken cancellationToken)
     {
@@ -43,6 +44,7 @@ internal sealed class NodeController(
             if (!MirrorState.IsPaused(owner))
             {
                 await reassignment.InstructAsync(node, report, cancellationToken);
+                again = Deadlines.Earliest(again, await resolvConf.SettleAsync(node, cancellationToken));
             }
         }
 

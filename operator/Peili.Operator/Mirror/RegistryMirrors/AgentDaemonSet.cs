@@ -37,9 +37,10 @@ internal static class AgentDaemonSet
     /// <param name="configuration">What tells one configuration of mirrors from another; null for none.</param>
     /// <param name="bootstrap">The images for new nodes, as far as they were found.</param>
     /// <param name="hasPki">True if one of the nodes has its CAs in /etc/pki.</param>
+    /// <param name="lacksResolvConf">True for nodes without /etc/resolv.conf.</param>
     public static JsonObject Render(
         RegistryMirror mirror, Flavor flavor, Flavor unknown, string image, string inNamespace, string? configuration,
-        BootstrapStatus? bootstrap = null, bool hasPki = false)
+        BootstrapStatus? bootstrap = null, bool hasPki = false, bool lacksResolvConf = false)
     {
         var spec = mirror.Spec;
         var name = mirror.Metadata.Name!;
@@ -55,8 +56,9 @@ internal static class AgentDaemonSet
             paths = paths with { MoreHosts = null };
         }
 
-        (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, flavor.Name)];
-        var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, flavor.Name), labels);
+        var pool = new AgentPool(flavor, lacksResolvConf).Name;
+        (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, pool)];
+        var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, pool), labels);
         rendered["metadata"]!["annotations"] =
             new JsonObject { [DaemonSet.PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
         var set = rendered["spec"]!;
@@ -70,11 +72,17 @@ internal static class AgentDaemonSet
         }
 
         AgentPod.Fill(template.AsObject(), spec.Agent);
-        template["spec"]!["nodeSelector"] = new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = flavor.Name };
+        template["spec"]!["nodeSelector"] =
+            new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = pool };
         FillPod(template["spec"]!.AsObject(), spec, flavor, paths, image, inNamespace, configuration is null ? null : MirrorConfiguration.NameOf(name));
         foreach (var (index, folder) in NodeFolders.Of(flavor, unknown, hasPki, spec.Mode).Index())
         {
             MountReadOnly(template["spec"]!, $"node-{index}", folder, $"/host{folder}");
+        }
+
+        if (lacksResolvConf)
+        {
+            Unmount(template["spec"]!, "node-resolver");
         }
 
         // An empty folder on the snapshots' disk shows how full that is, and none of the containers' files.
@@ -186,6 +194,12 @@ internal static class AgentDaemonSet
         var mount = new JsonObject { ["name"] = name, ["mountPath"] = mountPath, ["readOnly"] = true };
         pod["volumes"]!.AsArray().Add((JsonNode)volume);
         pod["containers"]![0]!["volumeMounts"]!.AsArray().Add((JsonNode)mount);
+    }
+
+    private static void Unmount(JsonNode pod, string name)
+    {
+        pod["volumes"]!.AsArray().RemoveAll(volume => (string?)volume!["name"] == name);
+        pod["containers"]![0]!["volumeMounts"]!.AsArray().RemoveAll(mount => (string?)mount!["name"] == name);
     }
 
     private static JsonValue IntOrString(string value) => int.TryParse(value, CultureInfo.InvariantCulture, out var number) ? JsonValue.Create(number) : JsonValue.Create(value);

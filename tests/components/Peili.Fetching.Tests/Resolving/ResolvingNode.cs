@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Peili.AgentApi;
 using Peili.Containerd.Cri;
 using Peili.Hosting;
@@ -44,6 +45,12 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
 
     /// <summary>True for containerd 2.3 and newer.</summary>
     public bool HasDeadline { get; set; }
+
+    /// <summary>The state of the pod's mounts of /etc/hosts and /etc/resolv.conf.</summary>
+    public MountState ResolverMounts { get; set; }
+
+    /// <summary>False for containerd 1.6.</summary>
+    public bool ReadsNodeFiles { get; set; } = true;
 
     public int Probes { get; private set; }
 
@@ -114,6 +121,7 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         services.AddSingleton<FailureTable>();
         services.AddRegistryHealth();
         services.AddResolver(_options);
+        services.AddSingleton(_ => new NodeResolver(OpenResolverFile(), OpenResolverFile(), _scene.Clock));
         services.AddSingleton<ReadClientSettings>(() => Settings);
         services.AddSingleton<IContainerdProbe>(this).AddSingleton<IHoldings>(this).AddSingleton<IGrantExchange>(this);
         services.AddSingleton<RegistryHandlerFactory>((_, connection) => new Transport(_scene, connection));
@@ -124,6 +132,13 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         });
         return services.BuildServiceProvider();
     }
+
+    private ResolverFile OpenResolverFile() => new(
+        "/dev/null",
+        () => ResolverMounts,
+        _ => ReadsNodeFiles ? Task.FromResult<string?>("") : throw new IOException("not a directory"),
+        _scene.Clock,
+        NullLogger.Instance);
 
     private sealed class Transport(ResolutionScene scene, RegistryConnection connection) : HttpMessageHandler
     {

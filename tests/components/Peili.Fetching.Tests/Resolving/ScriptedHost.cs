@@ -45,6 +45,12 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
 
     public bool RefusesAll { get; set; }
 
+    /// <summary>True if the agent gets a web page with status 403 for every request.</summary>
+    public bool IsFilteredForAgent { get; set; }
+
+    /// <summary>containerd gets 403 for the paths that begin with this; null for none.</summary>
+    public string? ForbiddenPaths { get; set; }
+
     public bool OmitsDigest { get; set; }
 
     /// <summary>True if probes lack a credential of real pulls, such as a header of hosts.toml.</summary>
@@ -76,6 +82,11 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
 
         var password = await ReadPasswordAsync(request, cancellationToken);
         Requests.Add((request.Method.Method, request.RequestUri!, password is not null));
+        if (IsFilteredForAgent)
+        {
+            return new HttpResponseMessage(HttpStatusCode.Forbidden) { Content = new StringContent("", Encoding.UTF8, "text/html") };
+        }
+
         if (request.RequestUri!.AbsolutePath == "/token")
         {
             var token = password is null ? "anybody" : "owner";
@@ -105,6 +116,11 @@ internal sealed class ScriptedHost(string url, VirtualClock clock)
         if (!await TravelAsync(ForContainerd, cancellationToken))
         {
             return new HostAnswer(HostOutcome.Unreachable, $"{Url}: connection refused");
+        }
+
+        if (ForbiddenPaths is not null && path.StartsWith(ForbiddenPaths, StringComparison.Ordinal))
+        {
+            return HostAnswer.OfStatus(403, $"{Url}: 403") with { MayBePage = true };
         }
 
         // A new connection, and a login.

@@ -7,12 +7,13 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Hosts;
 using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Mirror.Upstream.Client;
-using Peili.TestSupport.Files;
 using Peili.Shared;
+using Peili.TestSupport.Files;
 
 namespace Peili.NodeAgent.Tests.Upstream;
 
@@ -38,7 +39,7 @@ public sealed class RegistryTransportTests : IDisposable
         var port = FreePort.Find().Port;
         await using var former = await StartServerAsync("127.0.0.1", port);
         await using var current = await StartServerAsync("127.0.0.2", port);
-        using var resolver = new NodeResolver(_etc.Path, _time);
+        using var resolver = new NodeResolver(Open("hosts"), Open("resolv.conf"), _time);
         using var connection = new RegistryConnection(
             new RegistryHost(""), RegistryHandlers.Through(proxy: null, resolver, _time), () => ClientSettings.Unknown, _time);
 
@@ -63,7 +64,8 @@ public sealed class RegistryTransportTests : IDisposable
     public async Task A_name_outside_the_hosts_file_is_asked_of_the_nodes_server_with_its_search_domain()
     {
         using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        using var resolver = new NodeResolver(_etc.Path, _time) { ServerPort = ((IPEndPoint)server.Client.LocalEndPoint!).Port };
+        var port = ((IPEndPoint)server.Client.LocalEndPoint!).Port;
+        using var resolver = new NodeResolver(Open("hosts"), Open("resolv.conf"), _time) { ServerPort = port };
         var lookup = resolver.ResolveAsync("reg", Cancellation);
 
         for (var family = 0; family < 2; family++)
@@ -97,6 +99,9 @@ public sealed class RegistryTransportTests : IDisposable
 
         trust.ShouldBe(isForged ? CertificateTrust.UnknownAuthority : CertificateTrust.Trusted);
     }
+
+    private ResolverFile Open(string name) => new(
+        _etc.PathOf(name), () => MountState.Live, _ => throw new InvalidOperationException("not needed"), _time, NullLogger.Instance);
 
     private static X509Certificate2 Issue(string name, X509Certificate2? issuer, bool isAuthority)
     {

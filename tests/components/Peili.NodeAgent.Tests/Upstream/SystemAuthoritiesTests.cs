@@ -75,6 +75,17 @@ public sealed class SystemAuthoritiesTests(Nodes nodes)
         issuer.Subject.ShouldBe(server.Issuer);
     }
 
+    /// <summary>As on SUSE, whose bundle is outside the mounted folder.</summary>
+    [Fact]
+    public void A_pod_finds_the_single_files_of_a_node_without_a_bundle()
+    {
+        using var node = new TestDirectory();
+        Directory.CreateDirectory(node.PathOf("etc/ssl/certs"));
+        var company = node.Write("etc/ssl/certs/Company.pem", "");
+
+        SystemAuthorities.FindFiles(new HostRoot(node.Path), bundleFile: null, directories: null).ShouldContain(company);
+    }
+
     private static async Task<WebApplication> StartRegistryAsync(CertificateAuthority authority, Digest tagged)
     {
         var (certificate, key) = authority.Issue(identity: null, address: IPAddress.Loopback);

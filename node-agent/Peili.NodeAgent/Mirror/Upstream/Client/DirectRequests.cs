@@ -36,13 +36,27 @@ internal sealed partial class DirectRequests(
     public async Task<DirectResult> AskAsync(HostRequest request, CancellationToken cancellationToken)
     {
         var url = new Uri(request.Host.AsSecured().UrlOf(request.Path, request.Registry));
+        RegistryConnection? connection = null;
         try
         {
-            var exchange = new RegistryExchange(connections.Get(request), request, url);
+            var state = hosts.Of(request.Host);
+            if (!await resolver.IsCurrentAsync(url.IdnHost).WaitAsync(cancellationToken))
+            {
+                state.ProbedBecause = ProbeReason.ResolverReplaced;
+                return new DirectResult(null, ProbeReason.ResolverReplaced);
+            }
+
+            if (state.ProbedBecause == ProbeReason.ResolverReplaced)
+            {
+                state.ProbedBecause = null;
+            }
+
+            connection = connections.Get(request);
+            var exchange = new RegistryExchange(connection, request, url);
             var answer = await exchange.RunAsync(cancellationToken);
             if (FindDoubt(request, url, exchange, answer) is not { } doubt)
             {
-                hosts.Of(request.Host).ResetPassingErrors();
+                state.ResetPassingErrors();
                 return new DirectResult(answer);
             }
 
@@ -55,7 +69,9 @@ internal sealed partial class DirectRequests(
             cancellationToken.ThrowIfCancellationRequested();
             var message = $"{request.Host.Url}: {exception.GetBaseException().Message}";
             LogUnsettled(message);
-            return new DirectResult(null);
+            var isUntrusted = exception is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
+                && connection?.SawUnknownCa == true;
+            return new DirectResult(null, isUntrusted ? ProbeReason.UnknownAuthority : ProbeReason.Unreachable);
         }
     }
 
@@ -64,7 +80,8 @@ internal sealed partial class DirectRequests(
     {
         // A mirror that rejects the agent and containerd alike would otherwise cost each pull both requests.
         var hasWorked = answer.Outcome == HostOutcome.Found || (!answer.IsOutage && !request.IsLastHost);
-        if (!hasWorked || request is not { Path.Kind: ContentKind.Manifest, Purpose: ProbePurpose.Resolution })
+        var wasSent = own.Reason != ProbeReason.ResolverReplaced;
+        if (!hasWorked || !wasSent || request is not { Path.Kind: ContentKind.Manifest, Purpose: ProbePurpose.Resolution })
         {
             return;
         }
@@ -75,7 +92,7 @@ internal sealed partial class DirectRequests(
         var isFirstError = own.Doubted is HostOutcome.RateLimited or HostOutcome.ServerError && state.CountPassingError() == 1;
         if (!isMissingForBoth && !isFirstError)
         {
-            var credentials = own.Reason == ProbeReason.Unreachable ? null : (Guid?)request.Credentials.Fingerprint;
+            var credentials = own.DependsOnCredentials ? request.Credentials.Fingerprint : (Guid?)null;
             state.Suspend(new Suspension(own.Reason, credentials, request.Path, time.GetTimestamp()));
         }
     }
@@ -148,11 +165,6 @@ internal sealed partial class DirectRequests(
             return ProbeReason.Unverified;
         }
 
-        if (!resolver.IsCurrent)
-        {
-            return ProbeReason.ResolverReplaced;
-        }
-
         // A virtual repository may resolve a tag differently for each account.
         if (readClient().HasCredentialHeaders || (request.Credentials == PullCredentials.None && HasAccount(url) == true))
         {
@@ -175,7 +187,7 @@ internal sealed partial class DirectRequests(
         try
         {
             var result = await AskAsync(request, deadline.Token);
-            var isReachedAgain = suspension.Credentials is null && result.Reason != ProbeReason.Unreachable;
+            var isReachedAgain = suspension.Credentials is null && result.DependsOnCredentials;
             if (result.Answer is not null || isReachedAgain)
             {
                 hosts.Of(request.Host).Resume(suspension);

@@ -9,4 +9,7 @@ internal sealed record DirectResult(HostAnswer? Answer, ProbeReason Reason = Pro
 {
     /// <summary>The outcome of a response that settles nothing; null if there was no response.</summary>
     public HostOutcome? Doubted { get; init; }
+
+    /// <summary>True if the host was reached, and a pull with other credentials might get an answer.</summary>
+    public bool DependsOnCredentials => Reason is ProbeReason.Login or ProbeReason.NodeCredentials;
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using DnsClient;
 using DnsClient.Protocol;
+using Peili.Containerd.Files;
 using Peili.NodeAgent.Common;
 
 namespace Peili.NodeAgent.Mirror.Upstream.Client;
@@ -13,51 +14,65 @@ namespace Peili.NodeAgent.Mirror.Upstream.Client;
 internal sealed class NodeResolver : IDisposable
 {
     private const int MaxNames = 64;
-    private const string MountTable = "/proc/self/mountinfo";
 
     /// <summary>containerd looks a name up for each pull. The requests of one pull, and of a burst, share one lookup.</summary>
     private static readonly TimeSpan s_resultLifetime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_serverTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ExpiringMap<string, Task<IPAddress[]>> _lookups;
-    private readonly string? _hosts;
-    private readonly string? _resolvConf;
-    private readonly string[] _mountedAtStart = [];
-    private readonly TimeProvider _time;
-    private long _checkedAt;
-    private volatile bool _isReplaced;
+    private readonly ResolverFile? _hosts;
+    private readonly ResolverFile? _resolvConf;
 
-    /// <param name="etc">The folder in which the node's two files are mounted. If they are not, this process' resolver is used.</param>
-    /// <param name="time">The clock.</param>
-    public NodeResolver(string? etc, TimeProvider time)
+    /// <summary>Uses this process' resolver, for an agent that runs on the node itself.</summary>
+    public NodeResolver(TimeProvider time) => _lookups = new(MaxNames, s_resultLifetime, time);
+
+    public NodeResolver(ResolverFile hosts, ResolverFile resolvConf, TimeProvider time)
+        : this(time)
     {
-        _time = time;
-        _lookups = new(MaxNames, s_resultLifetime, time);
-        if (etc is not null && File.Exists($"{etc}/hosts") && File.Exists($"{etc}/resolv.conf"))
-        {
-            _hosts = $"{etc}/hosts";
-            _resolvConf = $"{etc}/resolv.conf";
-            _mountedAtStart = ReadMountSources();
-            _isReplaced = _mountedAtStart.Any(source => source.EndsWith("//deleted", StringComparison.Ordinal));
-        }
+        _hosts = hosts;
+        _resolvConf = resolvConf;
     }
 
     /// <summary>The port of the name servers. Tests cannot have the usual one.</summary>
     public int ServerPort { get; init; } = NameServer.DefaultPort;
 
-    /// <summary>False once the node has replaced one of the files. A mount follows edits, but no rename.</summary>
-    public bool IsCurrent
+    /// <summary>Returns the resolver for this process, in a pod or on the node.</summary>
+    public static NodeResolver Create(HostFileReader node, TimeProvider time, ILogger<NodeResolver> logger)
     {
-        get
+        if (!File.Exists($"{NodeFiles.Root}/etc/hosts"))
         {
-            if (_hosts is not null && !_isReplaced && _time.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= s_resultLifetime)
-            {
-                _isReplaced = !ReadMountSources().SequenceEqual(_mountedAtStart, StringComparer.Ordinal);
-                Volatile.Write(ref _checkedAt, _time.GetTimestamp());
-            }
-
-            return !_isReplaced;
+            return new NodeResolver(time);
         }
+
+        return new NodeResolver(Open("/etc/hosts", checksLinkLater: false), Open("/etc/resolv.conf", checksLinkLater: true), time);
+
+        ResolverFile Open(string path, bool checksLinkLater)
+        {
+            var podPath = NodeFiles.Root + path;
+            var mount = new FileMount(path, podPath, MountTable.Read, MountTable.ReadOfInit);
+            return new ResolverFile(podPath, mount.ReadState, token => node.ReadTextAsync(path, token), time, logger)
+            {
+                ChecksLinkLater = checksLinkLater,
+            };
+        }
+    }
+
+    /// <summary>Returns false if a host may lead containerd to another server, because a file of the node is out of reach.</summary>
+    /// <exception cref="IOException">A mount cannot be read.</exception>
+    public async Task<bool> IsCurrentAsync(string host)
+    {
+        if (_hosts is null || IPAddress.TryParse(host, out _))
+        {
+            return true;
+        }
+
+        var hosts = await _hosts.ReadAsync();
+        if (ResolverFiles.FindInHosts(hosts.Text, host).Length > 0)
+        {
+            return hosts.State == MountState.Live;
+        }
+
+        return hosts.State != MountState.Detached && (await _resolvConf!.ReadAsync()).State == MountState.Live;
     }
 
     /// <summary>Returns the addresses of a host; at least one.</summary>
@@ -82,12 +97,12 @@ internal sealed class NodeResolver : IDisposable
 
     private async Task<IPAddress[]> LookUpAsync(string host)
     {
-        if (ResolverFiles.FindInHosts(await File.ReadAllTextAsync(_hosts!), host) is [_, ..] listed)
+        if (ResolverFiles.FindInHosts((await _hosts!.ReadAsync()).Text, host) is [_, ..] listed)
         {
             return listed;
         }
 
-        var resolvConf = await File.ReadAllTextAsync(_resolvConf!);
+        var resolvConf = (await _resolvConf!.ReadAsync()).Text;
         IPEndPoint[] servers = [.. ResolverFiles.ReadServers(resolvConf).Select(server => new IPEndPoint(server, ServerPort))];
         var client = new LookupClient(new LookupClientOptions(servers)
         {
@@ -130,14 +145,5 @@ internal sealed class NodeResolver : IDisposable
             // The caller reports the name as unresolved, and containerd's probe then has the cause.
             return null;
         }
-    }
-
-    /// <summary>The kernel names the source of a mount by its current name, and marks one that has none.</summary>
-    private string[] ReadMountSources()
-    {
-        const int source = 3, mountPoint = 4;
-        var mounts = File.ReadLines(MountTable).Select(line => line.Split(' '));
-        var ofFiles = mounts.Where(fields => fields[mountPoint] == _hosts || fields[mountPoint] == _resolvConf);
-        return [.. ofFiles.Select(fields => fields[source])];
     }
 }

@@ -79,8 +79,8 @@ internal static partial class SystemAuthorities
     }
 
     /// <summary>
-    /// Returns the files of a node's trust store. The agent's own variables count first. Its own store counts if the node's links lead out
-    /// of the folders that its pod mounts.
+    /// Returns the files of a node's trust store. The agent's own variables count first. Its own bundle counts if the node's is outside
+    /// the folders that its pod mounts.
     /// </summary>
     internal static List<string> FindFiles(HostRoot node, string? bundleFile, string? directories)
     {
@@ -89,7 +89,7 @@ internal static partial class SystemAuthorities
             ? s_files.Select(name => Resolve(root, name)).FirstOrDefault(path => path is not null)
             : bundleFile;
         var others = string.IsNullOrEmpty(directories)
-            ? s_directories.SelectMany(directory => ListFiles(root, directory))
+            ? s_directories.SelectMany(directory => ListFiles(node, directory))
             : directories.Split(':', StringSplitOptions.RemoveEmptyEntries).SelectMany(directory => ListFiles(HostRoot.Own, directory));
         return [.. others.Prepend(bundle).OfType<string>().Distinct(StringComparer.Ordinal)];
     }

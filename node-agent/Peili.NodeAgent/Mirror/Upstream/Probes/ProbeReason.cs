@@ -12,7 +12,7 @@ internal enum ProbeReason
     /// <summary>The host has no verified TLS. So nothing proves that the agent has reached containerd's server.</summary>
     Unverified,
 
-    /// <summary>The node has replaced its /etc/hosts or /etc/resolv.conf, and the agent's pod still has the former file.</summary>
+    /// <summary>The agent's pod may have a former /etc/hosts or /etc/resolv.conf, and containerd cannot read the node's for it.</summary>
     ResolverReplaced,
 
     /// <summary>The agent's request succeeded, and the pull then failed at its first download.</summary>
@@ -20,6 +20,9 @@ internal enum ProbeReason
 
     /// <summary>The agent's request fails.</summary>
     Unreachable,
+
+    /// <summary>The agent's request fails because it does not know the host's CA.</summary>
+    UnknownAuthority,
 
     /// <summary>The pull has no credentials, and containerd may have some of its own.</summary>
     NodeCredentials,

@@ -75,7 +75,7 @@ internal sealed class ProbeRunner(
         if (evidence.IsTentative
             && evidence.Outcome is HostOutcome.Refused or HostOutcome.Missing or HostOutcome.RateLimited or HostOutcome.TlsFailure)
         {
-            var second = await TryOwnAsync(request, cancellationToken);
+            var second = await ReachesSameServerAsync(request) ? await TryOwnAsync(request, cancellationToken) : null;
             var failsForBoth = evidence.Outcome == HostOutcome.TlsFailure && second?.Outcome == HostOutcome.TlsFailure;
             var isConclusive = second is { Status: not null, IsTentative: false } or { Outcome: HostOutcome.Found };
             if (second is not null && (isConclusive || failsForBoth))
@@ -97,6 +97,11 @@ internal sealed class ProbeRunner(
             return evidence;
         }
 
+        if (!await ReachesSameServerAsync(request))
+        {
+            return await FindFilterAsync(request, evidence, cancellationToken) ?? evidence;
+        }
+
         // A refusal must not cost a second failed login.
         var again = await TryOwnAsync(evidence.Outcome == HostOutcome.Refused ? request.Anonymous : request, cancellationToken);
         if (again is { Outcome: HostOutcome.NotARegistry })
@@ -107,14 +112,38 @@ internal sealed class ProbeRunner(
         return again is { Status: not null, MayBePage: false } ? evidence with { MayBePage = false } : evidence;
     }
 
-    /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
-    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
+    private async Task<bool> ReachesSameServerAsync(HostRequest request)
     {
-        if (!resolver.IsCurrent)
+        try
+        {
+            return !Uri.TryCreate(request.Host.Url, UriKind.Absolute, out var url) || await resolver.IsCurrentAsync(url.IdnHost);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // The agent's own request fails for the same reason, and logs it.
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// The agent may reach a former server, so it sends no credentials. The page that it gets counts only if containerd's server treats
+    /// the image and the base of its API in the same way.
+    /// </summary>
+    private async Task<HostAnswer?> FindFilterAsync(HostRequest request, HostAnswer evidence, CancellationToken cancellationToken)
+    {
+        var page = await TryOwnAsync(request.Anonymous, cancellationToken);
+        if (page is not { Outcome: HostOutcome.NotARegistry } || page.Status != evidence.Status)
         {
             return null;
         }
 
+        var ofBase = await containerd.AskAsync(request.Base, () => { }, cancellationToken);
+        return ofBase?.Status == evidence.Status ? page : null;
+    }
+
+    /// <summary>containerd has reached the host, so a failure of the agent's own request shows nothing.</summary>
+    private async Task<HostAnswer?> TryOwnAsync(HostRequest request, CancellationToken cancellationToken)
+    {
         using var deadline = new CancellationTokenSource(ProbeTiming.Suspicion, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
