@@ -87,11 +87,6 @@ internal sealed class NodeStatus(
             status.Check?.Findings.Add(NodeCredentialsFinding.Of(registries));
         }
 
-        if (hostStates.ProbedHosts is [_, ..] probed)
-        {
-            status.Check?.Findings.Add(ProbedHostsFinding.Of(probed));
-        }
-
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {
@@ -146,6 +141,11 @@ internal sealed class NodeStatus(
 
         status.Registries.AddRange((options.Registries.Count > 0 ? options.Registries : [HostsDirectory.Default]).Select(registry =>
             new RegistryState { Host = registry, State = state.Step.ToString(), Message = state.Reason ?? string.Empty }));
+        if (hostStates.ProbedHosts is [_, ..] probed)
+        {
+            status.Check?.Findings.Add(ProbedHostsFinding.Of(probed));
+        }
+
         return status;
     }
 
