@@ -33,7 +33,7 @@ internal static class ProbedHostsFinding
         ProbeReason.Unverified => ("has no verified TLS", "Serve the registry by HTTPS, and name its CA in place of skip_verify"),
         ProbeReason.ResolverReplaced => (
             "may have moved: the agent cannot read the node's current /etc/hosts or /etc/resolv.conf",
-            "Upgrade containerd to 1.7 or later, and keep /var/lib/peili writable; the agent's debug log has the error"),
+            "That needs containerd 1.7, and room to write in its content store and in /var/lib/peili; the agent's debug log has the error"),
         ProbeReason.UnknownAuthority => (
             "has a CA that the agent cannot read, as when links lead out of /etc/ssl/certs",
             "Copy the CA's certificate into /etc/ssl/certs as a file, not a link. Or put it into the registry's directory in certs.d, and "

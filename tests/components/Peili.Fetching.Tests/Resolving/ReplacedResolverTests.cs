@@ -31,6 +31,17 @@ public sealed class ReplacedResolverTests
             hosts.ProbedHosts.ShouldBeEmpty();
         });
 
+    [Fact]
+    public Task Without_the_files_and_without_probes_a_failure_is_no_outage() => new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+    {
+        node.ResolverMounts = MountState.Detached;
+        node.ReadsNodeFiles = false;
+        node.CanProbe = false;
+        scene.Last.ForAgent = Reachability.Rejected;
+
+        (await node.PullAsync("team/app")).Outcome.ShouldBe(ResolutionOutcome.Registry);
+    });
+
     [Theory]
     [InlineData("/", true)]
     [InlineData("/v2/team/", false)]

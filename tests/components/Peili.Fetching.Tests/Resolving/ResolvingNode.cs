@@ -52,6 +52,9 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
     /// <summary>False for containerd 1.6.</summary>
     public bool ReadsNodeFiles { get; set; } = true;
 
+    /// <summary>False while containerd cannot write to its content store.</summary>
+    public bool CanProbe { get; set; } = true;
+
     public int Probes { get; private set; }
 
     public int SlowHashes { get; private set; }
@@ -89,6 +92,11 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
 
     async Task<HostAnswer?> IContainerdProbe.AskAsync(HostRequest request, Action onSent, CancellationToken cancellationToken)
     {
+        if (!CanProbe)
+        {
+            return null;
+        }
+
         Probes++;
         onSent();
         var url = new Uri(request.Host.UrlOf(request.Path, request.Registry));

@@ -64,6 +64,12 @@ internal sealed class ProbeRunner(
             return (evidence, true);
         }
 
+        // The agent's own trouble is no outage. The pull is left to containerd.
+        if (!await ReachesSameServerAsync(request))
+        {
+            return (new HostAnswer(HostOutcome.Refused, $"{request.Host.Url}: the agent cannot read the node's resolver files"), false);
+        }
+
         onSent();
         return (await own.ProbeAsync(request, cancellationToken), false);
     }
