@@ -11,6 +11,7 @@ public sealed class MachineProcess : IAsyncDisposable
     private readonly TaskCompletionSource<int> _exited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _outputEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _errorEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource? _errorResumed;
 
     private MachineProcess(Process wrapper, Action<string>? onOutput)
     {
@@ -18,7 +19,7 @@ public sealed class MachineProcess : IAsyncDisposable
         wrapper.Exited += (_, _) => _exited.TrySetResult(wrapper.ExitCode);
         wrapper.EnableRaisingEvents = true; // raises the event also if the wrapper has exited already
         wrapper.OutputDataReceived += (_, line) => Take(line.Data, Output, onOutput, _outputEnded);
-        wrapper.ErrorDataReceived += (_, line) => Take(line.Data, Error, null, _errorEnded);
+        wrapper.ErrorDataReceived += (_, line) => Take(line.Data, Error, _ => WaitWhileErrorIsPaused(), _errorEnded);
     }
 
     /// <summary>The process number in this machine's root namespace; 0 if the program ended before it could be seen.</summary>
@@ -44,6 +45,12 @@ public sealed class MachineProcess : IAsyncDisposable
 
     /// <summary>What the program uses now.</summary>
     public ProcessUsage ReadUsage() => ProcessUsage.Read(Id);
+
+    /// <summary>Stops reading standard error, so that its pipe fills up. Reading resumes when the program ends.</summary>
+    public void PauseReadingError() => _errorResumed = new TaskCompletionSource();
+
+    /// <summary>Ends <see cref="PauseReadingError"/>.</summary>
+    public void ResumeReadingError() => _errorResumed?.TrySetResult();
 
     /// <summary>Sends a signal; does nothing if the program has ended.</summary>
     public void Send(Signal signal)
@@ -106,6 +113,14 @@ public sealed class MachineProcess : IAsyncDisposable
         }
 
         return process;
+    }
+
+    private void WaitWhileErrorIsPaused()
+    {
+        if (_errorResumed is { } resumed)
+        {
+            Task.WaitAny(resumed.Task, Exited);
+        }
     }
 
     private static void Take(string? line, OutputTail tail, Action<string>? onLine, TaskCompletionSource ended)

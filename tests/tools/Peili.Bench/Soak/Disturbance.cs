@@ -3,11 +3,14 @@ using Peili.LocalCluster;
 namespace Peili.Bench.Soak;
 
 /// <summary>A fault that the soak has injected.</summary>
-/// <param name="Kind">The part that failed.</param>
-/// <param name="Nodes">The node of the agent or containerd, or one side of a partition.</param>
+/// <param name="Kind">What went wrong.</param>
+/// <param name="Nodes">The faulty node, or one side of a partition.</param>
 internal sealed record Disturbance(DisturbanceKind Kind, IReadOnlyList<ClusterNode> Nodes)
 {
     private long _endTicks = long.MaxValue;
+
+    /// <summary>The time of its start since the start of the soak.</summary>
+    public TimeSpan Start { get; set; }
 
     /// <summary>The time of its end since the start of the soak; the maximum while it lasts.</summary>
     public TimeSpan End
@@ -17,6 +20,12 @@ internal sealed record Disturbance(DisturbanceKind Kind, IReadOnlyList<ClusterNo
     }
 
     /// <summary>Returns true if it keeps a node from getting blobs from another one.</summary>
-    public bool Separates(ClusterNode one, ClusterNode other) =>
-        Kind == DisturbanceKind.Partition ? Nodes.Contains(one) != Nodes.Contains(other) : Nodes.Contains(one) || Nodes.Contains(other);
+    public bool Separates(ClusterNode holder, ClusterNode puller) => Kind switch
+    {
+        DisturbanceKind.Partition => Nodes.Contains(holder) != Nodes.Contains(puller),
+        DisturbanceKind.DamagedLayers or DisturbanceKind.UnreadableBlobs => Nodes.Contains(holder),
+        DisturbanceKind.UnreadableHosts => Nodes.Contains(puller),
+        DisturbanceKind.ReadOnlyHosts or DisturbanceKind.LostHostsBackup or DisturbanceKind.UnreadLog => false,
+        _ => Nodes.Contains(holder) || Nodes.Contains(puller),
+    };
 }

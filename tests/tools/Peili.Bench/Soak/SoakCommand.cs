@@ -11,7 +11,8 @@ namespace Peili.Bench.Soak;
 
 /// <summary>
 /// <c>make soak</c>: five nodes pull and remove images while faults are injected. The seed fixes the order of the faults, not their
-/// timing. The exit status is 1 if a pull failed that had to succeed, an agent ended, or memory or descriptors grew.
+/// timing. The exit status is 1 if a pull failed that had to succeed, an agent ended unasked, a problem stayed in a status after the
+/// last repair, or memory or descriptors grew.
 /// </summary>
 internal static class SoakCommand
 {
@@ -42,6 +43,7 @@ internal static class SoakCommand
         using var authority = new CertificateAuthority();
         var agents = new AgentOptions
         {
+            Program = SoakAgents.WriteLauncher(cluster.Directory),
             Security = new SecurityFiles(Path.Combine(cluster.Directory, "security"), authority),
             ExtraArguments = ["--log-level=debug"],
         };
@@ -50,29 +52,36 @@ internal static class SoakCommand
         await cluster.WaitJoinedAsync(cancellationToken);
 
         var betweenNodes = roundTrip > 0 || loss > 0 ? new WideAreaLink(TimeSpan.FromMilliseconds(roundTrip), loss) : null;
-        var faults = new FaultInjector(cluster, links, betweenNodes, duration, screen);
+        var faults = new FaultInjector(cluster, [.. images.Select(image => image.Image)], links, betweenNodes, duration, screen);
         await faults.PartitionAsync([], cancellationToken);
         var workload = new SoakWorkload(images, faults, screen);
-        DisturbanceKind[] ofNodes = [DisturbanceKind.Agent, DisturbanceKind.Containerd, DisturbanceKind.Partition];
+        var problems = new ProblemWatcher(cluster.Nodes, screen);
+        DisturbanceKind[] stops = [DisturbanceKind.Agent, DisturbanceKind.PowerLoss, DisturbanceKind.Containerd, DisturbanceKind.Partition];
+        DisturbanceKind[] others = [.. Enum.GetValues<DisturbanceKind>().Except([.. stops, DisturbanceKind.Upstream])];
         var running = Task.WhenAll(
         [
             .. cluster.Nodes.Select(node => workload.RunAsync(node, new Random(random.Next()), cancellationToken)),
-            faults.RunAsync(ofNodes, new Random(random.Next()), cancellationToken),
+            faults.RunAsync(stops, new Random(random.Next()), cancellationToken),
             faults.RunAsync([DisturbanceKind.Upstream], new Random(random.Next()), cancellationToken),
+            faults.RunAsync(others, new Random(random.Next()), cancellationToken),
+            problems.RunAsync(() => faults.IsOver, cancellationToken),
         ]);
-        await Task.Delay(duration * 0.3, cancellationToken);
+        await Task.WhenAny(running, Task.Delay(duration * 0.3, cancellationToken));
         var early = Sample(cluster);
         await running;
         await Task.Delay(s_rest, cancellationToken);
         var growth = Sample(cluster).Zip(early, (last, first) => (MiB: last.MiB - first.MiB, Files: last.Files - first.Files)).ToArray();
-        var ended = cluster.Nodes.Count(node => !node.Agent.IsRunning);
+        await screen.FollowAsync("waiting for the agents' problems to clear", problems.WaitUntilClearAsync(cancellationToken));
+        await faults.RestartEndedAgentsAsync(cancellationToken);
         return FigureTable.Report(
             screen,
             [
                 new Figure("soak.pulls", "pulls that had to succeed", workload.Required, "pulls", Target.AtLeast(1)),
                 new Figure("soak.outage_pulls", "of them, in an outage", workload.InOutage, "pulls"),
                 new Figure("soak.failed", "of them, failed", workload.Failed, "pulls", Target.AtMost(0)),
-                new Figure("soak.agents_ended", "agents that ended", ended, "agents", Target.AtMost(0)),
+                new Figure("soak.agents_ended", "agents that ended unasked", faults.AgentsEndedUnasked, "agents", Target.AtMost(0)),
+                new Figure("soak.problems", "problems in the agents' statuses", problems.Seen, "problems"),
+                new Figure("soak.problems_left", "of them, never cleared", problems.Remaining, "problems", Target.AtMost(0)),
                 new Figure("soak.memory_mib", "growth of an agent's memory", growth.Max(agent => agent.MiB), "MiB", Target.AtMost(16)),
                 new Figure("soak.files", "growth of its open files", growth.Max(agent => agent.Files), "files", Target.AtMost(30)),
             ]);

@@ -8,6 +8,7 @@ namespace Peili.Bench.Soak;
 /// <summary>
 /// Pulls and removes images, and counts the pulls that had to succeed. A pull must succeed if its containerd runs and the registry is up.
 /// In an outage it must succeed if another node has held the image for 3 s, and both nodes have been undisturbed for 10 s.
+/// While a node has damaged layers, its own pulls may fail.
 /// </summary>
 internal sealed class SoakWorkload(IReadOnlyList<PushedImage> images, FaultInjector faults, Screen screen)
 {
@@ -52,6 +53,13 @@ internal sealed class SoakWorkload(IReadOnlyList<PushedImage> images, FaultInjec
     private bool WasRestarted(ClusterNode node, TimeSpan since) =>
         faults.Since(since).Any(fault => fault.Kind == DisturbanceKind.Containerd && fault.Nodes.Contains(node));
 
+    private IEnumerable<ClusterNode> DamagedNodes(TimeSpan since) =>
+        faults.Since(since).Where(fault => fault.Kind == DisturbanceKind.DamagedLayers).SelectMany(fault => fault.Nodes);
+
+    /// <summary>The documented limits: a peer's damaged copy, or an outage that begins during a pull, can cost one attempt.</summary>
+    private bool MayRetry(TimeSpan start) =>
+        DamagedNodes(start).Any() || faults.Since(start).Any(fault => fault.Kind == DisturbanceKind.Upstream && fault.Start >= start);
+
     private async Task RemoveAsync(ClusterNode node, PushedImage image, CancellationToken cancellationToken)
     {
         var start = faults.Now;
@@ -70,13 +78,19 @@ internal sealed class SoakWorkload(IReadOnlyList<PushedImage> images, FaultInjec
     {
         var start = faults.Now;
         var pull = await node.Containerd.PullAsync(image.ByTag, s_pullTimeout, cancellationToken);
+        if (!pull.Succeeded && MayRetry(start))
+        {
+            screen.Step($"  second attempt on {node.Name}: {pull.Error}");
+            pull = await node.Containerd.PullAsync(image.ByTag, s_pullTimeout, cancellationToken);
+        }
+
         var holders = _heldSince.Where(held => held.Key.Image == image && held.Value < start - s_announced)
             .Select(held => held.Key.Node)
             .Where(holder => !faults.Since(start - s_grace).Any(fault => fault.Separates(holder, node)))
             .Select(holder => holder.Name)
             .ToArray();
         var isOutage = faults.Since(start).Any(fault => fault.Kind == DisturbanceKind.Upstream);
-        if (!WasRestarted(node, start) && (!isOutage || holders.Length > 0))
+        if (!WasRestarted(node, start) && !DamagedNodes(start).Contains(node) && (!isOutage || holders.Length > 0))
         {
             Interlocked.Increment(ref _required);
             Interlocked.Add(ref _inOutage, isOutage ? 1 : 0);
