@@ -74,9 +74,7 @@ internal sealed record ExistingHosts(string Folder, string File, FileContent? Cu
             return false;
         }
 
-        // 0.1.0 set no mark in a new file, and wrote its server and certificates outside of the section.
-        var hasTables = settings.Split('\n').Any(line => line.StartsWith('['));
-        if (Original is null && !hasTables && !Backup.IsRecordCurrent)
+        if (Original is null && !Backup.IsRecordCurrent && FirstReleaseFile.Matches(this, rest))
         {
             return false;
         }

@@ -29,6 +29,9 @@ internal sealed class FileBackup(string directory, FileOperations files)
     /// <summary>What <see cref="SaveWritten"/> was told of what we wrote.</summary>
     public IReadOnlyList<string> Notes => [.. Lines().Skip(2)];
 
+    /// <summary>The time at which a stopping agent withdrew from the file; null if that was not the last write.</summary>
+    public DateTime? WithdrawnAt => Notes.Any(HostsWithdrawal.IsClosed) ? File.GetLastWriteTimeUtc(_written) : null;
+
     /// <summary>Who wrote the file; null if that was never recorded.</summary>
     public HostsRecord? Record => FileContent.Read(_record) is { } json ? HostsRecord.Parse(json.Bytes) : null;
 

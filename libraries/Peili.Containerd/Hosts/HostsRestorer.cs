@@ -3,6 +3,9 @@ namespace Peili.Containerd.Hosts;
 /// <summary>Takes our hosts out of single files, and gives each back to its owner.</summary>
 internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
 {
+    /// <summary>A hosts file is written within this time after its backup.</summary>
+    private static readonly TimeSpan s_writeDelay = TimeSpan.FromSeconds(2);
+
     /// <summary>Returns null if there was only a backup to forget.</summary>
     public HostsChange? Restore(HostsRemoval removal) => removal.Copy is { } copy ? Keep(removal.Folder, copy) : Cleanup(removal.Folder);
 
@@ -18,13 +21,18 @@ internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
         return [new HostsChange(Path.GetFullPath(stray.File), HostsAction.Removed)];
     }
 
-    /// <summary>Restores a file of ours that is empty, or has only zeros. Returns null for any other.</summary>
+    /// <summary>Restores a file of ours that a crash has left empty, or with only zeros. Returns null for any other.</summary>
     public HostsChange? RestoreEmptied(string folder)
     {
         try
         {
             var existing = tree.Existing(folder);
             if (existing.Current is not { } current || current.Bytes.AsSpan().ContainsAnyExcept((byte)0) || !existing.Backup.Exists)
+            {
+                return null;
+            }
+
+            if (current.Bytes.Length == 0 && WasEditedAfterStop(existing))
             {
                 return null;
             }
@@ -36,6 +44,10 @@ internal sealed class HostsRestorer(HostsTree tree, FileOperations files)
             return new HostsChange(tree.FileOf(folder), HostsAction.Left, exception.Message);
         }
     }
+
+    /// <summary>A write of ours that is lost leaves its own time on the file.</summary>
+    private static bool WasEditedAfterStop(ExistingHosts existing) =>
+        File.GetLastWriteTimeUtc(EditedFile.TargetOf(existing.File)) - existing.Backup.WithdrawnAt > s_writeDelay;
 
     private HostsChange Keep(string folder, HostsCopy copy)
     {

@@ -57,6 +57,61 @@ public sealed class DamagedStateTests : IDisposable
         _certs.Configure().Count.ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData("empty", true, 60, "")]
+    [InlineData("empty", true, 0, Owners)]
+    [InlineData("empty", false, 60, Owners)]
+    [InlineData("zeros", true, 60, Owners)]
+    public void Only_a_file_that_was_emptied_after_the_agent_stopped_stays_empty(string damage, bool isStopped, int seconds, string left)
+    {
+        var agent = new Uri(CertsDirectory.Entry.Url);
+        _certs.Configure();
+        _certs.Open().Withdraw(agent, []);
+        if (!isStopped)
+        {
+            _certs.Configure();
+        }
+
+        var recordedAt = File.GetLastWriteTimeUtc(FindBackupFile("written"));
+        Damage(_certs.File(HostsFile), damage);
+        File.SetLastWriteTimeUtc(_certs.File(HostsFile), recordedAt.AddSeconds(seconds));
+
+        _certs.Open().RestoreEmptied();
+        _certs.Configure();
+        _certs.Cleanup();
+
+        _certs.Read(HostsFile).ShouldBe(left);
+    }
+
+    [Theory]
+    [InlineData("server = \"https://cache.test\"\n", "original.toml")]
+    [InlineData("server = \"https://cache.test\"\n", "original.toml", "folder")]
+    [InlineData("server = \"https://r.test\"\nskip_verify = true\n", "original.toml")]
+    [InlineData("skip_verify = true\n", "original.toml", "folder")]
+    public void A_file_without_tables_outlives_the_backup_of_an_older_release(string owners, params string[] lost)
+    {
+        ConfigureWithoutRecord(owners, lost);
+
+        _certs.Configure();
+        _certs.Cleanup();
+
+        _certs.Read(HostsFile).ShouldBe(owners);
+    }
+
+    [Theory]
+    [InlineData("server = \"https://r.test\"\n", "original.toml")]
+    [InlineData("server = \"https://r.test\"\nca = [\"ca.crt\"]\n", "original.toml")]
+    [InlineData("server = \"https://r.test/v2\"\ncapabilities = [\"pull\", \"resolve\", \"push\"]\n", "original.toml", "folder")]
+    public void A_file_that_the_first_release_made_is_removed(string made, params string[] absent)
+    {
+        _certs.Write("r.test/ca.crt", "-----BEGIN CERTIFICATE-----\n");
+        ConfigureWithoutRecord(made, absent);
+
+        _certs.Cleanup();
+
+        File.Exists(_certs.File(HostsFile)).ShouldBeFalse();
+    }
+
     [Fact]
     public void An_empty_secret_is_replaced_only_for_a_caller_that_writes_the_hosts_files()
     {
@@ -66,6 +121,22 @@ public sealed class DamagedStateTests : IDisposable
         Should.Throw<InvalidDataException>(() => RegistrySecretFile.ReadOrCreate(_certs.StatePath));
         RegistrySecretFile.ReadOrCreate(_certs.StatePath, replacesInvalid: true)
             .ShouldBe(RegistrySecretFile.ReadOrCreate(_certs.StatePath));
+    }
+
+    private string FindBackupFile(string name) => Directory.GetFiles(_certs.StatePath, name, SearchOption.AllDirectories)
+        .Single(file => file.EndsWith($"/r.test/{name}", StringComparison.Ordinal));
+
+    /// <summary>Leaves the state as 0.6.0 and older do, less some files of the backup.</summary>
+    private void ConfigureWithoutRecord(string text, string[] absent)
+    {
+        _certs.Write(HostsFile, text);
+        _certs.Configure();
+        var written = FindBackupFile("written");
+        File.WriteAllText(written, string.Join('\n', File.ReadAllLines(written).Where(line => line != FileBackup.RecordedNote)));
+        foreach (var name in absent.Append("record.json"))
+        {
+            File.Delete(FindBackupFile(name));
+        }
     }
 
     private static void Damage(string file, string damage)
