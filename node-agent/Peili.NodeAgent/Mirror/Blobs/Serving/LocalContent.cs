@@ -16,9 +16,18 @@ internal sealed class LocalContent(
     public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken)
     {
         var snapshot = watcher.Current;
-        if (watcher.ContentStore is not { } store || Resolve(request, snapshot) is not { } digest
-            || TryRead(digest, () => store.TryOpenBlob(digest)) is not { } file)
+        if (watcher.ContentStore is not { } store || Resolve(request, snapshot) is not { } digest)
         {
+            return null;
+        }
+
+        if (TryRead(digest, () => store.TryOpenBlob(digest)) is not { } file)
+        {
+            if (snapshot?.Contains(digest) == true)
+            {
+                damaged.Suspect(digest);
+            }
+
             return null;
         }
 
