@@ -12,10 +12,10 @@ internal sealed class AgentExecutable : IAsyncDisposable
     private readonly Process _process;
     private readonly Task<string> _errors;
 
-    private AgentExecutable(Process process)
+    private AgentExecutable(Process process, bool readsLog)
     {
         _process = process;
-        _errors = process.StandardError.ReadToEndAsync();
+        _errors = readsLog ? process.StandardError.ReadToEndAsync() : Task.FromResult("");
     }
 
     public bool HasExited => _process.HasExited;
@@ -23,10 +23,11 @@ internal sealed class AgentExecutable : IAsyncDisposable
     public StreamReader Output => _process.StandardOutput;
 
     public static AgentExecutable Start(
-        IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null, string? program = null)
+        IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null, string? program = null,
+        bool readsLog = true)
     {
         program ??= Path.Combine(Checkout.Programs, "peili-agent");
-        return new AgentExecutable(Command.Start(program, arguments, new() { Environment = environment }));
+        return new AgentExecutable(Command.Start(program, arguments, new() { Environment = environment }), readsLog);
     }
 
     /// <summary>Runs it to its end.</summary>

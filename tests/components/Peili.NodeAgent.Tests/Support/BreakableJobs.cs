@@ -3,7 +3,7 @@ using Peili.Hosting;
 
 namespace Peili.NodeAgent.Tests.Support;
 
-/// <summary>Lets every registered job of an agent end with an exception that nobody has foreseen, and then work again.</summary>
+/// <summary>Lets every registered job of a program end with an exception that nobody has foreseen, and then work again.</summary>
 internal sealed class BreakableJobs : IDisposable
 {
     public const string Cause = "nobody has foreseen this";

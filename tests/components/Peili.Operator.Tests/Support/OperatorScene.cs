@@ -93,14 +93,14 @@ internal sealed class OperatorScene : IAsyncDisposable
     }
 
     /// <summary>Starts the operator; it leads when it is returned, unless another one does.</summary>
-    public async Task StartOperatorAsync(Func<OperatorOptions, OperatorOptions>? change = null)
+    public async Task StartOperatorAsync(Func<OperatorOptions, OperatorOptions>? change = null, Action<IServiceCollection>? replace = null)
     {
-        _operator = BuildOperator(change);
+        _operator = BuildOperator(change, replace);
         await _operator.StartAsync(Cancellation);
     }
 
     /// <summary>Another replica of the operator.</summary>
-    public WebApplication BuildOperator(Func<OperatorOptions, OperatorOptions>? change = null)
+    public WebApplication BuildOperator(Func<OperatorOptions, OperatorOptions>? change = null, Action<IServiceCollection>? replace = null)
     {
         change ??= options => options;
         var host = OperatorHost.Build(
@@ -118,7 +118,11 @@ internal sealed class OperatorScene : IAsyncDisposable
                 Election = new() { LeaseDuration = TimeSpan.FromSeconds(45), RenewDeadline = TimeSpan.FromSeconds(40) },
             }),
             Configuration(_kubeConfig, s_operator),
-            services => services.AddSingleton<TimeProvider>(Time));
+            services =>
+            {
+                services.AddSingleton<TimeProvider>(Time);
+                replace?.Invoke(services);
+            });
         host.Services.GetRequiredService<ILoggerFactory>();
         return host;
     }
