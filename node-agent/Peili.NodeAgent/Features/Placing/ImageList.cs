@@ -14,7 +14,7 @@ internal abstract class ImageList<TImage> : IDisposable
     /// <summary>Wakes the reconciler. The list sets it when its images change.</summary>
     public WakeSignal Changed { get; } = new();
 
-    /// <summary>The objects that hold its images in containerd, for the log.</summary>
+    /// <summary>The objects that hold its images in containerd, for the report of a failure.</summary>
     public abstract string Holds { get; }
 
     /// <summary>True if there is nothing to do until <see cref="Changed"/> is set.</summary>

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Peili.Hosting;
 
 namespace Peili.NodeAgent.Features.Placing;
 
@@ -13,8 +14,8 @@ namespace Peili.NodeAgent.Features.Placing;
 /// </code>
 /// A list has one attempt at a time. <see cref="BlobFetcher"/> moves its bytes, and NodeDisk grants its space.
 /// </summary>
-internal sealed partial class ImageReconciler<TImage>(
-    ImageList<TImage> list, INodeStore store, TimeProvider time, ILogger logger)
+internal sealed class ImageReconciler<TImage>(
+    string jobName, ImageList<TImage> list, INodeStore store, FailureTable failures, TimeProvider time)
     where TImage : WantedImage
 {
     /// <summary>Pulls and kubelet change the store too.</summary>
@@ -27,7 +28,6 @@ internal sealed partial class ImageReconciler<TImage>(
     private TimeSpan _wait;
 
     private bool _hasFailed;
-    private bool _hasLoggedFailure;
 
     /// <summary>Reconciles until <paramref name="cancellationToken"/> fires. It does not wake up while the list is idle.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -54,7 +54,10 @@ internal sealed partial class ImageReconciler<TImage>(
         _hasFailed = false;
         await TryAsync(() => RecordFinishedAttemptAsync(cancellationToken));
         await TryAsync(() => list.UpdateHoldsAsync(cancellationToken));
-        _hasLoggedFailure &= _hasFailed;
+        if (!_hasFailed)
+        {
+            failures.Clear(jobName, list.Holds);
+        }
 
         var missing = list.ListMissing();
         if (_current is not null && !missing.Contains(_current))
@@ -136,14 +139,12 @@ internal sealed partial class ImageReconciler<TImage>(
         catch (Exception failure) when (failure is RpcException or IOException or UnauthorizedAccessException)
         {
             // The watcher reports a containerd that is away.
-            var isAway = failure is RpcException { StatusCode: StatusCode.Unavailable or StatusCode.Cancelled };
-            var level = isAway || _hasLoggedFailure ? LogLevel.Debug : LogLevel.Warning;
-            LogFailed(level, list.Holds, failure.Message);
-            _hasLoggedFailure |= !isAway;
+            if (failure is not RpcException { StatusCode: StatusCode.Unavailable or StatusCode.Cancelled })
+            {
+                failures.Record(Failure.Of(jobName, list.Holds, failure));
+            }
+
             _hasFailed = true;
         }
     }
-
-    [LoggerMessage(EventId = 1222, Message = "Cannot update {Holds}, retrying: {Reason}")]
-    private partial void LogFailed(LogLevel level, string holds, string reason);
 }

@@ -19,8 +19,9 @@ internal static class PlacingServices
         where TList : ImageList<TImage>
         where TImage : WantedImage =>
         services.AddJob<IServiceProvider>(name, provider => new ImageReconciler<TImage>(
+            name,
             provider.GetRequiredService<TList>(),
             provider.GetRequiredService<INodeStore>(),
-            provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<TList>>()).RunAsync);
+            provider.GetRequiredService<FailureTable>(),
+            provider.GetRequiredService<TimeProvider>()).RunAsync);
 }

@@ -3,7 +3,7 @@ namespace Peili.NodeAgent.Mirror.Node.Hosts;
 /// <summary>
 /// Reverts hosts files with which containerd no longer reaches a registry. Protects nodes whose containerd differs from the model.
 /// </summary>
-internal sealed partial class HostsGuard(HostsKeeper keeper, MissProbe probe, ILogger<HostsGuard> logger)
+internal sealed class HostsGuard(HostsKeeper keeper, MissProbe probe)
 {
     private volatile HostsRevision? _tested;
 
@@ -15,16 +15,9 @@ internal sealed partial class HostsGuard(HostsKeeper keeper, MissProbe probe, IL
     {
         await foreach (var revision in keeper.Revisions.ReadAllAsync(cancellationToken))
         {
-            try
+            if (revision != _tested)
             {
-                if (revision != _tested)
-                {
-                    await TestAsync(revision, cancellationToken);
-                }
-            }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                LogFailed(exception.Message);
+                await TestAsync(revision, cancellationToken);
             }
         }
     }
@@ -44,7 +37,4 @@ internal sealed partial class HostsGuard(HostsKeeper keeper, MissProbe probe, IL
             _tested = control == MissResult.Lost ? revision : null;
         }
     }
-
-    [LoggerMessage(EventId = 127, Level = LogLevel.Error, Message = "Cannot restore hosts files that failed the test pull: {Reason}")]
-    private partial void LogFailed(string reason);
 }

@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.Fetching.Tests.Features.Placing;
+using Peili.Hosting;
 using Peili.NodeAgent.Features.ImageSets.Staging;
 
 namespace Peili.Fetching.Tests.Features.ImageSets;
@@ -113,7 +114,7 @@ public sealed class StagingTests
     });
 
     [Fact]
-    public Task Failed_deletion_of_a_lease_is_logged_once_and_repeated_and_delays_no_image() => PlacingNode.RunAsync(async node =>
+    public Task Failed_deletion_of_a_lease_is_reported_once_and_repeated_and_delays_no_image() => PlacingNode.RunAsync(async node =>
     {
         var other = new ScriptedImage("other", 100);
         node.Sources.Offer(s_image, other);
@@ -125,11 +126,12 @@ public sealed class StagingTests
         await node.WaitForStagingAsync(StagingState.Staged);
         node.Stage();
         await node.WaitAsync(seconds: 10);
+        node.Get<FailureTable>().Read().ShouldHaveSingleItem().Item.ShouldBe("the leases of staged images");
         node.Store.RefusesDeletes = false;
 
         await node.WaitUntilAsync(() => node.Store.Leases.Count == 0);
-        node.Messages.Count(line => line.StartsWith("Cannot update the leases of staged images, retrying", StringComparison.Ordinal))
-            .ShouldBe(1);
+        node.Messages.Count(line => line.StartsWith("Failing: ", StringComparison.Ordinal)).ShouldBe(1);
+        await node.WaitUntilAsync(() => node.Get<FailureTable>().Read().Count == 0);
     });
 
     [Fact]

@@ -140,7 +140,8 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
             .AddSingleton<ILayerKeeper>(provider => provider.GetRequiredService<FakeLayerKeeper>())
             .AddSingleton<IDiskTenant>(provider => provider.GetRequiredService<FakeLayerKeeper>());
         _services = services.BuildServiceProvider();
-        Get<FailureTable>().Changed = () => _hasJobFailed = true;
+        var failures = Get<FailureTable>();
+        failures.Changed = () => _hasJobFailed |= failures.Read().Any(failure => failure.Item.Length == 0);
         foreach (var loop in _services.GetServices<IHostedService>())
         {
             await loop.StartAsync(CancellationToken.None);
