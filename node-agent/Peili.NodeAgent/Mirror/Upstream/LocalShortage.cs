@@ -1,5 +1,5 @@
-using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
+using Peili.Hosting;
 
 namespace Peili.NodeAgent.Mirror.Upstream;
 
@@ -9,19 +9,8 @@ internal static class LocalShortage
     /// <summary>A probe needs sockets to containerd, name server, registry and token server, and reads files meanwhile.</summary>
     private const int DescriptorsPerProbe = 16;
 
-    private const int OutOfMemory = 12;
-    private const int SystemOutOfFiles = 23;
-    private const int ProcessOutOfFiles = 24;
-    private const int OutOfBuffers = 105;
-
     /// <summary>Returns true if a request has failed for that reason.</summary>
-    public static bool HasCaused(Exception exception) => exception.GetBaseException() switch
-    {
-        OutOfMemoryException => true,
-        SocketException socket => IsShortage(socket.NativeErrorCode),
-        IOException file => IsShortage(file.HResult),
-        _ => false,
-    };
+    public static bool HasCaused(Exception exception) => Errno.IsShortage(exception.GetBaseException());
 
     /// <summary>
     /// Returns the error if a probe would lack descriptors now; otherwise null. That lack often has no error of its own: a name seems
@@ -48,6 +37,4 @@ internal static class LocalShortage
             handles.ForEach(handle => handle.Dispose());
         }
     }
-
-    private static bool IsShortage(int errno) => errno is OutOfMemory or SystemOutOfFiles or ProcessOutOfFiles or OutOfBuffers;
 }
