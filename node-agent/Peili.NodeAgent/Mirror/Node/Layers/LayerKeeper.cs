@@ -92,11 +92,11 @@ internal sealed partial class LayerKeeper(
     /// <summary>Labels a manifest of a shared image, if containerd would discard its layers.</summary>
     /// <returns>Its labels afterwards; null if containerd has not labelled it yet, or on failure.</returns>
     public Task<ManifestLabels?> KeepAsync(Digest manifest, CancellationToken cancellationToken) =>
-        SyncAsync(manifest, Goal.Keep, cancellationToken);
+        SyncAsync(manifest, Goal.Keep, children: null, cancellationToken);
 
     /// <summary>The same for a manifest that containerd is pulling. It may belong to an ImageSet.</summary>
     public Task<ManifestLabels?> KeepPulledAsync(ContentRequest manifest) =>
-        SyncAsync(manifest.Digest!.Value, GoalOfPull(manifest), CancellationToken.None);
+        SyncAsync(manifest.Digest!.Value, GoalOfPull(manifest), children: null, CancellationToken.None);
 
     public async Task<bool> TryReserveAsync(Digest manifest, IEnumerable<Descriptor> layers, CancellationToken cancellationToken)
     {
@@ -178,45 +178,56 @@ internal sealed partial class LayerKeeper(
             : found.Value > 0 && (!isOn || snapshot.ImagesOf(found.Key).Count > 0));
 
         // After a start, the order of the pulls stands in for the order of serving.
-        foreach (var manifest in SortReadable(due.Select(found => found.Key), store))
+        var manifests = due.Select(found => found.Key).ToHashSet();
+        foreach (var manifest in SortByAge(manifests, store))
         {
-            var goal = IsWanted(manifest) ? Goal.Reconcile : Goal.Release;
-            await failures.TryAsync(JobName, manifest.ToString(), () => SyncAsync(manifest, goal, cancellationToken), cancellationToken);
+            await failures.TryAsync(JobName, manifest.ToString(), () => SyncDueAsync(manifest), cancellationToken);
         }
 
-        failures.ClearItems(JobName, manifest => !snapshot.TryGetSize(Digest.Parse(manifest), out _));
+        failures.ClearItems(JobName, manifest => IsSettled(Digest.Parse(manifest)));
 
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
+
+        // Only a full list has every manifest that is due.
+        bool IsSettled(Digest manifest) => changes.Blobs is null ? !manifests.Contains(manifest) : !snapshot.Contains(manifest);
+
+        // The manifest is read here, so that an error is its own failure, and not the keeper's Fault.
+        Task SyncDueAsync(Digest manifest) => IsWanted(manifest)
+            ? SyncAsync(manifest, Goal.Reconcile, store.TryReadChildren(manifest), cancellationToken)
+            : SyncAsync(manifest, Goal.Release, children: [], cancellationToken);
     }
 
-    /// <summary>Sorts by age. A manifest that cannot be read is reported, and keeps the labels that it has.</summary>
-    private IEnumerable<Digest> SortReadable(IEnumerable<Digest> manifests, ContentStore store)
+    /// <summary>A manifest whose age cannot be read is reported, and keeps the labels that it has.</summary>
+    private IEnumerable<Digest> SortByAge(IEnumerable<Digest> manifests, ContentStore store)
     {
         var written = new Dictionary<Digest, DateTime>();
         foreach (var manifest in manifests)
         {
             try
             {
-                store.TryReadChildren(manifest);
                 written[manifest] = store.GetWriteTime(manifest);
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                failures.RecordOnce(JobName, manifest.ToString(), exception);
+                failures.Record(Failure.Of(JobName, manifest.ToString(), exception), exception);
             }
         }
 
         return written.Keys.OrderBy(manifest => written[manifest]);
     }
 
-    private async Task<ManifestLabels?> SyncAsync(Digest manifest, Goal goal, CancellationToken cancellationToken)
+    /// <summary>Without <paramref name="children"/>, the manifest is read when they are needed.</summary>
+    private async Task<ManifestLabels?> SyncAsync(
+        Digest manifest, Goal goal, IReadOnlyList<Descriptor>? children, CancellationToken cancellationToken)
     {
         ManifestLabels? result = null;
-        await TryAsync(() => LockedAsync(async () => result = await LabelAsync(manifest, goal, cancellationToken), cancellationToken));
+        await TryAsync(() => LockedAsync(
+            async () => result = await LabelAsync(manifest, goal, children, cancellationToken), cancellationToken));
         return result;
     }
 
-    private async Task<ManifestLabels?> LabelAsync(Digest manifest, Goal goal, CancellationToken cancellationToken)
+    private async Task<ManifestLabels?> LabelAsync(
+        Digest manifest, Goal goal, IReadOnlyList<Descriptor>? children, CancellationToken cancellationToken)
     {
         if (await _labels.ReadAsync(manifest, cancellationToken) is not { } labels
             || (goal == Goal.Reconcile && kept.CountLabels(manifest) == labels.Ours.Count))
@@ -224,7 +235,7 @@ internal sealed partial class LayerKeeper(
             return null;
         }
 
-        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels, goal) : [];
+        var wanted = goal != Goal.Release && IsOn ? SelectLayers(manifest, labels, goal, children) : [];
         if (wanted.Count > 0)
         {
             new LabelRecord(options.ContainerdSocket, options.ContainerdNamespace).Save(options.StatePath);
@@ -248,9 +259,9 @@ internal sealed partial class LayerKeeper(
     /// <summary>
     /// Absent layers are labelled too: another image may bring them. An image that can never fit must not displace the others.
     /// </summary>
-    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels, Goal goal)
+    private HashSet<Digest> SelectLayers(Digest manifest, ManifestLabels labels, Goal goal, IReadOnlyList<Descriptor>? children)
     {
-        var discarded = (watcher.ContentStore?.TryReadChildren(manifest) ?? [])
+        var discarded = (children ?? watcher.ContentStore?.TryReadChildren(manifest) ?? [])
             .Where(child => !labels.Others.Contains(child.Digest)).DistinctBy(child => child.Digest).ToList();
         if (discarded.Count == 0)
         {
