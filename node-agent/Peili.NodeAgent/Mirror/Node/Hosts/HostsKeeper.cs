@@ -11,7 +11,8 @@ using Peili.NodeAgent.Mirror.Names.Grants;
 namespace Peili.NodeAgent.Mirror.Node.Hosts;
 
 /// <summary>Keeps our host in certs.d while the agent runs: some systems wipe the folder, and new registries get folders of their own.</summary>
-internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess access, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
+internal sealed class HostsKeeper(
+    AgentOptions options, RegistryAccess access, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
 {
     /// <summary>Cheap when nothing changed: the times of a few files are compared.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
@@ -38,9 +39,8 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     private readonly Channel<HostsRevision> _revisions =
         Channel.CreateBounded<HostsRevision>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    private readonly HashSet<string> _warned = new(StringComparer.Ordinal);
+    private readonly HostsLog _log = new(logger);
     private readonly Lock _writing = new();
-    private long _written;
     private volatile HostsState _state = new(HostsStep.Pending, null);
 
     /// <summary>What the last look was at, if all was as it should be.</summary>
@@ -56,7 +56,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
     public HostsState State => _state;
 
     /// <summary>Files of certs.d written since start.</summary>
-    public long Written => Interlocked.Read(ref _written);
+    public long Written => _log.Written;
 
     /// <summary>The revision on disk, each time that the files were read or written.</summary>
     public ChannelReader<HostsRevision> Revisions => _revisions.Reader;
@@ -102,12 +102,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
                 foreach (var change in _hosts.Withdraw(HostsTarget.AgentUrl(options.RegistryAddress), _shared.FindYielded()))
                 {
-                    LogWithdrawal(change);
+                    _log.LogWithdrawal(change);
                 }
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                LogNotWithdrawn(options.HostsDirectory!, exception.Message);
+                _log.LogNotWithdrawn(options.HostsDirectory!, exception.Message);
             }
         }
     }
@@ -137,7 +137,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             _reverted.Clear();
             var changes = Restore();
             _state = new HostsState(HostsStep.Released, null);
-            LogReleased(options.HostsDirectory!);
+            _log.LogReleased(options.HostsDirectory!);
             var left = changes.Where(change => change.Action == HostsAction.Left).Select(change => $"{change.Path}: {change.Remark}");
             var former = _former.FindUnrestored().Select(directory => $"{directory.Location}: {FormerDirectories.RemedyOf(directory)}");
             return [.. left, .. former, .. _platform.FindEntries(_release ?? ReleaseNumber.Newest)];
@@ -196,41 +196,6 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         return settings with { Author = HostsAuthor.Serve };
     }
 
-    private void LogChanges(IReadOnlyList<HostsChange> changes)
-    {
-        foreach (var change in changes)
-        {
-            if (change.Action == HostsAction.Written)
-            {
-                Interlocked.Increment(ref _written);
-                LogWritten(change.Path);
-            }
-            else if (change.Action != HostsAction.Left)
-            {
-                LogTakenBack(change.Path);
-            }
-            else if (_warned.Add(change.Path))
-            {
-                LogWarning($"{change.Path}: {change.Remark}");
-            }
-        }
-    }
-
-    private void LogWithdrawal(HostsChange change)
-    {
-        if (change.Action == HostsAction.Left)
-        {
-            LogNotWithdrawn(change.Path, change.Remark);
-            return;
-        }
-
-        LogWithdrawn(change.Path);
-        if (change.Remark is not null)
-        {
-            LogWarning($"{change.Path}: {change.Remark}");
-        }
-    }
-
     /// <summary>Undoes what agents wrote. With the settings of an inspection, the agent stays where `configure` put it.</summary>
     private IReadOnlyList<HostsChange> Restore(HostsSettings? inspection = null)
     {
@@ -251,30 +216,15 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         if (!_ownsBackups)
         {
             HostsBackups.SwitchTo(options.HostsDirectory!, options.StatePath);
-            LogChanges(options.Inspect ? [] : _hosts.RestoreEmptied());
-            LogChanges(_former.Release(Read(HostRoot.Own, _release).Folders));
+            _log.LogChanges(options.Inspect ? [] : _hosts.RestoreEmptied());
+            _log.LogChanges(_former.Release(Read(HostRoot.Own, _release).Folders));
             foreach (var former in _former.FindUnrestored())
             {
-                LogSwitched(former.Location, FormerDirectories.RemedyOf(former));
+                _log.LogSwitched(former.Location, FormerDirectories.RemedyOf(former));
             }
         }
 
         _ownsBackups = true;
-    }
-
-    private void RemoveBootstrapEntries()
-    {
-        foreach (var (file, failure) in BootstrapEntries.Remove(options.HostsDirectory!))
-        {
-            if (failure is null)
-            {
-                LogBootstrapRemoved(file);
-            }
-            else if (_warned.Add(file))
-            {
-                LogBootstrapStays(file, failure);
-            }
-        }
     }
 
     private HostsState KeepReverted()
@@ -287,7 +237,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
         if (_state.Step != HostsStep.Reverted)
         {
-            LogReverted(_reverted.Reason);
+            _log.LogReverted(_reverted.Reason);
         }
 
         return new HostsState(HostsStep.Reverted, _reverted.Reason);
@@ -315,7 +265,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             var state = TryKeep();
             if (state is { Step: HostsStep.Failed, Reason: { } reason } && reason != _state.Reason)
             {
-                LogFailed(options.HostsDirectory!, reason);
+                _log.LogFailed(options.HostsDirectory!, reason);
             }
 
             _state = state;
@@ -384,12 +334,12 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             OwnBackups();
             if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
             {
-                LogChanges(Restore(SettingsFor(Read(HostRoot.Own, release).On(options.Flavor))));
+                _log.LogChanges(Restore(SettingsFor(Read(HostRoot.Own, release).On(options.Flavor))));
             }
 
             if (!options.Inspect)
             {
-                RemoveBootstrapEntries();
+                _log.LogBootstrapRemovals(BootstrapEntries.Remove(options.HostsDirectory!));
             }
 
             return Update(release);
@@ -422,11 +372,7 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
 
         if (K0sHostsFolder.FindObstacle(host, options.HostsDirectory!, release) is { } obstacle)
         {
-            if (_warned.Add(obstacle))
-            {
-                LogWarning(obstacle);
-            }
-
+            _log.WarnOnce([obstacle]);
             return new HostsState(HostsStep.NotWritten, obstacle);
         }
 
@@ -437,22 +383,14 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
         }
 
         _reverted.Clear();
-        foreach (var warning in edits.Warnings.Where(_warned.Add))
-        {
-            LogWarning(warning);
-        }
-
-        LogChanges(_shared.Apply(edits));
+        _log.WarnOnce(edits.Warnings);
+        _log.LogChanges(_shared.Apply(edits));
         if (!edits.IsEmpty && edits.Skipped.Count == 0)
         {
-            LogChanges(_hosts.DeleteUnusedAuthorities());
+            _log.LogChanges(_hosts.DeleteUnusedAuthorities());
         }
 
-        foreach (var reason in edits.Skipped.Where(_warned.Add))
-        {
-            LogSkipped(reason);
-        }
-
+        _log.LogSkippedOnce(edits.Skipped);
         _revision = revision;
         if (revision is not null)
         {
@@ -465,40 +403,4 @@ internal sealed partial class HostsKeeper(AgentOptions options, RegistryAccess a
             IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,
         };
     }
-
-    [LoggerMessage(EventId = 120, Level = LogLevel.Information, Message = "Wrote {Path}")]
-    private partial void LogWritten(string path);
-
-    [LoggerMessage(EventId = 1390, Level = LogLevel.Information, Message = "Undid the changes to {Path}")]
-    private partial void LogTakenBack(string path);
-
-    [LoggerMessage(EventId = 1304, Level = LogLevel.Information, Message = "Removed the registry port from {Path}")]
-    private partial void LogWithdrawn(string path);
-
-    [LoggerMessage(EventId = 1305, Level = LogLevel.Error, Message = "Cannot remove the registry port from {Path}: {Reason}")]
-    private partial void LogNotWithdrawn(string path, string? reason);
-
-    [LoggerMessage(EventId = 1302, Level = LogLevel.Information, Message = "Removed the bootstrap address from {Path}")]
-    private partial void LogBootstrapRemoved(string path);
-
-    [LoggerMessage(EventId = 1303, Level = LogLevel.Error, Message = "Cannot remove the bootstrap address from {Path}: {Reason}")]
-    private partial void LogBootstrapStays(string path, string reason);
-
-    [LoggerMessage(EventId = 121, Level = LogLevel.Error, Message = "Cannot update containerd's hosts files in {Directory}: {Reason}")]
-    private partial void LogFailed(string directory, string reason);
-
-    [LoggerMessage(EventId = 124, Level = LogLevel.Error, Message = "{Reason}")]
-    private partial void LogSkipped(string reason);
-
-    [LoggerMessage(EventId = 125, Level = LogLevel.Error, Message = "{Reason}")]
-    private partial void LogReverted(string reason);
-
-    [LoggerMessage(EventId = 128, Level = LogLevel.Warning, Message = "The former hosts directory {Directory} is not restored. {Remedy}")]
-    private partial void LogSwitched(string directory, string remedy);
-
-    [LoggerMessage(EventId = 123, Level = LogLevel.Information, Message = "Released the node and restored {Directory}")]
-    private partial void LogReleased(string directory);
-
-    [LoggerMessage(EventId = 122, Level = LogLevel.Warning, Message = "{Warning}")]
-    private partial void LogWarning(string warning);
 }
