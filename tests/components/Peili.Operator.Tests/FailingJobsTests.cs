@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Hosting;
-using Peili.NodeAgent.Tests.Support;
 using Peili.Operator.Tests.Support;
 using Peili.TestSupport;
 using Peili.TestSupport.Kubernetes;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Peili.Containerd;
 using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Node.Layers;

@@ -47,7 +47,7 @@ public sealed class FailingJobsTests(Nodes nodes)
         await containerd.CtrAsync("content", "fetch", "--all-platforms", "--hosts-dir", hosts, nodes.Image.Name);
 
         jobs.Names.ShouldContain("layer keeper");
-        var messages = jobs.Names.ConvertAll(name => $"{name}: {BreakableJobs.Cause}");
+        var messages = jobs.Names.Select(name => $"{name}: {BreakableJobs.Cause}").ToList();
         messages.ShouldBeSubsetOf(status.ReadEssentials().Check.Findings.Select(finding => finding.Message));
         var (exitCode, output, _) = await AgentExecutable.RunAsync(["status", "--ops-address", $"{agent.Operations}"]);
         exitCode.ShouldBe(0);

@@ -1,17 +1,17 @@
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Hosting;
 
-namespace Peili.NodeAgent.Tests.Support;
+namespace Peili.TestSupport;
 
 /// <summary>Lets every registered job of a program end with an exception that nobody has foreseen, and then work again.</summary>
-internal sealed class BreakableJobs : IDisposable
+public sealed class BreakableJobs : IDisposable
 {
     public const string Cause = "nobody has foreseen this";
 
     private readonly CancellationTokenSource _broken = new();
     private volatile bool _isMended;
 
-    public List<string> Names { get; } = [];
+    public IList<string> Names { get; } = [];
 
     public void Wrap(IServiceCollection services)
     {
