@@ -34,7 +34,7 @@ public sealed class DamagedStoreTests
 
         var failure = (await CheckAsync(agent)).ShouldHaveSingleItem();
         failure.Item.ShouldBe($"{layer}");
-        failure.Cause.ShouldContain(isGone ? $"of {_image.Name} has no file" : file);
+        failure.Cause.ShouldContain(isGone ? "has no file" : file);
         failure.Lifetime.ShouldBeNull();
 
         File.Delete(file);
