@@ -8,7 +8,7 @@ internal static class ColdStartLimits
 
     /// <summary>
     /// Length of the chain below each origin or holder. If upstream is as fast as the links, these members have the blob in the time that one link needs. A longer chain
-    /// delays the first byte: each member is a mebibyte behind its parent.
+    /// leaves too few levels for the tree, within <see cref="Admission.MaximumDepth"/>.
     /// </summary>
     public const int Chain = 8;
 

@@ -15,6 +15,8 @@ internal sealed class Fetch
     private long gatherUntil = long.MinValue / 2;
     private long escapedAt = long.MinValue / 2;
     private Participant? escaped;
+    private Participant? lastJoined;
+    private int finished;
 
     public int Count => participants.Count;
 
@@ -28,7 +30,10 @@ internal sealed class Fetch
     {
         if (!participants.TryGetValue(member, out var participant))
         {
-            participant = new Participant(member, ++lastOrdinal) { JoinedAt = now, Zone = zone };
+            var continuesChain = lastOrdinal <= ColdStartLimits.Chain && lastJoined?.Zone == zone && lastJoined.Member != member;
+            var predecessor = continuesChain ? lastJoined : null;
+            participant = new Participant(member, ++lastOrdinal) { JoinedAt = now, Zone = zone, Predecessor = predecessor };
+            lastJoined = participant;
             participants.Add(member, participant);
             children.Add(participant);
         }
@@ -47,6 +52,30 @@ internal sealed class Fetch
                 children.ForEach(static child => child.HasLostOrigin = true);
             }
         }
+    }
+
+    /// <summary>The member has the blob.</summary>
+    public void Finish(ulong member)
+    {
+        if (participants.TryGetValue(member, out var participant))
+        {
+            participant.HasFinished = true;
+            finished++;
+            Leave(member);
+        }
+    }
+
+    /// <summary>
+    /// Returns the parent that keeps a chain whole after its first members have finished; null if <see cref="ChooseSources"/> decides.
+    /// Nodes begin an image's layers in different orders. Those that have finished one have sent it once, and their links are full with
+    /// the next.
+    /// </summary>
+    /// <param name="me">The child.</param>
+    /// <param name="holders">How many hold the blob in the child's zone.</param>
+    public ulong? FindChainEnd(Participant me, int holders)
+    {
+        var isOneChain = finished > 0 && holders > 0 && holders - finished <= 1 && escaped is null;
+        return isOneChain && me.Predecessor is { } before && (before.HasFinished || children.Contains(before)) ? before.Member : null;
     }
 
     /// <summary>Gives a member its role.</summary>
@@ -124,7 +153,7 @@ internal sealed class Fetch
         var roots = origins.FindAll(origin => origin.Zone == me.Zone);
         if (holders > 0 || roots.Exists(root => !root.IsDemoted && isUsable(root.Member)))
         {
-            roots.RemoveAll(root => root.IsDemoted);
+            roots.RemoveAll(root => root.IsDemoted || !isUsable(root.Member));
         }
 
         var members = children.FindAll(child => child.Zone == me.Zone);

@@ -15,6 +15,12 @@ internal sealed class Participant(ulong member, uint ordinal)
     /// <summary>True if its last request refused sources in other zones.</summary>
     public bool InZoneOnly { get; set; }
 
+    /// <summary>The member that asked directly before it, if both are among the first of one zone; otherwise null.</summary>
+    public Participant? Predecessor { get; init; }
+
+    /// <summary>True once it holds the blob, and takes part no longer.</summary>
+    public bool HasFinished { get; set; }
+
     public bool IsOrigin { get; set; }
 
     /// <summary>True for an origin that its child has left for upstream. It gets no children while there is another source.</summary>

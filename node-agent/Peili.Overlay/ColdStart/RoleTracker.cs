@@ -105,22 +105,26 @@ internal sealed class RoleTracker
     private void AddSources(RoleReply reply, DirectoryKey key, Fetch fetch, Participant participant, int holders, RepeatedField<ulong> avoid)
     {
         Span<ulong> sources = stackalloc ulong[Limits.Candidates];
-        var found = fetch.ChooseSources(participant, holders, name => view.FindName(name) is var member and >= 0 && view[member].IsLive && !avoid.Contains(view[member].Session), sources);
-        foreach (var source in sources[..found])
+        var found = fetch.ChooseSources(participant, holders, IsUsable, sources);
+        List<int> members = [.. sources[..found].ToArray().Select(view.FindName)];
+        if (found < Limits.Candidates)
         {
-            tracker.NameMember(view.FindName(source), reply.Candidate, reply.Record, reply.CalculateSize());
+            Span<int> chosen = stackalloc int[Limits.Candidates - found];
+            members.AddRange(chosen[..tracker.ChooseHolders(key, view.FindName(participant.Member), avoid, chosen)]);
         }
 
-        if (found == Limits.Candidates)
+        if (fetch.FindChainEnd(participant, holders) is { } parent && IsUsable(parent))
         {
-            return;
+            members.Insert(0, view.FindName(parent));
         }
 
-        Span<int> chosen = stackalloc int[Limits.Candidates - found];
-        foreach (var holder in chosen[..tracker.ChooseHolders(key, view.FindName(participant.Member), avoid, chosen)])
+        foreach (var member in members.Distinct().Take(Limits.Candidates))
         {
-            tracker.NameMember(holder, reply.Candidate, reply.Record, reply.CalculateSize());
+            tracker.NameMember(member, reply.Candidate, reply.Record, reply.CalculateSize());
         }
+
+        bool IsUsable(ulong name) =>
+            view.FindName(name) is var member and >= 0 && view[member].IsLive && !avoid.Contains(view[member].Session);
     }
 
     /// <summary>Reports a new origin to the other trackers.</summary>
@@ -170,7 +174,7 @@ internal sealed class RoleTracker
     {
         if (fetches.Find(key) is { } fetch)
         {
-            fetch.Leave(view[owner].NameHash);
+            fetch.Finish(view[owner].NameHash);
             ReplyToWaiting(key, fetch);
         }
     }
