@@ -14,6 +14,7 @@ public sealed class GrowingBlob
     private readonly Lock _lock = new();
     private readonly List<GrowthWaiter> _waiters = [];
     private readonly Stack<GrowthWaiter> _spareWaiters = [];
+    private IngestTail? _tail;
     private long _length;
     private volatile GrowingBlobState _state;
     private int _owners = 1;
@@ -67,7 +68,11 @@ public sealed class GrowingBlob
     /// <see cref="IsActive"/>, or was truncated. As a rule nothing is allocated; the result is to be awaited once, as every ValueTask's is.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token fired first.</exception>
-    public ValueTask<bool> WaitPastAsync(long mark, CancellationToken cancellationToken)
+    public ValueTask<bool> WaitPastAsync(long mark, CancellationToken cancellationToken) =>
+        WaitPastAsync(mark, includesTail: false, cancellationToken);
+
+    /// <summary>The same, where a byte that has only reached the <see cref="TryBeginTail">tail</see> can count too.</summary>
+    public ValueTask<bool> WaitPastAsync(long mark, bool includesTail, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)
         {
@@ -77,13 +82,14 @@ public sealed class GrowingBlob
         GrowthWaiter waiter;
         lock (_lock)
         {
-            if (IsDecided(mark, out var more))
+            if (IsDecided(mark, includesTail, out var more))
             {
                 return new ValueTask<bool>(more);
             }
 
             waiter = _spareWaiters.TryPop(out var spare) ? spare : new GrowthWaiter(this);
             waiter.Mark = mark;
+            waiter.IncludesTail = includesTail;
             _waiters.Add(waiter);
         }
 
@@ -111,6 +117,53 @@ public sealed class GrowingBlob
     /// <summary>Returns true if containerd has verified this ingest and moved it to a file of the content store.</summary>
     public bool WasMovedTo(BlobFile file) => FileStatus.Read(file.Handle).Identity == Identity;
 
+    /// <summary>
+    /// Lets readers have the bytes from an offset on before containerd writes them. <see cref="Length"/> does not count those.
+    /// Returns false if another caller does so already.
+    /// </summary>
+    /// <param name="ring">Holds the newest bytes until <see cref="EndTail"/>.</param>
+    /// <param name="offset">The offset of the first byte that will be appended.</param>
+    public bool TryBeginTail(Memory<byte> ring, long offset)
+    {
+        lock (_lock)
+        {
+            var isFree = _tail is null;
+            _tail ??= new IngestTail(ring, offset);
+            return isFree;
+        }
+    }
+
+    /// <summary>Adds the next bytes to the tail. Readers get them with the next <paramref name="flush"/>.</summary>
+    public void AppendToTail(ReadOnlySpan<byte> bytes, bool flush)
+    {
+        lock (_lock)
+        {
+            _tail!.Append(bytes);
+            if (flush)
+            {
+                _tail.Flush();
+                WakeWaiters();
+            }
+        }
+    }
+
+    /// <summary>Gives the ring back. Readers continue from the file.</summary>
+    public void EndTail()
+    {
+        lock (_lock)
+        {
+            _tail = null;
+        }
+    }
+
+    internal int ReadTail(Span<byte> buffer, long offset)
+    {
+        lock (_lock)
+        {
+            return _tail?.Read(buffer, offset) ?? 0;
+        }
+    }
+
     internal FileStatus ReadStatus() => FileStatus.Read(_data);
 
     /// <summary>Takes note of what was seen; true when that is another state than before.</summary>
@@ -121,16 +174,7 @@ public sealed class GrowingBlob
             var changed = state != _state;
             _state = state;
             Volatile.Write(ref _length, Math.Max(_length, Math.Min(length, Total)));
-            for (var i = _waiters.Count - 1; i >= 0; i--)
-            {
-                var waiter = _waiters[i];
-                if (IsDecided(waiter.Mark, out var more))
-                {
-                    _waiters.RemoveAt(i);
-                    waiter.Complete(more);
-                }
-            }
-
+            WakeWaiters();
             return changed;
         }
     }
@@ -164,9 +208,23 @@ public sealed class GrowingBlob
         }
     }
 
-    private bool IsDecided(long mark, out bool more)
+    private void WakeWaiters()
     {
-        more = _length > mark && _state != GrowingBlobState.Truncated;
+        for (var i = _waiters.Count - 1; i >= 0; i--)
+        {
+            var waiter = _waiters[i];
+            if (IsDecided(waiter.Mark, waiter.IncludesTail, out var more))
+            {
+                _waiters.RemoveAt(i);
+                waiter.Complete(more);
+            }
+        }
+    }
+
+    private bool IsDecided(long mark, bool includesTail, out bool more)
+    {
+        var hasByte = _length > mark || (includesTail && _tail?.Has(mark) == true);
+        more = hasByte && _state != GrowingBlobState.Truncated;
         return more || !IsActive;
     }
 }

@@ -32,10 +32,20 @@ public sealed class GrowingBlobReader : IDisposable
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, long offset, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        if (offset >= Blob.Total || !await Blob.WaitPastAsync(offset, cancellationToken))
+        do
         {
-            return 0;
+            if (offset >= Blob.Total || !await Blob.WaitPastAsync(offset, includesTail: true, cancellationToken))
+            {
+                return 0;
+            }
+
+            // The tail may have ended, or moved on, since the wait.
+            if (offset >= Blob.Length && Blob.ReadTail(buffer.Span, offset) is > 0 and var copied)
+            {
+                return copied;
+            }
         }
+        while (offset >= Blob.Length);
 
         var length = Blob.Length;
         var wanted = (int)Math.Min(buffer.Length, length - offset);

@@ -11,6 +11,9 @@ internal sealed class GrowthWaiter(GrowingBlob blob) : IValueTaskSource<bool>
     /// <summary>How many bytes there have to be more than.</summary>
     public long Mark { get; set; }
 
+    /// <summary>True if bytes count that containerd has not written yet.</summary>
+    public bool IncludesTail { get; set; }
+
     public ValueTask<bool> Start(CancellationToken cancellationToken)
     {
         var wait = new ValueTask<bool>(this, _core.Version);

@@ -29,7 +29,9 @@ internal sealed class MemoryBudget
     private readonly WeakReference<byte[]?> _arena = new(null);
 
     /// <summary>Returns a buffer of at least <paramref name="length"/> bytes; null if the budget has no room for it.</summary>
-    public IMemoryOwner<byte>? TryRent(int length)
+    /// <param name="length">In bytes.</param>
+    /// <param name="isOptional">True for a buffer that only saves time. All of those together get half of the budget.</param>
+    public IMemoryOwner<byte>? TryRent(int length, bool isOptional = false)
     {
         if (length <= MinBlock)
         {
@@ -39,7 +41,8 @@ internal sealed class MemoryBudget
         var units = (length + MinBlock - 1) / MinBlock;
         lock (_isRented)
         {
-            var first = _isRented.AsSpan().IndexOf(s_allFree.AsSpan(0, units));
+            var allowed = isOptional ? _isRented.Length / 2 : _isRented.Length;
+            var first = _isRented.AsSpan(0, allowed).IndexOf(s_allFree.AsSpan(0, units));
             if (first < 0)
             {
                 return null;

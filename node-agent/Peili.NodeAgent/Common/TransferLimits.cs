@@ -14,6 +14,9 @@ internal static class TransferLimits
     /// <summary>One read from a file or peer, and one flush to the client.</summary>
     public const int Block = 128 * 1024;
 
+    /// <summary>The largest blob that one node sends to all that wait for it. That is faster than a chain's hops.</summary>
+    public const int MaxUnchained = 256 * 1024;
+
     /// <summary>containerd writes to an ingest only when it has received this much.</summary>
     public const int IngestStep = PullBehavior.IngestStep;
 }

@@ -117,6 +117,20 @@ public sealed class PoorNodeTests
         (await pull).Seconds.ShouldBeLessThan(15, "behind the poor node it takes 24 s");
     });
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task One_that_began_long_before_does_not_set_the_pace(int nodes) =>
+        new VirtualCluster { NodeCount = nodes }.RunAsync(async cluster =>
+        {
+            cluster.Nodes[0].Receiving.Rate = 10 * Mbit;
+            cluster.Nodes[0].Sending.Rate = 10 * Mbit;
+            cluster.Watch(cluster.Nodes[0].TryPullAsync(s_images[2]));
+            await cluster.WaitAsync(seconds: 22);
+
+            (await cluster.Nodes[1].PullAsync(s_images[2])).Seconds.ShouldBeLessThan(8, "behind the poor node it takes 32 s");
+        });
+
     private static async Task CheckAsync(
         TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2,
         bool isHolder = false)

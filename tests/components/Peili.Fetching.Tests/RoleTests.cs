@@ -8,7 +8,7 @@ namespace Peili.Fetching.Tests;
 public sealed class RoleTests
 {
     private static readonly TestImage s_large = TestImage.Of(1, 20_000_000);
-    private static readonly TestImage s_small = TestImage.Of(1, 1_000_000);
+    private static readonly TestImage s_small = TestImage.Of(1, 200_000);
 
     [Fact]
     public Task The_first_node_becomes_the_origin_and_the_second_its_child() => new VirtualCluster().RunAsync(async cluster =>

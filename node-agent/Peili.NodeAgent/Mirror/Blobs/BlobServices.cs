@@ -50,7 +50,8 @@ internal static class BlobServices
         services.AddSingleton<TransferStatistics>();
         services.AddSingleton<BlobSender>();
         services.AddSingleton<PeerOpener>();
-        services.AddSingleton<PoorLinks>();
+        services.AddSingleton<SlowParents>();
+        services.AddSingleton<LinkTests>();
         services.AddSingleton<PullTable>();
         services.AddSingleton<PullRetries>();
         services.AddSingleton<FetchServices>();

@@ -13,8 +13,15 @@ internal sealed class NodeLog(VirtualCluster cluster, string node) : ILoggerProv
     public bool IsEnabled(LogLevel logLevel) => true;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        cluster.Trace(node, formatter(state, exception));
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        var message = formatter(state, exception);
+        cluster.Trace(node, message);
+        if (logLevel > LogLevel.Debug)
+        {
+            cluster.Remarks.Add(message);
+        }
+    }
 
     public void Dispose()
     {

@@ -34,7 +34,9 @@ internal sealed class ScriptedPull(VirtualCluster cluster, VirtualNode node, Tes
             return error;
         }
 
-        var errors = await Task.WhenAll(image.Blobs.Skip(1).Select(FetchAsync));
+        var layers = image.Layers.ToArray();
+        cluster.LayerOrder?.Shuffle(layers);
+        var errors = await Task.WhenAll(layers.Prepend(image.Config).Select(FetchAsync));
         return errors.Any(failure => failure is not null) ? string.Join("; ", errors.OfType<string>().Distinct()) : null;
     }
 

@@ -11,14 +11,14 @@ internal sealed class TestImage
 
     /// <summary>Every blob is a slice of these bytes, so the digests do not depend on the order of the tests.</summary>
     private static readonly byte[] s_noise = CreateNoise(401_000_000);
-    private static readonly Dictionary<(int, int, int), TestImage> s_images = [];
+    private static readonly Dictionary<(string, int), TestImage> s_images = [];
 
-    private TestImage(int layers, int layerSize, int number)
+    private TestImage(int[] layerSizes, int number)
     {
         Repository = $"team/app{number}";
-        var start = (number * 1000) + layers;
+        var start = (number * 1000) + layerSizes.Length;
         Config = CreateBlob(start, ConfigSize);
-        Layers = [.. Enumerable.Range(start, layers).Select(offset => CreateBlob(offset, layerSize))];
+        Layers = [.. layerSizes.Select((size, index) => CreateBlob(start + index, size))];
         var manifest = $$"""
             {"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{"digest":"{{Config.Digest}}"},"layers":[]}
             """;
@@ -38,10 +38,12 @@ internal sealed class TestImage
     public long Size => Blobs.Sum(blob => (long)blob.Length);
 
     /// <summary>Returns the image of a shape. Images with different numbers share nothing.</summary>
-    public static TestImage Of(int layers, int layerSize, int number = 0)
+    public static TestImage Of(int layers, int layerSize, int number = 0) => Of([.. Enumerable.Repeat(layerSize, layers)], number);
+
+    public static TestImage Of(int[] layerSizes, int number = 0)
     {
-        var key = (layers, layerSize, number);
-        return s_images[key] = s_images.GetValueOrDefault(key) ?? new TestImage(layers, layerSize, number);
+        var key = (string.Join(' ', layerSizes), number);
+        return s_images[key] = s_images.GetValueOrDefault(key) ?? new TestImage(layerSizes, number);
     }
 
     public static Blob Find(Digest digest) => s_images.Values.SelectMany(image => image.Blobs).First(blob => blob.Digest == digest);

@@ -36,6 +36,12 @@ internal sealed class VirtualCluster
     /// <summary>The overlay's source of chance.</summary>
     public Random Random { get; init; } = new(1);
 
+    /// <summary>Set to let each pull begin its layers in another order, as containerd's goroutines do.</summary>
+    public Random? LayerOrder { get; init; }
+
+    /// <summary>The agents' log entries above the level Debug.</summary>
+    public List<string> Remarks { get; } = [];
+
     /// <summary>The link that all traffic between zones shares.</summary>
     public Link BetweenZones { get; init; } = new(VirtualNode.LinkRate, TimeSpan.FromMilliseconds(2));
 

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Tests.Support;
@@ -30,7 +31,8 @@ public sealed class PeerOpenerTests : IDisposable
     {
         _statistics = new TransferStatistics(_time, _meters);
         _health = new PeerHealth(_locator, _time, NullLogger<PeerHealth>.Instance);
-        _opener = new PeerOpener(_client, _locator, _health, _statistics, _time, NullLogger<PeerOpener>.Instance);
+        var slow = new SlowParents(_time, NullLogger<SlowParents>.Instance);
+        _opener = new PeerOpener(_client, _locator, _health, slow, _statistics, _time, NullLogger<PeerOpener>.Instance);
     }
 
     public void Dispose()

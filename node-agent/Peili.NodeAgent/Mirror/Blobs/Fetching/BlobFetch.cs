@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Peers.Client;
@@ -33,6 +34,7 @@ internal sealed class BlobFetch : IDisposable
     private (long At, long Offset, long PullBytes) _sample;
     private long _reviewedAt;
     private bool _isInOtherZone;
+    private bool _isInRollout;
 
     /// <summary>True if the source had the next byte when the current read began.</summary>
     private bool _isAvailable;
@@ -61,6 +63,9 @@ internal sealed class BlobFetch : IDisposable
         TotalLength = first.Answer.TotalLength;
         Take(first, first.Peer);
     }
+
+    /// <summary>Gets each read; null if no other node may have the bytes yet.</summary>
+    public Forwarder? Forwarder { get; init; }
 
     /// <summary>The offset of the next byte.</summary>
     public long Offset { get; private set; }
@@ -117,6 +122,7 @@ internal sealed class BlobFetch : IDisposable
                 continue;
             }
 
+            Forwarder?.Add(buffer.Span[..read], Offset);
             Advance(body, read);
             if (Offset < End && _context.Since(_reviewedAt) >= TransferTiming.Tick)
             {
@@ -145,8 +151,9 @@ internal sealed class BlobFetch : IDisposable
 
     private bool ShouldStopWaiting()
     {
-        var hasBacklog = _parent?.Has(Offset + MinBacklog) == true && _lost > TransferTiming.Tick;
-        if (_body is { IsGrowing: true } body && _context.IsNeeded(Offset) && _finder.ShouldStopWaitingFor(body, hasBacklog))
+        var hasBacklog = _parent?.Has(Offset + MinBacklog) != false && _lost > TransferTiming.Tick;
+        if (_body is { IsSplit: false } body && (body.IsGrowing || (_isInRollout && hasBacklog)) && _context.IsNeeded(Offset)
+            && _finder.ShouldStopWaitingFor(body, _parent?.Report ?? body.Answer.Report, hasBacklog))
         {
             _hasStoppedWaiting = true;
         }
@@ -166,7 +173,7 @@ internal sealed class BlobFetch : IDisposable
     {
         if (_isAvailable)
         {
-            var lost = _context.Account.AddRead(start, read, _state, body.IsGrowing, _isInOtherZone);
+            var lost = _context.Account.AddRead(start, read, _state, body.IsGrowing, _isInOtherZone, _isInRollout);
             _lost = TimeSpan.FromTicks(Math.Max(0, (_lost + lost).Ticks));
         }
         else if (read == 0 && !body.WasClosed && !_hasStoppedWaiting)
@@ -250,7 +257,7 @@ internal sealed class BlobFetch : IDisposable
         _services.Health.ReportBlobFailure(body.Peer, _context.Content.Digest);
         if (!body.IsGrowing)
         {
-            _context.LeaveSlowPeer(body.Peer);
+            _services.Slow.Suspect(body.Peer, leftBy: _context.Pull);
         }
 
         if (reason == UpstreamReason.PeersTooSlow && await _finder.MustFollowAsync(Offset))
@@ -288,11 +295,22 @@ internal sealed class BlobFetch : IDisposable
         return isTooSlow && await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
     }
 
+    private RelayLimit FindLimit(BodyStream body)
+    {
+        if (_isInOtherZone || (!body.IsGrowing && !_isInRollout))
+        {
+            return RelayLimit.Root;
+        }
+
+        return _parent?.Has(Offset + MinBacklog) == false ? RelayLimit.Parent : RelayLimit.Backlog;
+    }
+
     private void Refresh(BodyStream body)
     {
         _context.Session?.KeepAlive();
         _state = _context.State;
         _isInOtherZone = _context.IsInOtherZone(body.Peer);
+        _context.Session?.Limit = FindLimit(body);
         _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
     }
 
@@ -310,6 +328,7 @@ internal sealed class BlobFetch : IDisposable
 
         _body = _maySplit && !body.IsGrowing && End - Offset >= SplitBody.MinLength ? new SplitBody(_context, body) : body;
         _parent = body.IsGrowing ? new ParentMonitor(_context, body) : null;
+        _isInRollout = _context.IsInRollout(body.Answer);
         _lost = TimeSpan.Zero;
         _sample = (_context.Now, Offset, _context.Pull.ColdBytes);
         _reviewedAt = _context.Now;

@@ -22,8 +22,10 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
             return TransferOutcome.WrongDigest;
         }
 
+        // Children would wait for all of it, and the parent's containerd has verified it moments ago.
+        var isInChain = body.IsGrowing || (body.Answer.Report is not null && finder.Context.Pull.HasCompany);
         var mustStream = length > TransferLimits.MaxBuffered
-            || (request.Kind == RequestKind.Blob && (request.Range is not null || body.IsGrowing));
+            || (request.Kind == RequestKind.Blob && (request.Range is not null || isInChain));
         using var buffer = mustStream ? null : services.Memory.TryRent((int)length);
         return buffer is null ? null : await SendAsync(request, finder, digest, body, buffer.Memory[..(int)length]);
     }

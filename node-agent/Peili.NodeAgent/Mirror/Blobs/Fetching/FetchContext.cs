@@ -66,35 +66,35 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     /// Returns the peers that this pull has left, and that still count as slow. Otherwise each of many small blobs would try them again,
     /// and leave them again.
     /// </summary>
-    public List<Peer> FindTooSlow() =>
-        pull.LeftPeers.All is [_, ..] left && State.Upstream == UpstreamCondition.Up ? [.. left.Where(services.Health.IsSlow)] : [];
+    public List<string> FindTooSlow() => WhileUpstreamWorks(services.Slow.ListLeft(pull));
 
-    /// <summary>Returns those of them whose leaving has helped.</summary>
-    public IEnumerable<Peer> FindConfirmedSlow() => pull.LeftPeers.Confirmed is [_, ..] confirmed ? confirmed.Intersect(FindTooSlow()) : [];
+    /// <summary>Returns the confirmed ones among them.</summary>
+    public List<string> FindConfirmedSlow() => WhileUpstreamWorks(services.Slow.ListConfirmed(pull));
 
-    /// <summary>Leaves a peer for the rest of this pull.</summary>
-    public void LeaveSlowPeer(Peer peer)
+    /// <summary>Takes in what a parent says of its own pull. One in another zone has other links, and does not count.</summary>
+    public void Learn(PeerAnswer answer)
     {
-        services.Health.ReportSlow(peer);
-        pull.LeftPeers.Add(peer, pull.TotalBytes);
-    }
-
-    /// <summary>Leaves the peers that a parent has gained by leaving. One in another zone has other links, and does not count.</summary>
-    public void AdoptLeftPeers(PeerAnswer answer)
-    {
-        if (answer.LeftPeers.Count == 0 || IsInOtherZone(answer.Peer) || State.Upstream != UpstreamCondition.Up)
+        if (answer is { Report: null, LeftPeers.Count: 0 } || IsInOtherZone(answer.Peer))
         {
             return;
         }
 
-        foreach (var name in answer.LeftPeers.Where(name => name != services.Options.NodeName))
+        pull.Pace = answer.Report?.Pace ?? 0;
+        foreach (var name in WhileUpstreamWorks([.. answer.LeftPeers.Where(name => name != services.Options.NodeName)]))
         {
-            if (services.Overlay.Node?.FindMember(name) is { } member && pull.LeftPeers.Confirm(Peer.Of(member)))
+            if (services.Overlay.Node?.FindMember(name) is { } member)
             {
-                services.Health.ReportSlow(Peer.Of(member));
+                services.Slow.Confirm(Peer.Of(member), leftBy: pull);
             }
         }
     }
+
+    /// <summary>
+    /// Returns true if a source is measured against its rollout's pace, not against an assumed registry. A poor node that began early
+    /// sets a poor pace, which only a link test can show.
+    /// </summary>
+    public bool IsInRollout(PeerAnswer answer) => answer.Report is { } report && !IsInOtherZone(answer.Peer)
+        && (report.Elapsed - pull.Elapsed < TransferTiming.MaxDelay || services.LinkTests.ArePossible);
 
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public virtual bool IsNeeded(long offset) => true;
@@ -116,4 +116,6 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
         var timeout = services.Policy.ResponseTimeout(state, isRelay);
         return new PeerRequest(Method, Content, timeout) { Range = range, Total = ExpectedLength, Slowdown = state.Slowdown };
     }
+
+    private List<string> WhileUpstreamWorks(List<string> peers) => peers.Count == 0 || State.Upstream == UpstreamCondition.Up ? peers : [];
 }

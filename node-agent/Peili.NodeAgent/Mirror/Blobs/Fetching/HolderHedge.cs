@@ -15,12 +15,15 @@ namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 internal sealed class HolderHedge(FetchServices services, PeerRequest request, Func<Peer, bool> isUsable)
 {
     /// <summary>Returns the parent's answer, or the body of a holder in this zone that has responded before it.</summary>
-    public async Task<PeerAnswer> AskAsync(Peer parent, CancellationToken cancellationToken)
+    /// <param name="parent">The node to ask first.</param>
+    /// <param name="isInChain">True in a rollout. Full links delay answers there, and a second child would overload another node.</param>
+    /// <param name="cancellationToken">Fires when the client leaves.</param>
+    public async Task<PeerAnswer> AskAsync(Peer parent, bool isInChain, CancellationToken cancellationToken)
     {
         // After this method has returned, the client no longer cancels the request. So a parent that stays silent is reported.
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var asking = services.Opener.AskAsync(request, parent, waiting.Token);
-        var delay = FetchPolicy.HedgeDelay(services.Locator.RoundTripOf(parent).Smoothed, isNextInOtherZone: false, request.Slowdown);
+        var delay = FetchPolicy.HedgeDelay(services.Locator.RoundTripOf(parent).Smoothed, isNextCostly: isInChain, request.Slowdown);
         await ((Task)asking).WaitAsync(delay, services.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (asking.IsCompleted)
         {
@@ -57,5 +60,5 @@ internal sealed class HolderHedge(FetchServices services, PeerRequest request, F
     }
 
     private bool IsNearAndHealthy(Peer holder) =>
-        isUsable(holder) && !services.Health.IsSlow(holder) && !services.Locator.IsInOtherZone(holder);
+        isUsable(holder) && !services.Opener.IsSlow(holder) && !services.Locator.IsInOtherZone(holder);
 }

@@ -135,7 +135,7 @@ internal sealed class ParallelDownload : IDisposable
 
     private int StreamsOf(Peer peer) => Active.Count(stream => stream.Peer == peer);
 
-    private bool IsUsable(Peer peer) => !Health.IsOnProbation(peer, Digest) && !Health.IsSlow(peer);
+    private bool IsUsable(Peer peer) => !Health.IsOnProbation(peer, Digest) && !_context.Services.Opener.IsSlow(peer);
 
     private async ValueTask RebalanceAsync()
     {
@@ -182,7 +182,7 @@ internal sealed class ParallelDownload : IDisposable
 
         if (!late.IsProven && Health.FailuresOf(late.Peer, Digest) > 1 && head.Filled / seconds < bestRate / SlowFactor)
         {
-            Health.ReportSlow(late.Peer);
+            _context.Services.Slow.Suspect(late.Peer);
         }
 
         late.Fail();

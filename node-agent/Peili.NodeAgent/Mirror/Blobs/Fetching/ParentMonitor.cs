@@ -1,4 +1,5 @@
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
@@ -16,6 +17,9 @@ internal sealed class ParentMonitor(FetchContext context, BodyStream body)
 
     /// <summary>The timestamp of the last poll.</summary>
     public long PolledAt { get; private set; } = context.Now;
+
+    /// <summary>What the parent has last said of its own pull.</summary>
+    public ParentReport? Report { get; private set; } = body.Answer.Report;
 
     /// <summary>Returns true if the parent is known to have a byte.</summary>
     public bool Has(long offset) => Volatile.Read(ref _length) > offset;
@@ -38,7 +42,8 @@ internal sealed class ParentMonitor(FetchContext context, BodyStream body)
         var question = context.CreateQuestion(ordinal: 0, TimeSpan.Zero);
         var request = context.CreateRequest(null, isRelay: true) with { Method = HttpMethod.Head, Relay = question };
         using var answer = (await context.Services.Opener.SendAsync(request, body.Peer, CancellationToken.None)).Answer;
-        context.AdoptLeftPeers(answer);
+        context.Learn(answer);
+        Report = answer.Report ?? Report;
         Volatile.Write(ref _length, Math.Max(_length, answer.Outcome == PeerOutcome.Found ? answer.TotalLength : answer.Received));
         return answer.Outcome is not (PeerOutcome.Failed or PeerOutcome.Cancelled);
     }

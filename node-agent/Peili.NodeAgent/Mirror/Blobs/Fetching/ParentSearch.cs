@@ -26,17 +26,14 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private readonly ulong _number = (ulong)Random.Shared.NextInt64();
     private readonly Dictionary<string, Peer> _named = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _absences = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _left = new(StringComparer.Ordinal);
-    private string? _awaited;
     private long _plannedAt = context.Now;
     private bool _hasAsked;
 
-    /// <summary>The parent that has kept the last request waiting; null if there is none.</summary>
-    public Peer? Awaited => _awaited is null ? null : Find(_awaited);
+    /// <summary>The answer of the parent that has kept the last request waiting; null if there is none.</summary>
+    public PeerAnswer? Awaited { get; private set; }
 
     /// <summary>True if upstream works, and this node avoids nodes that a tracker still takes for good origins.</summary>
-    private bool HasPoorParents => context.State.Upstream == UpstreamCondition.Up
-        && (_left.Count > 0 || _services.PoorLinks.List().Count > 0 || context.FindConfirmedSlow().Any());
+    private bool HasPoorParents => context.State.Upstream == UpstreamCondition.Up && FindPoorParents().Count > 0;
 
     /// <summary>Returns null if the request does not take part in cold starts.</summary>
     public static ParentSearch? Create(FetchContext context) =>
@@ -52,9 +49,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
     {
         // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
-        var isPlanned = !session.IsSmall && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
+        var isPlanned = session.IsChained && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
         var role = session.Role;
-        IEnumerable<string> known = _awaited is not null ? [_awaited] : [.. role.Path.TakeLast(1), .. role.Candidates];
+        IEnumerable<string> known = Awaited is not null ? [Awaited.Peer.Name] : [.. role.Path.TakeLast(1), .. role.Candidates];
         var opening = isPlanned ? await PollAsync([.. known, .. role.Path.Reverse()], range, wait, isNeeded) : default;
         if (opening is { Body: not null } or { IsPending: true } || !isNeeded)
         {
@@ -69,7 +66,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
         var start = context.Now;
         var reason = !_hasAsked && session.Role.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
-        var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsSmall ? wait : null);
+        var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsChained ? null : wait);
         if (grant is { Kind: GrantKind.Child, Candidates.Count: 0 } && HasPoorParents
             && await AskToLeaveAsync(range?.First ?? 0) == GrantKind.Origin)
         {
@@ -98,7 +95,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         List<string> names = [.. parents.Select(parent => parent.Name)];
         session.SetCandidates(names);
         _plannedAt = context.Now;
-        return (session.IsSmall ? await OpenSmallAsync(parents, range) : await PollAsync(names, range, wait, isNeeded), false);
+        return (session.IsChained ? await PollAsync(names, range, wait, isNeeded) : await OpenSmallAsync(parents, range), false);
     }
 
     /// <summary>Gives up this node's place. Its children move up, and it gets a new place behind them when it asks again.</summary>
@@ -107,9 +104,6 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         session.Leave();
         overlay.ReportLease(session.Key, LeasePhase.Released, 0);
     }
-
-    /// <summary>Takes no more bytes of this blob from a parent while it is downloading.</summary>
-    public void Avoid(Peer parent) => _left.Add(parent.Name);
 
     /// <summary>Asks to become one more origin. A tracker lets one node go at a time, and denies it to the others.</summary>
     public async ValueTask<GrantKind> AskToLeaveAsync(long offset) => (await AskTrackerAsync(offset, GrantReason.Escape, null)).Kind;
@@ -122,8 +116,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         // A containerd that requeues claims all blobs of an image at once, and cannot wait for other origins to be found.
         var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
         var state = context.State;
+
+        // Trackers of all releases plan a chain for a blob of unknown size.
+        var size = session.IsChained ? 0 : session.Ingest.Total;
         var request = new GrantRequest(
-            session.Key, _number, offset, session.Ingest.Total, reason, load, [.. unusable.Union(FindAvoided(), StringComparer.Ordinal)])
+            session.Key, _number, offset, size, reason, load, [.. unusable.Union(FindAvoided(), StringComparer.Ordinal)])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
             InZoneOnly = state.StaysInZone,
@@ -176,9 +173,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     private async ValueTask<Opening> PollAsync(IEnumerable<string> names, ByteRange? range, TimeSpan wait, bool isNeeded)
     {
         var avoided = FindAvoided();
-        var awaited = _awaited;
+        var awaited = Awaited?.Peer.Name;
         var search = new SourceSearch(names.OrderBy(name => Find(name) is { } peer && _services.Health.IsSlow(peer)));
-        _awaited = null;
+        Awaited = null;
         while (search.Next() is { } name && !context.IsAbandoned)
         {
             if (Find(name) is not { } peer || !IsUsable(peer) || avoided.Contains(name) || context.IsBehindSlowLink(peer))
@@ -195,8 +192,8 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             var answer = isDownloading
                 ? await _services.Opener.AskAsync(request, peer, context.Aborted)
                 : await new HolderHedge(_services, request, holder => IsUsable(holder) && !avoided.Contains(holder.Name))
-                    .AskAsync(peer, context.Aborted);
-            context.AdoptLeftPeers(answer);
+                    .AskAsync(peer, context.Pull is { HasCompany: true, ColdBytes: > TransferLimits.IngestStep }, context.Aborted);
+            context.Learn(answer);
             var isPending = answer is { Outcome: PeerOutcome.Refused, Instead.Count: 0 } && context.Since(start) >= 0.9 * hold;
             if (isNeeded)
             {
@@ -205,7 +202,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
             if (answer.Outcome == PeerOutcome.Found || isPending)
             {
-                _awaited = isPending ? name : null;
+                Awaited = isPending ? answer : null;
                 return isPending ? new Opening(null) { IsPending = true } : new Opening(new BodyStream(answer));
             }
 
@@ -222,10 +219,11 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
     private void CountAbsence(Peer peer) => _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
 
-    /// <summary>Peers that are too slow, or failed and have not answered a probe since. Without upstream only those left.</summary>
-    private IReadOnlyList<string> FindAvoided() => context.State.Upstream == UpstreamCondition.Down
-        ? [.. _left]
-        : [.. _left, .. _services.PoorLinks.List(), .. context.FindTooSlow().Select(peer => peer.Name), .. overlay.GetAvoided()];
+    /// <summary>Peers that are too slow, or failed and have not answered a probe since. Without upstream any parent will do.</summary>
+    private IReadOnlyList<string> FindAvoided() =>
+        context.State.Upstream == UpstreamCondition.Down ? [] : [.. FindPoorParents(), .. overlay.GetAvoided()];
+
+    private List<string> FindPoorParents() => [.. context.FindTooSlow().Union(_services.Slow.ListConfirmed(), StringComparer.Ordinal)];
 
     private bool IsUsable(Peer peer) =>
         !_services.Health.SentWrong(peer, session.Digest) && !_services.Health.IsOnProbation(peer, session.Digest);

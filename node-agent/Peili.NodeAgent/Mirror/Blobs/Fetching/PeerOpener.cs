@@ -8,7 +8,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 
 /// <summary>Asks peers for content, and reports their faults to <see cref="PeerHealth"/>. Every fetch goes through here.</summary>
 internal sealed partial class PeerOpener(
-    PeerClient client, IPeerLocator locator, PeerHealth health, TransferStatistics statistics, TimeProvider time,
+    PeerClient client, IPeerLocator locator, PeerHealth health, SlowParents slow, TransferStatistics statistics, TimeProvider time,
     ILogger<PeerOpener> logger)
 {
     private readonly OpenStreams _streams = new();
@@ -26,9 +26,12 @@ internal sealed partial class PeerOpener(
         ?
         [
             .. holders.Where(peer => !health.SentWrong(peer, digest))
-                .OrderBy(peer => health.HasFailed(peer, digest)).ThenBy(health.IsSlow).ThenBy(peer => _streams.Of(digest, peer)),
+                .OrderBy(peer => health.HasFailed(peer, digest)).ThenBy(IsSlow).ThenBy(peer => _streams.Of(digest, peer)),
         ]
-        : [.. holders.OrderBy(health.IsSlow)];
+        : [.. holders.OrderBy(IsSlow)];
+
+    /// <summary>Returns true for a holder that has stalled, or sent slowly, in the last minute.</summary>
+    public bool IsSlow(Peer holder) => health.IsSlow(holder) || slow.Contains(holder);
 
     /// <summary>Asks holders in order, each next one as soon as the last fails or is silent, and returns the first body.</summary>
     public async ValueTask<Opening> OpenAsync(PeerRequest request, IReadOnlyList<Peer> holders, CancellationToken cancellationToken)

@@ -39,7 +39,7 @@ internal sealed class RelayContext : FetchContext
     /// Its children have to do the same, or they would get nothing until it has the rest of the image.
     /// </summary>
     private bool IsRequeuedAtOrigin =>
-        Since(Request.Asked) > TransferTiming.RelayStall && Services.Sessions.RequeuesDownloads && FindConfirmedSlow().Any();
+        Since(Request.Asked) > TransferTiming.RelayStall && Services.Sessions.RequeuesDownloads && FindConfirmedSlow().Count > 0;
 
     public override bool IsNeeded(long offset) =>
         !IsPiece || Session!.Ingest.Length + TransferLimits.IngestStep >= offset || !Session.Ingest.IsActive;

@@ -53,7 +53,13 @@ internal sealed class SourceFinder(FetchContext context)
             context.Counters?.CountStall(RelayStall.SourceLost);
         }
 
-        ended.Report(_services.Health, context.Content.Digest);
+        // On a full link, TCP can starve one connection for a second. A parent that hangs fails the next request too.
+        var wasStarved = !ended.WasClosed && offset > ended.Answer.Offset && context.IsInRollout(ended.Answer)
+            && context.State.SinceProgress < TransferTiming.Tick;
+        if (!wasStarved)
+        {
+            ended.Report(_services.Health, context.Content.Digest);
+        }
 
         // A holder closes its connections when certificates rotate, and behind a full link it can seem gone.
         var mayRecover = (ended.WasClosed && offset > ended.Answer.Offset) || context.State.Upstream == UpstreamCondition.Down;
@@ -69,7 +75,7 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>Returns a holder in place of a slow source; null if all others have been slow too.</summary>
     public ValueTask<BodyStream?> FindFasterAsync(BodyStream slow, long offset, long end)
     {
-        _services.Health.ReportSlow(slow.Peer);
+        _services.Slow.Suspect(slow.Peer);
         return FindHolderAsync(slow, offset, end);
     }
 
@@ -78,7 +84,7 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var start = context.Now;
         var holders = await _services.Opener.LocateAsync(context.Content, context.Aborted);
-        List<Peer> others = [.. holders.Where(peer => !_services.Health.IsSlow(peer) && context.MayReplace(source.Peer, peer))];
+        List<Peer> others = [.. holders.Where(peer => !_services.Opener.IsSlow(peer) && context.MayReplace(source.Peer, peer))];
         var opening = await OpenAsync(others, new ByteRange(offset, end - 1));
         context.Account.AddHolderRequest(start);
         return Accept(opening).Body;
@@ -91,17 +97,17 @@ internal sealed class SourceFinder(FetchContext context)
     public async ValueTask<BodyStream?> FindInZoneAsync(long offset, long end) =>
         (await SearchAsync(new ByteRange(offset, end - 1), lastResort: null, mayYield: false)).Body;
 
-    /// <summary>Returns true if it is not worth waiting any longer for a source that is still downloading.</summary>
-    public bool ShouldStopWaitingFor(BodyStream parent, bool hasBacklog) =>
-        _parents is not null && _waits.ShouldLeave(parent.Peer, isOrigin: parent.Answer.Path.Count == 1, hasBacklog);
+    /// <summary>Returns true if it is not worth waiting any longer for a source in the same rollout.</summary>
+    public bool ShouldStopWaitingFor(BodyStream parent, ParentReport? report, bool hasBacklog) =>
+        _parents is not null && _waits.ShouldLeave(parent.Peer, report, isOrigin: parent.Answer.Path.Count == 1, hasBacklog);
 
     /// <summary>Returns true if leaving a source has helped another blob or another node, and a tracker can name a better one.</summary>
-    public bool IsKnownToBeSlow(Peer source) => _parents is not null && context.FindConfirmedSlow().Contains(source);
+    public bool IsKnownToBeSlow(Peer source) => _parents is not null && context.FindConfirmedSlow().Contains(source.Name);
 
     /// <summary>Returns a source in place of a parent that is too slow; null if this node is to continue upstream.</summary>
     public async ValueTask<BodyStream?> ReplaceParentAsync(Peer parent, long offset, long end)
     {
-        _parents!.Avoid(parent);
+        _services.Health.ReportBlobFailure(parent, context.Content.Digest);
         return (await SearchAsync(new ByteRange(offset, end - 1), lastResort: null, mayYield: false)).Body;
     }
 
@@ -172,9 +178,9 @@ internal sealed class SourceFinder(FetchContext context)
                     return GiveUp(UpstreamReason.WaitLimit);
                 }
 
-                if (isNeeded && _parents!.Awaited is { } parent && _waits.ShouldLeave(parent))
+                if (isNeeded && _parents!.Awaited is { } parent && _waits.ShouldLeave(parent.Peer, parent.Report))
                 {
-                    _parents.Avoid(parent);
+                    _services.Health.ReportBlobFailure(parent.Peer, context.Content.Digest);
                 }
 
                 aliveAt = context.Now;
@@ -226,9 +232,9 @@ internal sealed class SourceFinder(FetchContext context)
         }
 
         var tooSlow = context.FindTooSlow();
-        if (found.Any(tooSlow.Contains))
+        if (found.Any(peer => tooSlow.Contains(peer.Name)))
         {
-            found = [.. found.Except(tooSlow)];
+            found = [.. found.Where(peer => !tooSlow.Contains(peer.Name))];
             context.Reason = UpstreamReason.PeersTooSlow;
         }
 

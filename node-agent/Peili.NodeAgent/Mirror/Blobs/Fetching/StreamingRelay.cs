@@ -24,7 +24,8 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
         var contentType = context.Request.Kind == RequestKind.Blob ? ContentTypes.Blob : body.Answer.ContentType;
         using var watch = new StallWatch(services.Time);
         using var hash = range is null && context.Session is null ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
-        using var fetch = new BlobFetch(finder, body, end, watch, maySplit: range is null);
+        using var forwarder = context.Session is { IsChained: true } session ? new Forwarder(context, session) : null;
+        using var fetch = new BlobFetch(finder, body, end, watch, maySplit: range is null) { Forwarder = forwarder };
         var sink = new ClientSink(context.Request, watch);
 
         // The first byte is read before the headers are sent: until then the response can still be 404.

@@ -27,13 +27,15 @@ internal sealed class TimeAccount(FetchServices services, Pull pull)
     public void AddSilentParent(long since) => pull.AddDelay(since);
 
     /// <summary>Bytes that the source had were read. Returns the time lost; negative if it was faster than upstream.</summary>
-    public TimeSpan AddRead(long since, int bytes, in PullState state, bool isRelay, bool isInOtherZone)
+    /// <remarks>A source in the same rollout costs no budget while it keeps the pace: no node gets more from upstream either.</remarks>
+    public TimeSpan AddRead(long since, int bytes, in PullState state, bool isRelay, bool isInOtherZone, bool isInRollout)
     {
         var upstreamTime = services.Policy.EstimateUpstreamTime(state, bytes, isRelay);
 
         // Concurrent pulls would share upstream, so each would take that many times as long.
         var credit = upstreamTime * state.Pulls;
-        pull.AddDelay(since, credit);
+        var timeAtPace = isInRollout ? services.Policy.EstimateTimeAtPace(state, bytes, pull.Pace) * state.Pulls : TimeSpan.Zero;
+        pull.AddDelay(since, timeAtPace > credit ? timeAtPace : credit);
         if (isInOtherZone)
         {
             services.Pulls.OtherZones.Add(since, upstreamTime);

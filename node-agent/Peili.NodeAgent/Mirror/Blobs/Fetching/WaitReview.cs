@@ -1,3 +1,6 @@
+using Peili.Containerd;
+using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Peers.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
@@ -21,9 +24,10 @@ internal sealed class WaitReview(FetchContext context)
 
     /// <summary>Returns true if a review has found that the parent should be left. It begins one each second of a slow pull.</summary>
     /// <param name="parent">The node that this one waits for.</param>
+    /// <param name="report">What it says of its own pull; null if it does not.</param>
     /// <param name="isOrigin">True if the parent is known to download from upstream.</param>
     /// <param name="hasBacklog">True if the parent is known to be well ahead of this node.</param>
-    public bool ShouldLeave(Peer parent, bool isOrigin = false, bool hasBacklog = false)
+    public bool ShouldLeave(Peer parent, ParentReport? report, bool isOrigin = false, bool hasBacklog = false)
     {
         lock (_lock)
         {
@@ -34,7 +38,8 @@ internal sealed class WaitReview(FetchContext context)
                 BeginSample();
             }
 
-            if (_review is { IsCompleted: true } && _review.GetAwaiter().GetResult())
+            var isConfirmed = context.FindConfirmedSlow().Contains(parent.Name);
+            if (isConfirmed || (_review is { IsCompleted: true } && _review.GetAwaiter().GetResult()))
             {
                 _parent = null;
                 return true;
@@ -45,9 +50,16 @@ internal sealed class WaitReview(FetchContext context)
             {
                 var state = context.State;
                 var rate = (context.Pull.TotalBytes - _sampledBytes) * state.Pulls / elapsed.TotalSeconds;
-                BeginSample();
-                _review = _services.Policy.IsWaitSuspect(state, rate, _services.Sessions.MissingBytes)
-                    ? ReviewAsync(parent, isOrigin, hasBacklog, rate)
+                var mayBeBottleneck = FetchPolicy.MayBeBottleneck(report?.Limit ?? RelayLimit.Root, hasBacklog, rate, context.Pull.Pace);
+
+                // The sample goes on for a while, so that the parent's next report counts at once.
+                if (mayBeBottleneck || elapsed >= 2 * s_interval)
+                {
+                    BeginSample();
+                }
+
+                _review = mayBeBottleneck && _services.Policy.IsWaitSuspect(state, rate, _services.Sessions.MissingBytes)
+                    ? ReviewAsync(parent, report, isOrigin, hasBacklog, rate)
                     : null;
             }
 
@@ -61,7 +73,7 @@ internal sealed class WaitReview(FetchContext context)
         _sampledBytes = context.Pull.TotalBytes;
     }
 
-    private async Task<bool> ReviewAsync(Peer parent, bool isOrigin, bool hasBacklog, double rate)
+    private async Task<bool> ReviewAsync(Peer parent, ParentReport? report, bool isOrigin, bool hasBacklog, double rate)
     {
         if (isOrigin && await HasHolderAsync(parent))
         {
@@ -69,19 +81,29 @@ internal sealed class WaitReview(FetchContext context)
         }
 
         var isBehindThinLink = context.IsInOtherZone(parent) && _services.Pulls.OtherZones.IsSlow;
-        if (isBehindThinLink || !await _services.PoorLinks.IsPoorAsync(parent, rate, hasBacklog))
+
+        // A download of its own takes all that is left of this node's link, or of the registry's.
+        if (!isBehindThinLink && _services.Sessions.Origins == 0 && !HasLeft(parent))
         {
-            return false;
+            await _services.LinkTests.RunAsync(context.Pull, parent, hasBacklog ? rate : Math.Max(rate, EstimateRate(report)), hasBacklog);
         }
 
-        context.LeaveSlowPeer(parent);
-        return true;
+        return HasLeft(parent);
+    }
+
+    private bool HasLeft(Peer parent) => _services.Slow.ListLeft(context.Pull).Contains(parent.Name);
+
+    /// <summary>Returns the rate at which a parent receives. An origin sees no byte until containerd has a step of each download.</summary>
+    private double EstimateRate(ParentReport? report)
+    {
+        var seconds = Math.Max(context.Pull.Elapsed.TotalSeconds, report?.Elapsed.TotalSeconds ?? 0);
+        return Math.Max(report?.Rate ?? 0, PullBehavior.DownloadSlots * PullBehavior.IngestStep / seconds);
     }
 
     private async Task<bool> HasHolderAsync(Peer parent)
     {
         var holders = await _services.Opener.LocateAsync(context.Content, CancellationToken.None);
-        var usable = holders.Where(holder => !_services.Health.IsSlow(holder) && !context.IsInOtherZone(holder));
+        var usable = holders.Where(holder => !_services.Opener.IsSlow(holder) && !context.IsInOtherZone(holder));
 
         // A holder that stood above the parent is the one that the parent has left.
         var above = context.Session?.Role.Candidates ?? [];

@@ -1,5 +1,6 @@
 using Peili.Containerd.Ingests;
 using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.Overlay;
@@ -37,8 +38,21 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>The offset that the agent has fetched up to. Unlike <see cref="Received"/>, it grows steadily on a thin link.</summary>
     public long Fetched { get; set; }
 
-    /// <summary>True if containerd writes it in one step. A tracker names its sources only when a node has all of it.</summary>
+    /// <summary>True if containerd writes it in one step.</summary>
     public bool IsSmall => ingest.Total <= GrantRequest.SmallBlob;
+
+    /// <summary>True if nodes pass it along a chain. For a tiny blob, a tracker names sources only when a node has all of it.</summary>
+    public bool IsChained => ingest.Total > TransferLimits.MaxUnchained;
+
+    /// <summary>True once another node has asked for the blob's bytes here.</summary>
+    public bool HasChildren { get; set; }
+
+    /// <summary>What limits its rate. Its fetch sets that, unless the node is an origin.</summary>
+    public RelayLimit Limit
+    {
+        get => IsOrigin ? RelayLimit.Root : field;
+        set;
+    }
 
     /// <summary>The pull that asked for it last; null if containerd did not ask the agent.</summary>
     public Pull? Pull { get; set; }

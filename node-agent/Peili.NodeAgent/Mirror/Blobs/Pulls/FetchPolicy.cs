@@ -1,5 +1,6 @@
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 
@@ -13,6 +14,12 @@ internal sealed class FetchPolicy(RelayOptions options)
 {
     /// <summary>The share of a pull's budget after which a slow source is replaced.</summary>
     public const double SwitchShare = 0.35;
+
+    /// <summary>Going around a node is worth it if the pull gets this many times faster.</summary>
+    public const double MinGain = 2.5;
+
+    /// <summary>Bytes a second. containerd writes a mebibyte at a time, so a lower rate cannot be measured within a second.</summary>
+    public const double MinMeasurableRate = 1.5e6;
 
     /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
     private const double DefaultUpstreamRate = 8e6;
@@ -46,9 +53,9 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="roundTrip">The timeout of one round trip to it.</param>
     public static TimeSpan WithRoundTrips(TimeSpan timeout, TimeSpan roundTrip) => timeout + (RoundTripsPerRequest * roundTrip);
 
-    /// <summary>Returns the silence after which the next holder is asked too. Both may send, and bytes between zones are dear.</summary>
-    public static TimeSpan HedgeDelay(TimeSpan roundTrip, bool isNextInOtherZone, double slowdown) =>
-        WithRoundTrips(isNextInOtherZone ? TransferTiming.Heartbeat : TransferTiming.HedgeDelay, roundTrip) * slowdown;
+    /// <summary>Returns the silence after which the next holder is asked too. Both may send, which is costly between zones.</summary>
+    public static TimeSpan HedgeDelay(TimeSpan roundTrip, bool isNextCostly, double slowdown) =>
+        WithRoundTrips(isNextCostly ? TransferTiming.Heartbeat : TransferTiming.HedgeDelay, roundTrip) * slowdown;
 
     /// <summary>
     /// Returns the time over which a relay's rate is measured. The origin's own child decides first: if it goes upstream, all nodes
@@ -67,6 +74,10 @@ internal sealed class FetchPolicy(RelayOptions options)
         var rate = Math.Min(pull.UpstreamRate > 0 ? pull.UpstreamRate : DefaultUpstreamRate, MaxExpectedRate) / (isRelay ? 2 : 1);
         return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinExpectedRate));
     }
+
+    /// <summary>Returns the time that some bytes may take at a rollout's pace. The pull's requests share this node's link.</summary>
+    public TimeSpan EstimateTimeAtPace(in PullState pull, long bytes, double pace) =>
+        TimeSpan.FromSeconds(bytes * Math.Max(1, pull.Requests) / Math.Max(pace / MinGain, options.MinExpectedRate));
 
     /// <summary>Returns the time that a peer may take to respond. Two hung peers fit into the pull's budget.</summary>
     public TimeSpan ResponseTimeout(in PullState pull, bool isRelay)
@@ -137,6 +148,14 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="missing">The bytes that are still to come of its active blobs.</param>
     public bool IsWaitSuspect(in PullState pull, double rate, long missing) =>
         !pull.IsBackground && missing > MinSuspectBytes && EstimateUpstreamTime(pull, (long)rate, isRelay: true) < TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns true if a parent can be the reason for a slow pull.</summary>
+    /// <param name="limit">What limits the parent itself.</param>
+    /// <param name="hasBacklog">True if it is well ahead of this node.</param>
+    /// <param name="rate">Bytes a second that this node gets.</param>
+    /// <param name="pace">The highest known rate in the rollout. Only the head of a chain can hold that down.</param>
+    public static bool MayBeBottleneck(RelayLimit limit, bool hasBacklog, double rate, double pace) =>
+        limit == RelayLimit.Root || ((hasBacklog || limit == RelayLimit.Backlog) && MinGain * rate < pace);
 
     /// <summary>Returns true if an origin is so slow that a second download from upstream is worth trying.</summary>
     /// <remarks>For a background fetch, the gateway takes the place of the origin, and the holders that of upstream.</remarks>

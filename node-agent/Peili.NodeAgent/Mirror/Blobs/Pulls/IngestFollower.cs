@@ -18,6 +18,7 @@ internal sealed partial class IngestFollower(
     BlobSessions sessions,
     ILocalContainerd containerd,
     PullTable pulls,
+    SlowParents slow,
     RegistryPolicy policy,
     IOverlayHost overlay,
     TimeProvider time,
@@ -104,6 +105,7 @@ internal sealed partial class IngestFollower(
         }
 
         pulls.FindIdle().FindAll(pull => pull.Manifest is { } manifest && HasActiveLayer(manifest)).ForEach(pull => pull.KeepAlive());
+        slow.Review();
         sessions.ForgetCommitted();
         pulls.FinishIdle();
     }

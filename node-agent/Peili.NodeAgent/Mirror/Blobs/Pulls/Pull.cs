@@ -46,8 +46,6 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>The first holder that answered, if any. It has the manifest, and so most likely every blob.</summary>
     public IReadOnlyList<Peer> FirstHolder { get; set; } = [];
 
-    public LeftPeers LeftPeers { get; } = new(time);
-
     /// <summary>The manifest that it requested last, which lists its layers.</summary>
     public Digest? Manifest { get; set; }
 
@@ -58,6 +56,19 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     public long ColdBytes => _bytes[TransferSource.None] + _bytes[TransferSource.Relay];
 
     public long TotalBytes => ColdBytes + _bytes[TransferSource.Peer];
+
+    public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
+
+    /// <summary>Bytes a second, from its start to its last byte so far.</summary>
+    public double Rate =>
+        time.GetElapsedTime(_startedAt, Volatile.Read(ref _progressAt)).TotalSeconds is > 0 and var seconds ? TotalBytes / seconds : 0;
+
+    /// <summary>The highest <see cref="Rate"/> that it knows in its rollout. Setting it never lowers it.</summary>
+    public double Pace
+    {
+        get => Math.Max(field, Rate);
+        set => field = Math.Max(field, value);
+    }
 
     /// <summary>True if a tracker has placed it behind another node for any blob. One that pulls alone leaves without a grant.</summary>
     public bool HasCompany { get; set; }
@@ -118,7 +129,6 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     public void AddBytes(TransferSource source, long bytes)
     {
         _bytes.Add(source, bytes);
-        LeftPeers.RecordProgress(TotalBytes);
         Volatile.Write(ref _progressAt, time.GetTimestamp());
         if (source == TransferSource.None)
         {
@@ -139,7 +149,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         IsBackground = IsBackground,
         Delay = _delay,
         Waited = _waited,
-        Elapsed = time.GetElapsedTime(_startedAt),
+        Elapsed = Elapsed,
         SinceProgress = time.GetElapsedTime(Volatile.Read(ref _progressAt)),
         SinceUpstreamBytes = Volatile.Read(ref _upstreamBytesAt) is not long.MinValue and var at ? time.GetElapsedTime(at) : null,
         Requests = Volatile.Read(ref _requests),

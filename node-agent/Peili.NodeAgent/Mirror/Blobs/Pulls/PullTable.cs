@@ -55,6 +55,16 @@ internal sealed partial class PullTable(
         }
     }
 
+    /// <summary>Returns the latest pull from a request's repository; null if it has ended.</summary>
+    public Pull? Find(ContentRequest content)
+    {
+        lock (_lock)
+        {
+            var pull = _latest.GetValueOrDefault(KeyOf(content, isBackground: false));
+            return pull?.Idle < TransferTiming.Attempt ? pull : null;
+        }
+    }
+
     public PullState StateOf(Pull pull)
     {
         var slowdown = load?.Slowdown ?? 1;

@@ -1,5 +1,6 @@
 using System.Net;
 using Peili.Containerd.Ingests;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
@@ -13,6 +14,8 @@ internal sealed class RelayServer(
     AgentOptions options,
     ILocalContainerd containerd,
     BlobSessions sessions,
+    PullTable pulls,
+    SlowParents slow,
     BackgroundSessions background,
     ILocalContent local,
     BlobSender sender,
@@ -24,9 +27,9 @@ internal sealed class RelayServer(
     /// <summary>Answers one request. A HEAD asks how much of the blob this node has.</summary>
     public async Task<Answer> AnswerAsync(MirrorRequest request, Digest digest, RelayQuestion question)
     {
-        if (sessions.FindRecent(digest)?.Pull?.LeftPeers.Confirmed is [_, ..] left)
+        if (!question.IsBackground)
         {
-            RelayHeaders.WriteNames(request.Response, RelayHeaders.LeftPeers, left.Select(peer => peer.Name));
+            Report(request, digest);
         }
 
         var offset = request.Range?.First ?? 0;
@@ -46,6 +49,8 @@ internal sealed class RelayServer(
             return Answer.Missing(request.Content.Path, "this node neither holds nor fetches it");
         }
 
+        // A blob of one step is committed with its first byte. A reader keeps its file open.
+        using var claim = blob.TryOpenReader();
         using var deadline = new CancellationTokenSource(question.Wait, time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, request.Http.RequestAborted);
         return request.IsHead || question.Child == options.NodeName || !await HasByteAsync(blob, offset, question, waiting.Token)
@@ -60,6 +65,27 @@ internal sealed class RelayServer(
         RelayHeaders.WriteNames(request.Response, RelayHeaders.Instead, instead);
         RelayHeaders.WriteReceived(request.Response, received);
         return new Answer(RequestOutcome.Redirected);
+    }
+
+    /// <summary>Tells a child how this node's own pull of the image goes, unless it is no part of a rollout.</summary>
+    private void Report(MirrorRequest request, Digest digest)
+    {
+        var session = sessions.FindRecent(digest);
+        if ((session?.Pull ?? pulls.Find(request.Content)) is not { HasDownloads: true } pull)
+        {
+            return;
+        }
+
+        if (slow.ListConfirmed(pull) is [_, ..] confirmed)
+        {
+            RelayHeaders.WriteNames(request.Response, RelayHeaders.LeftPeers, confirmed);
+        }
+
+        if (pull.HasCompany || pull.Idle < TransferTiming.RelayStall)
+        {
+            var report = new ParentReport(session?.Limit ?? RelayLimit.Root, (long)pull.Rate, (long)pull.Pace, pull.Elapsed);
+            request.Response.Headers[ParentReport.Header] = report.ToString();
+        }
     }
 
     private Admission AdmissionOf(RelayQuestion question) => question.IsBackground ? background.Admission : admission;
@@ -80,6 +106,8 @@ internal sealed class RelayServer(
     /// <summary>Waits for a byte only if this node expects it, and not from the child. The headers are sent after the first byte.</summary>
     private async ValueTask<bool> HasByteAsync(GrowingBlob blob, long offset, RelayQuestion question, CancellationToken waiting)
     {
+        var session = FindSession(blob.Digest, question);
+        session?.HasChildren = true;
         if (blob.Length > offset)
         {
             return true;
@@ -87,9 +115,9 @@ internal sealed class RelayServer(
 
         try
         {
-            return FindSession(blob.Digest, question) is { IsLive: true } session
+            return session is { IsLive: true }
                 && session.Role.LetsWait(question.Child, question.Ordinal)
-                && await blob.WaitPastAsync(offset, waiting);
+                && await blob.WaitPastAsync(offset, includesTail: true, waiting);
         }
         catch (OperationCanceledException)
         {

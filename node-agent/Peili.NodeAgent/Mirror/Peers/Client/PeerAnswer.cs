@@ -48,6 +48,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <inheritdoc cref="RelayHeaders.LeftPeers"/>
     public IReadOnlyList<string> LeftPeers { get; private init; } = [];
 
+    /// <summary>Null if the peer takes no part in the rollout, or does not say.</summary>
+    public ParentReport? Report { get; private init; }
+
     /// <summary>The bytes that a peer has of a blob, if it refused the request; 0 if it did not report them.</summary>
     public long Received { get; private init; }
 
@@ -76,6 +79,7 @@ internal sealed class PeerAnswer : IDisposable
                 {
                     Instead = RelayHeaders.ReadNames(response, RelayHeaders.Instead),
                     LeftPeers = RelayHeaders.ReadNames(response, RelayHeaders.LeftPeers),
+                    Report = ParentReport.Read(response),
                     Received = RelayHeaders.ReadReceived(response),
                 },
             416 when range is not null => new PeerAnswer(peer, PeerOutcome.RangeNotSatisfiable, null) { TotalLength = response.Content.Headers.ContentRange?.Length ?? 0 },
@@ -118,6 +122,7 @@ internal sealed class PeerAnswer : IDisposable
             Offset = offset,
             ZoneDelay = RelayHeaders.ReadZoneDelay(response),
             LeftPeers = RelayHeaders.ReadNames(response, RelayHeaders.LeftPeers),
+            Report = ParentReport.Read(response),
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Common.Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) ? named.First() == "true" : null,

@@ -5,7 +5,7 @@ namespace Peili.NodeAgent.Mirror.Peers.Client;
 
 /// <summary>
 /// The record of peers' faults, so that a bad peer costs one request, not one for each blob. A peer that failed is not offered until it
-/// answers a probe. A slow one is asked last for a minute. One that sent a corrupt blob is not asked for it for ten minutes.
+/// answers a probe. A silent one is asked last for a minute. One that sent a corrupt blob is not asked for it for ten minutes.
 /// </summary>
 internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time, ILogger<PeerHealth> logger)
 {
@@ -35,7 +35,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     /// <summary>True if a blob that came from several nodes was wrong in the last ten minutes. It is then fetched from upstream, or else from one node, which shows whose fault it is.</summary>
     public bool IsDoubtful(Digest digest) => !_doubtful.IsEmpty && _doubtful.TryGetValue(digest, out var until) && _time.Now < until;
 
-    /// <summary>True when <paramref name="peer"/> was slower than upstream a moment ago.</summary>
+    /// <summary>True when <paramref name="peer"/> has stalled in the last minute.</summary>
     public bool IsSlow(Peer peer) => !_slow.IsEmpty && _slow.TryGetValue(peer.Name, out var until) && _time.Now < until;
 
     /// <summary>Records that a blob from several nodes was wrong.</summary>
@@ -54,7 +54,7 @@ internal sealed partial class PeerHealth(IPeerLocator locator, TimeProvider time
     public void EndDoubt(Digest digest) => _doubtful.TryRemove(digest, out _);
 
     /// <summary>Has a peer asked last for a minute.</summary>
-    public void ReportSlow(Peer peer)
+    private void ReportSlow(Peer peer)
     {
         if (IsSlow(peer))
         {
