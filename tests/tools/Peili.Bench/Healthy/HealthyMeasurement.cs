@@ -35,8 +35,22 @@ internal sealed class HealthyMeasurement(HealthyCluster nodes, TokenRegistry reg
         var serial = await measurement.MeasureSeriesAsync(s_serial);
         var parallel = await measurement.MeasureSeriesAsync(s_parallel);
         var twenty = await measurement.MeasureSeriesAsync(s_twenty);
+        var table = new PageTable("a node pulls", "without Peili", "with Peili");
+        AddRows(table, "one image", serial);
+        AddRows(table, "twelve images at once", parallel);
+        PerformancePage.Table = table;
+
         var twentyRatios = twenty.Select(round => (round.Peer + round.Always) / (round.Control + round.ControlAlways));
         return [.. Judge("serial", serial), .. Judge("parallel", parallel), HealthyTargets.Judge("healthy.twenty.ratio", twentyRatios)];
+    }
+
+    private static void AddRows(PageTable table, string images, List<HealthyRound> rounds)
+    {
+        table.Add($"{images} that a peer has", Median(round => round.Control), Median(round => round.Peer));
+        table.Add($"{images} that no node has", Median(round => round.Control), Median(round => round.Cold));
+        table.Add($"{images} that it has already", Median(round => round.ControlAlways), Median(round => round.Always));
+
+        string Median(Func<HealthyRound, double> seconds) => PageTable.Seconds(rounds.Select(seconds).Median());
     }
 
     private static Figure[] Judge(string mode, List<HealthyRound> rounds) =>

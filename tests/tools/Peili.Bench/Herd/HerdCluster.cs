@@ -36,6 +36,9 @@ internal sealed class HerdCluster : IAsyncDisposable
 
     public UpstreamRegistry Upstream => _cluster.Upstream;
 
+    /// <summary>The sizes of the next images' layers, in bytes.</summary>
+    public IReadOnlyList<long> LayerSizes { get; set; } = [.. Enumerable.Repeat(LayerSize, Layers)];
+
     /// <summary>Starts the nodes, with agents that have met.</summary>
     public static async Task<HerdCluster> StartAsync(int nodes, ContainerdRelease release, bool pieces, CancellationToken cancellationToken)
     {
@@ -77,7 +80,7 @@ internal sealed class HerdCluster : IAsyncDisposable
     public Task<PushedImage> PublishAsync(bool withAgents, CancellationToken cancellationToken)
     {
         var number = ++_images;
-        var recipe = new ImageRecipe { Seed = 1000 + number, Layers = [.. Enumerable.Repeat(new LayerRecipe(LayerSize), Layers)] };
+        var recipe = new ImageRecipe { Seed = 1000 + number, Layers = [.. LayerSizes.Select(size => new LayerRecipe(size))] };
         return _cluster.PublishAsync(recipe, string.Create(CultureInfo.InvariantCulture, $"{(withAgents ? Mirrored : Direct)}/image{number}"), "v1", cancellationToken);
     }
 

@@ -72,8 +72,8 @@ internal static class HerdCommand
             together.Add(Show(screen, $"{Nodes} nodes at once, with agents", await herd.PullAsync(herd.Nodes, withAgents: true, cancellationToken)));
         }
 
-        var faults = await new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen)
-            .RunAsync(key, cancellationToken);
+        var breaker = new HerdFaults(herd, alone.Select(pull => pull.Unpacked.TotalSeconds).Median(), screen);
+        var faults = await breaker.RunAsync(key, cancellationToken);
         if (onlyFaults)
         {
             return FigureTable.Report(screen, faults);
@@ -82,6 +82,14 @@ internal static class HerdCommand
         var without = Show(screen, $"{Nodes} nodes at once, without agents", await herd.PullAsync(herd.Nodes, withAgents: false, cancellationToken));
         var rolling = await RollAsync(herd, screen, withAgents: true, cancellationToken);
         var rollingWithout = await RollAsync(herd, screen, withAgents: false, cancellationToken);
+
+        var table = new PageTable("rollout", "without Peili", "with Peili");
+        table.Add("one node alone", HerdPull.Describe(alone), "");
+        table.Add("eight nodes at once", HerdPull.Describe([without]), HerdPull.Describe(together));
+        breaker.Results.ForEach(row => table.Add($"the same, and midway {row.Fault}", "", row.Result));
+        table.Add("two nodes at a time: the median pull", PageTable.Seconds(rollingWithout), PageTable.Seconds(rolling));
+        var thin = await ThinLinks.RunAsync(herd, key, table, cancellationToken);
+        PerformancePage.Table = table;
 
         var committed = alone.Select(pull => pull.Committed.TotalSeconds).Median();
         IReadOnlyList<Figure> figures =
@@ -95,6 +103,7 @@ internal static class HerdCommand
             new($"{key}.without.upstream_ratio", "bytes that upstream sent without agents / the image", without.UpstreamRatio, "x"),
             new($"{(release == ContainerdRelease.V1_6 ? "rolling" : $"{key}.rolling")}.median_ratio", "two nodes at a time, median pull with agents / without", rolling / rollingWithout, "x"),
             .. faults,
+            .. thin,
         ];
         var picture = Checkout.PathOf("artifacts", $"herd-{name}.svg");
         await File.WriteAllTextAsync(

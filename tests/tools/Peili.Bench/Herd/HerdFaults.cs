@@ -21,13 +21,16 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
+    /// <summary>Each fault that was measured, and its result for the manual.</summary>
+    public List<(string Fault, string Result)> Results { get; } = [];
+
     public async Task<IReadOnlyList<Figure>> RunAsync(string key, CancellationToken cancellationToken) =>
     [
-        .. await MeasureAsync($"{key}.origin_killed", "an origin dies, agent and containerd", KillOriginAsync, cancellationToken),
-        .. await MeasureAsync($"{key}.origin_agent_killed", "the agent of an origin dies", KillOriginAgentAsync, cancellationToken),
-        .. await MeasureAsync($"{key}.parent_killed", "the agent of a parent dies", KillParentAsync, cancellationToken),
-        .. await MeasureAsync($"{key}.tracker_killed", "the agent of a layer's first tracker dies", KillTrackerAsync, cancellationToken),
-        .. await MeasureAsync($"{key}.refused", "upstream answers 429 from then on", RefuseAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.origin_killed", "the node that downloads dies", KillOriginAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.origin_agent_killed", "that node's agent dies", KillOriginAgentAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.parent_killed", "an agent within the chain dies", KillParentAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.tracker_killed", "the agent that plans the chain dies", KillTrackerAsync, cancellationToken),
+        .. await MeasureAsync($"{key}.refused", "the registry begins to answer 429", RefuseAsync, cancellationToken),
     ];
 
     /// <summary>Returns the pull of one node without an agent under the same fault.</summary>
@@ -64,7 +67,9 @@ internal sealed class HerdFaults(HerdCluster herd, double alone, Screen screen)
         }
 
         var longest = results.Where((_, at) => herd.Nodes[at] != fault.Victim).Max(pull => pull.Elapsed.TotalSeconds);
-        screen.Line($"{what}: the last pull took {longest:0.0} s, one alone {alone:0.0} s, upstream sent {await herd.ReadUpstreamRatioAsync(image, cancellationToken):0.00} x");
+        var downloads = await herd.ReadUpstreamRatioAsync(image, cancellationToken);
+        Results.Add((what, failed.Count > 0 ? $"{failed.Count} pulls failed" : PageTable.Rollout(longest, downloads)));
+        screen.Line($"{what}: the last pull took {longest:0.0} s, one alone {alone:0.0} s, upstream sent {downloads:0.00} x");
         screen.Line($"  {rest:0 %} of the image were still to come");
         await ShowDownloadsAsync(cancellationToken);
         await herd.RemoveAsync(image, cancellationToken);

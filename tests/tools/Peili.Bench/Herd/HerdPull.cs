@@ -1,3 +1,5 @@
+using Peili.Bench.Results;
+
 namespace Peili.Bench.Herd;
 
 /// <summary>One image pulled by several nodes at once.</summary>
@@ -16,4 +18,8 @@ internal sealed record HerdPull(
 
     /// <summary>How often the image left upstream.</summary>
     public double UpstreamRatio => (double)UpstreamBytes / ImageBytes;
+
+    /// <summary>Returns the medians of some rounds, for the manual.</summary>
+    public static string Describe(IReadOnlyList<HerdPull> rounds) =>
+        PageTable.Rollout(rounds.Select(pull => pull.Unpacked.TotalSeconds).Median(), rounds.Select(pull => pull.UpstreamRatio).Median());
 }

@@ -55,6 +55,11 @@ internal static class LightMeasurement
             await node.Agent.StopAsync(cancellationToken);
         }
 
+        var table = new PageTable("an agent", "resident memory");
+        table.Add("idle and alone", $"{alone:0} MiB");
+        table.Add("idle, the largest of three", $"{three:0} MiB");
+        table.Add("during 20 transfers of 1 GiB at once", $"{busy:0} MiB");
+        PerformancePage.Table = table;
         return
         [
             new Figure("agent.idle.rss.mib", "memory, idle", alone, "MiB", Target.AtMost(MaxIdleMebibytes)),

@@ -10,7 +10,7 @@ internal static class FigureTable
 {
     private const int NoVerdict = 75;
 
-    /// <summary>Shows the figures and adds them to artifacts/bench.json. With PEILI_UPDATE_DOCS=1 the manual gets them too.</summary>
+    /// <summary>Shows the figures and adds them to artifacts/bench.json. With PEILI_UPDATE_DOCS=1 the manual gets its table.</summary>
     /// <returns>The exit status: 75 if the machine was too busy, 1 if a target was missed, otherwise 0.</returns>
     public static int Report(Screen screen, IReadOnlyList<Figure> figures)
     {
@@ -27,18 +27,11 @@ internal static class FigureTable
         screen.Line($"written to {file}");
         if (Environment.GetEnvironmentVariable("PEILI_UPDATE_DOCS") == "1")
         {
-            var isUpdated = PerformancePage.Update(figures.Select(ToRow));
+            var isUpdated = PerformancePage.Update();
             screen.Line(isUpdated ? "written to docs/performance.md" : "docs/performance.md has no table for these arguments");
         }
 
         return figures.All(IsMet) ? 0 : 1;
-    }
-
-    private static string[] ToRow(Figure figure)
-    {
-        var measured = figure.Unit is "x" or "" ? Format(figure.Value) : $"{Format(figure.Value)} {figure.Unit}";
-        var target = figure.Target is null ? "" : Describe(figure.Target);
-        return [figure.What, measured, IsMet(figure) ? target : $"{target}, **missed**"];
     }
 
     private static void Show(Screen screen, IReadOnlyList<Figure> figures)

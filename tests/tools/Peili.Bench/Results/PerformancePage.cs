@@ -10,24 +10,26 @@ internal static class PerformancePage
 
     private static readonly string[] s_targets = ["herd", "large", "worst", "field", "load", "coverage", "rollout", "operator"];
 
+    /// <summary>The running benchmark's table; null if it has none for the manual.</summary>
+    public static PageTable? Table { get; set; }
+
     /// <summary>Replaces the table of the running benchmark. Returns false if the page has none for these arguments.</summary>
-    public static bool Update(IEnumerable<string[]> rows)
+    public static bool Update()
     {
         var path = Checkout.PathOf("docs", "performance.md");
         var page = File.ReadAllText(path);
         var command = DescribeCommand(Environment.GetCommandLineArgs()[1..]);
         var begin = $"<!-- {command} -->";
         var start = page.IndexOf(begin, StringComparison.Ordinal);
-        if (start < 0)
+        if (start < 0 || Table is null)
         {
             return false;
         }
 
-        var table = string.Concat(rows.Select(row => $"| {string.Join(" | ", row)} |\n"));
         var source = $"Measured by `{command}` at commit {ReadCommit()}, on {Environment.ProcessorCount} CPUs of an {ReadProcessor()}.";
         var rest = page[page.IndexOf(End, start, StringComparison.Ordinal)..];
         var temporary = $"{path}.new";
-        File.WriteAllText(temporary, $"{page[..start]}{begin}\n\n| figure | measured | target |\n|---|---|---|\n{table}\n{source}\n\n{rest}");
+        File.WriteAllText(temporary, $"{page[..start]}{begin}\n\n{Table.ToMarkdown()}\n{source}\n\n{rest}");
         File.Move(temporary, path, overwrite: true);
         return true;
     }

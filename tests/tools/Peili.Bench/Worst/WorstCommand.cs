@@ -18,6 +18,7 @@ internal static class WorstCommand
 {
     public const string Name = "worst";
 
+    private const int FaultsOnPage = 8;
     private const int Failure = 1;
     private const int Usage = 64;
 
@@ -79,6 +80,13 @@ internal static class WorstCommand
         }
 
         Show(screen, name, [.. results.OrderByDescending(result => result.Excess)]);
+        PerformancePage.Table = new PageTable("fault", "without Peili", "with Peili");
+        foreach (var result in results.OrderByDescending(result => result.With - result.Without).Take(FaultsOnPage))
+        {
+            var without = PageTable.Seconds(result.Without.TotalSeconds);
+            PerformancePage.Table.Add(result.Fault.Name, without, PageTable.Seconds(result.With.TotalSeconds));
+        }
+
         var key = $"worst.containerd{release.ToString()[1..].Replace('_', '.')}{(pieces ? ".pieces" : "")}";
         return FigureTable.Report(
             screen,
