@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Peili.AgentApi.Arguments;
 using Peili.AgentApi.Reports.Status;
@@ -31,6 +32,7 @@ internal sealed class TestAgent : IAsyncDisposable
     private static readonly TimeSpan s_startBound = TimeSpan.FromSeconds(60);
 
     private readonly WebApplication _agent;
+    private readonly List<BackgroundService> _jobs = [];
     private readonly DirectoryInfo _state;
 
     /// <summary>The program's one line, ready, would stand between those of the test runner, which has its writer already.</summary>
@@ -154,6 +156,9 @@ internal sealed class TestAgent : IAsyncDisposable
     {
         Client.Dispose();
         await _agent.DisposeAsync();
+
+        // Disposing only cancels the jobs, and some save their state as they end.
+        await Eventually.IsTrueAsync(() => _jobs.All(job => job.ExecuteTask?.IsCompleted != false), "every job ends");
         _state.Delete(recursive: true);
     }
 
@@ -175,6 +180,7 @@ internal sealed class TestAgent : IAsyncDisposable
         try
         {
             var agent = new TestAgent(build(state.FullName), state);
+            agent._jobs.AddRange(agent.Services.GetServices<IHostedService>().OfType<BackgroundService>());
             await agent._agent.StartAsync(TestContext.Current.CancellationToken);
             await agent._agent.Services.GetRequiredService<ImageStoreWatcher>()
                 .WaitForFirstListAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
