@@ -20,10 +20,7 @@ public sealed class MountTable(IEnumerable<string> lines)
     /// </summary>
     public string? Locate(string path)
     {
-        var mount = lines.Select(line => line.Split(' '))
-            .Where(fields => $"{path}/".StartsWith($"{fields[PointField].TrimEnd('/')}/", StringComparison.Ordinal))
-            .OrderBy(fields => fields[PointField].Length).LastOrDefault();
-        if (mount is null)
+        if (FindMount(path) is not { } mount)
         {
             return null;
         }
@@ -37,11 +34,17 @@ public sealed class MountTable(IEnumerable<string> lines)
     /// <param name="hostPath">The path, free of links.</param>
     public bool IsMountedFrom(string folder, string hostPath)
     {
-        // Of mounts over each other, the last counts.
-        var mount = lines.Select(line => line.Split(' ')).Where(fields => fields[PointField] != "/" && $"{folder}/".StartsWith($"{fields[PointField]}/", StringComparison.Ordinal))
-            .OrderBy(fields => fields[PointField].Length).LastOrDefault();
+        if (FindMount(folder) is not { } mount || mount[PointField] == "/" || mount[SourceField] == "/")
+        {
+            return false;
+        }
 
         // The kernel names a source from its file system's root, which can itself be mounted somewhere on the host.
-        return mount is not null && mount[SourceField] != "/" && hostPath.EndsWith(mount[SourceField] + folder[mount[PointField].Length..], StringComparison.Ordinal);
+        return hostPath.EndsWith(mount[SourceField] + folder[mount[PointField].Length..], StringComparison.Ordinal);
     }
+
+    /// <summary>Returns the fields of the mount that a path is on. Of mounts over each other, the last counts.</summary>
+    private string[]? FindMount(string path) => lines.Select(line => line.Split(' '))
+        .Where(fields => $"{path}/".StartsWith($"{fields[PointField].TrimEnd('/')}/", StringComparison.Ordinal))
+        .OrderBy(fields => fields[PointField].Length).LastOrDefault();
 }
