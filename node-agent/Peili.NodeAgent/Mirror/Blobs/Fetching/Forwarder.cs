@@ -37,7 +37,9 @@ internal sealed class Forwarder(FetchContext context, BlobSession session) : IDi
             return;
         }
 
-        var flush = context.Since(_flushedAt) >= s_flushInterval;
+        // An origin pauses after each step of its containerd, so no further read would flush the step's last bytes.
+        var endsStep = (offset + bytes.Length) % TransferLimits.IngestStep == 0;
+        var flush = endsStep || context.Since(_flushedAt) >= s_flushInterval;
         session.Ingest.AppendToTail(bytes, flush);
         if (flush)
         {

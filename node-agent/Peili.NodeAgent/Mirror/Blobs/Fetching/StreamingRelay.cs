@@ -73,8 +73,10 @@ internal sealed class StreamingRelay(FetchServices services, WrongContent wrong,
         {
             while (fetch.Offset < end)
             {
-                // Full blocks: containerd writes nothing before it has a mebibyte, and each flush wakes it.
-                var memory = sink.Lease(end - fetch.Offset);
+                // Full blocks: containerd writes nothing before it has a mebibyte, and each flush wakes it. A block that
+                // crossed the end of a mebibyte would wait for the origin's next one.
+                var restOfStep = TransferLimits.IngestStep - (fetch.Offset % TransferLimits.IngestStep);
+                var memory = sink.Lease(Math.Min(restOfStep, end - fetch.Offset));
                 var filled = await fetch.FillAsync(memory);
                 if (filled == 0)
                 {
