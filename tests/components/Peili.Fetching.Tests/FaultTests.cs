@@ -12,6 +12,21 @@ public sealed class FaultTests
         FaultScripts.All.Keys.Concat(FaultScripts.OutsideTheEngine)
             .ShouldBe(WorstFaults.All.Select(fault => fault.Name), ignoreOrder: true);
 
+    [Fact]
+    public Task Damaged_small_layer_is_replaced_unseen_also_if_its_holder_takes_part_in_the_rollout() =>
+        new VirtualCluster { NodeCount = 4 }.RunAsync(async cluster =>
+        {
+            var image = TestImage.Of([1_000_000, 20_000_000]);
+            var baseLayer = image.Layers[0];
+            cluster.Nodes[0].Store.Add(baseLayer);
+            cluster.Nodes[0].Store.Corrupt(baseLayer, stretch: baseLayer.Length);
+            await cluster.WaitAsync(seconds: 1);
+
+            var errors = await Task.WhenAll(cluster.Nodes.Select(node => node.TryPullAsync(image)));
+
+            errors.ShouldAllBe(error => error == null);
+        });
+
     [Theory]
     [MemberData(nameof(Rows))]
     public async Task A_fault_costs_at_most_a_fifth_and_its_allowance(string name, string release)

@@ -46,6 +46,42 @@ public sealed class PoorNodeTests
     public Task So_does_one_that_is_the_only_holder(int layers, string release) =>
         CheckAsync(TestImage.Of(layers, 8_000_000), place: 0, Directions.Both, 10 * Mbit, release, seed: 1, isHolder: true);
 
+    /// <summary>It sends as fast as it has got the image from the registry, like a healthy node among equals.</summary>
+    [Theory]
+    [InlineData(3, 10_000_000, 1)]
+    [InlineData(3, 10_000_000, 120)]
+    [InlineData(30, 1_000_000, 1)]
+    [InlineData(30, 1_200_000, 120)]
+    public Task So_does_one_that_has_pulled_the_image_over_its_poor_link(int layers, int layerSize, int secondsBefore) =>
+        new VirtualCluster { NodeCount = 5 }.RunAsync(async cluster =>
+        {
+            var image = TestImage.Of(layers, layerSize);
+            cluster.Nodes[0].Receiving.Rate = 10 * Mbit;
+            cluster.Nodes[0].Sending.Rate = 10 * Mbit;
+            await cluster.Nodes[0].PullAsync(image);
+            await cluster.WaitAsync(secondsBefore);
+
+            var pulls = await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.PullAsync(image)));
+
+            pulls.Max(pull => pull.Seconds).ShouldBeLessThan((1.2 * image.Size / cluster.Registry.Uplink.Rate) + 4);
+        });
+
+    [Fact]
+    public Task Holder_is_left_if_all_nodes_send_much_slower_than_they_receive() => new VirtualCluster().RunAsync(async cluster =>
+    {
+        var image = s_images[0];
+        foreach (var node in cluster.Nodes)
+        {
+            node.Receiving.Rate = 100 * Mbit;
+            node.Sending.Rate = 10 * Mbit;
+        }
+
+        var control = await cluster.Nodes[0].PullAsync(image);
+        await cluster.WaitAsync(seconds: 120);
+
+        (await cluster.Nodes[1].PullAsync(image)).Seconds.ShouldBeLessThan((1.2 * control.Seconds) + 2);
+    });
+
     /// <summary>It leaves the holder for the registry, and gains nothing by that.</summary>
     [Theory]
     [InlineData(Directions.Receiving)]
@@ -86,6 +122,49 @@ public sealed class PoorNodeTests
             cluster.Registry.Refusal = HttpStatusCode.ServiceUnavailable;
 
             (await pulls).ShouldAllBe(error => error == null);
+        });
+
+    [Theory]
+    [MemberData(nameof(Places))]
+    public Task Nodes_go_around_it_in_an_outage(int place, Directions directions) =>
+        new VirtualCluster { NodeCount = 7 }.RunAsync(async cluster =>
+        {
+            var image = s_images[0];
+            var holder = cluster.Nodes[^1];
+            holder.Sending.Rate = 100 * Mbit;
+            await holder.HoldAsync(image);
+            cluster.Registry.Refusal = HttpStatusCode.ServiceUnavailable;
+            var pulls = new List<Task<PullResult>>();
+            foreach (var (index, node) in cluster.Nodes.SkipLast(1).Index())
+            {
+                node.Receiving.Rate = index == place && directions.HasFlag(Directions.Receiving) ? 10 * Mbit : 100 * Mbit;
+                node.Sending.Rate = index == place && directions.HasFlag(Directions.Sending) ? 10 * Mbit : 100 * Mbit;
+                pulls.Add(node.PullAsync(image));
+                await cluster.WaitAsync(seconds: 0.1);
+            }
+
+            var seconds = (await Task.WhenAll(pulls)).Where((_, index) => index != place).Max(pull => pull.Seconds);
+
+            TestContext.Current.SendDiagnosticMessage($"{directions} at {place}, 10 Mbit/s, in an outage: {seconds:0.0} s");
+            seconds.ShouldBeLessThan((1.2 * image.Size / (100 * Mbit)) + 4, "behind the poor node it takes 24 s");
+        });
+
+    [Theory]
+    [InlineData(Directions.Sending)]
+    [InlineData(Directions.Both)]
+    public Task Nodes_stay_with_it_in_an_outage_if_it_alone_has_just_pulled_the_image(Directions directions) =>
+        new VirtualCluster { NodeCount = 4 }.RunAsync(async cluster =>
+        {
+            var image = s_images[0];
+            var poor = cluster.Nodes[0];
+            await poor.PullAsync(image);
+            poor.Sending.Rate = 5 * Mbit;
+            poor.Receiving.Rate = directions == Directions.Both ? 5 * Mbit : VirtualNode.LinkRate;
+            cluster.Registry.Refusal = HttpStatusCode.ServiceUnavailable;
+
+            var pulls = await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.PullAsync(image)));
+
+            pulls.Max(pull => pull.Seconds).ShouldBeLessThan(1.1 * image.Size / poor.Sending.Rate);
         });
 
     [Fact]

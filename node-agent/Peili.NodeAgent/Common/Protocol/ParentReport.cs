@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Peili.NodeAgent.Common.Protocol;
 
-/// <summary>What a node that takes part in a rollout tells its children of its own pull. Agents before 0.7.0 send none.</summary>
+/// <summary>What a node tells its children of its own pull. Agents before 0.7.0 send none.</summary>
 /// <param name="Limit">What limits the blob that the child has asked for.</param>
 /// <param name="Rate">The bytes a second that its pull has received, over all blobs.</param>
 /// <param name="Pace">The highest such rate that it knows in this rollout.</param>
@@ -11,10 +11,14 @@ internal sealed record ParentReport(RelayLimit Limit, long Rate, long Pace, Time
 {
     public const string Header = "X-Peili-Pull";
 
+    /// <summary>Returns the report of a node whose pull has ended long ago. Its pace is what it gets from the registry.</summary>
+    public static ParentReport OfHolder(double upstreamRate) =>
+        new(RelayLimit.None, Rate: 0, (long)upstreamRate, TransferTiming.MaxDownload);
+
     /// <summary>Returns null for a header that makes no sense. Later releases may add fields.</summary>
     public static ParentReport? Parse(string? header) =>
         header?.Split(' ').Select(ParseNumber).ToArray() is [{ } limit, { } rate, { } pace, <= int.MaxValue and { } milliseconds, ..]
-        && limit <= (long)RelayLimit.Backlog
+        && limit <= (long)RelayLimit.None
             ? new ParentReport((RelayLimit)limit, rate, pace, TimeSpan.FromMilliseconds(milliseconds))
             : null;
 

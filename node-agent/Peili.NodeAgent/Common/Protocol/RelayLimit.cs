@@ -11,4 +11,7 @@ internal enum RelayLimit
 
     /// <summary>Its parent has bytes that have not arrived yet.</summary>
     Backlog = 2,
+
+    /// <summary>It has had the whole blob for a while.</summary>
+    None = 3,
 }

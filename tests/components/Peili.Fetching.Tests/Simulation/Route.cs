@@ -16,6 +16,9 @@ internal sealed class Route(VirtualClock clock, Link[] links, Func<bool> isCut)
 
     public bool IsCut => isCut();
 
+    /// <summary>Returns the route of one connection, which can lose all its packets while others work.</summary>
+    public Route CutWhile(Func<bool> condition) => new(clock, links, () => isCut() || condition());
+
     /// <summary>Takes the time of a request's or a response's headers.</summary>
     public async Task CrossAsync(CancellationToken cancellationToken)
     {

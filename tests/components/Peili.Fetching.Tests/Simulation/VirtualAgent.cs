@@ -180,7 +180,7 @@ internal sealed class VirtualAgent : IDisposable
         {
             var cluster = agent._cluster;
             var peer = cluster.FindNode(System.Net.IPEndPoint.Parse(request.RequestUri!.Authority));
-            var route = cluster.RouteBetween(peer, agent._node);
+            var route = cluster.RouteBetween(peer, agent._node).CutWhile(() => agent._node.IsStarved(request));
             if (peer.Agent is null || agent._killed.IsCancellationRequested)
             {
                 await route.CrossAsync(cancellationToken);

@@ -53,6 +53,9 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
     /// <summary>While true, all its packets are lost.</summary>
     public bool IsSilent { get; set; }
 
+    /// <summary>Returns true for those of its agent's requests whose connections get no packet through.</summary>
+    public Func<HttpRequestMessage, bool> IsStarved { get; set; } = _ => false;
+
     /// <summary>While true, its agent responds to no other agent. Its containerd still reaches the registry.</summary>
     public bool IsAgentHung { get; set; }
 

@@ -44,7 +44,7 @@ public sealed class SlowParentsTests
         for (var round = 0; round < 1000; round++)
         {
             var elapsed = TimeSpan.FromMilliseconds(random.Next());
-            var report = new ParentReport((RelayLimit)random.Next(3), random.NextInt64(), random.NextInt64(), elapsed);
+            var report = new ParentReport((RelayLimit)random.Next(4), random.NextInt64(), random.NextInt64(), elapsed);
             var header = report.ToString();
             ParentReport.Parse(header).ShouldBe(report);
             ParentReport.Parse($"{header} later").ShouldBe(report);

@@ -24,6 +24,7 @@ internal sealed class BlobFetch : IDisposable
     private readonly SourceFinder _finder;
     private readonly FetchContext _context;
     private readonly FetchServices _services;
+    private readonly OwnLinkCheck _ownLink;
     private readonly StallWatch _watch;
     private readonly bool _maySplit;
     private readonly Func<ValueTask<bool>> _keepWaiting;
@@ -34,6 +35,8 @@ internal sealed class BlobFetch : IDisposable
     private (long At, long Offset, long PullBytes) _sample;
     private long _reviewedAt;
     private bool _isInOtherZone;
+
+    /// <summary>True if the source is measured against the pull's pace, not against an assumed registry.</summary>
     private bool _isInRollout;
 
     /// <summary>True if the source had the next byte when the current read began.</summary>
@@ -55,6 +58,7 @@ internal sealed class BlobFetch : IDisposable
         _finder = finder;
         _context = finder.Context;
         _services = finder.Context.Services;
+        _ownLink = new OwnLinkCheck(_context);
         _watch = watch;
         _maySplit = maySplit;
         _keepWaiting = KeepWaitingAsync;
@@ -118,7 +122,7 @@ internal sealed class BlobFetch : IDisposable
             if (read == 0)
             {
                 body.Dispose();
-                Take(_context.IsAbandoned ? null : await _finder.ReplaceAsync(body, Offset, End), body.Peer);
+                Take(_context.IsAbandoned ? null : await _finder.ReplaceAsync(body, Offset, End, _isInRollout), body.Peer);
                 continue;
             }
 
@@ -227,6 +231,10 @@ internal sealed class BlobFetch : IDisposable
         {
             await ReplaceParentAsync(body, UpstreamReason.OriginTooSlow);
         }
+        else if (isSlow && !_isInRollout && await _ownLink.TryAdoptPaceAsync(body.Peer, _parent?.Report ?? body.Answer.Report))
+        {
+            Refresh(body);
+        }
         else if (isSlow && !body.IsSplit && await _finder.FindFasterAsync(body, Offset, End) is { } faster)
         {
             body.Dispose();
@@ -292,7 +300,12 @@ internal sealed class BlobFetch : IDisposable
         var rate = (Offset - before.Offset) / elapsed.TotalSeconds;
         var pullRate = (_sample.PullBytes - before.PullBytes) / elapsed.TotalSeconds;
         var isTooSlow = _services.Policy.IsOriginTooSlow(_state, rate, _services.Sessions.Count, pullRate, End - Offset);
-        return isTooSlow && await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
+        if (!isTooSlow || await _ownLink.TryForgetUpstreamRateAsync(body.Peer, pullRate))
+        {
+            return null;
+        }
+
+        return await _finder.MayEscapeAsync(Offset) ? UpstreamReason.OriginTooSlow : null;
     }
 
     private RelayLimit FindLimit(BodyStream body)
@@ -308,8 +321,9 @@ internal sealed class BlobFetch : IDisposable
     private void Refresh(BodyStream body)
     {
         _context.Session?.KeepAlive();
-        _state = _context.State;
+        _state = _context.State with { Downloads = _services.Sessions.Origins };
         _isInOtherZone = _context.IsInOtherZone(body.Peer);
+        _isInRollout |= _context.Pull.IsLinkFull && !_isInOtherZone;
         _context.Session?.Limit = FindLimit(body);
         _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
     }

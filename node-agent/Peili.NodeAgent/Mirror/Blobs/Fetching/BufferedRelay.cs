@@ -23,7 +23,7 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
         }
 
         // Children would wait for all of it, and the parent's containerd has verified it moments ago.
-        var isInChain = body.IsGrowing || (body.Answer.Report is not null && finder.Context.Pull.HasCompany);
+        var isInChain = body.IsGrowing || (body.Answer.Report is { Limit: not RelayLimit.None } && finder.Context.Pull.HasCompany);
         var mustStream = length > TransferLimits.MaxBuffered
             || (request.Kind == RequestKind.Blob && (request.Range is not null || isInChain));
         using var buffer = mustStream ? null : services.Memory.TryRent((int)length);

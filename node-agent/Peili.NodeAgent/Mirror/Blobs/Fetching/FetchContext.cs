@@ -71,6 +71,8 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     /// <summary>Returns the confirmed ones among them.</summary>
     public List<string> FindConfirmedSlow() => WhileUpstreamWorks(services.Slow.ListConfirmed(pull));
 
+    public bool IsConfirmedSlow(Peer peer) => FindConfirmedSlow().Contains(peer.Name);
+
     /// <summary>Takes in what a parent says of its own pull. One in another zone has other links, and does not count.</summary>
     public void Learn(PeerAnswer answer)
     {
@@ -79,7 +81,11 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
             return;
         }
 
-        pull.Pace = answer.Report?.Pace ?? 0;
+        if (IsInRollout(answer))
+        {
+            pull.Pace = answer.Report!.Pace;
+        }
+
         foreach (var name in WhileUpstreamWorks([.. answer.LeftPeers.Where(name => name != services.Options.NodeName)]))
         {
             if (services.Overlay.Node?.FindMember(name) is { } member)
@@ -90,11 +96,11 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     }
 
     /// <summary>
-    /// Returns true if a source is measured against its rollout's pace, not against an assumed registry. A poor node that began early
-    /// sets a poor pace, which only a link test can show.
+    /// Returns true if an answer that has just arrived is from a node that began its pull with this one, or later. A poor node that began
+    /// earlier would set a poor pace, so such a node is left to <see cref="OwnLinkCheck"/>.
     /// </summary>
-    public bool IsInRollout(PeerAnswer answer) => answer.Report is { } report && !IsInOtherZone(answer.Peer)
-        && (report.Elapsed - pull.Elapsed < TransferTiming.MaxDelay || services.LinkTests.ArePossible);
+    public bool IsInRollout(PeerAnswer answer) =>
+        answer.Report?.Elapsed - pull.Elapsed < TransferTiming.MaxDelay && !IsInOtherZone(answer.Peer);
 
     /// <summary>Returns false for a piece that containerd cannot write yet. Waiting for it costs the pull nothing.</summary>
     public virtual bool IsNeeded(long offset) => true;

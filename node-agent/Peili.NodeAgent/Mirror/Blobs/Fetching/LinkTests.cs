@@ -12,7 +12,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Fetching;
 /// <summary>
 /// Finds out whether a parent's link holds a pull back, by sending the same bytes to another node and to the parent. A trial at the
 /// registry would tell that too, but containerd would finish that download, and a thin uplink would pay for a second copy.
-/// One test runs at a time, and its result goes to <see cref="SlowParents"/>. Thread-safe.
+/// One test of a parent runs at a time, and its result goes to <see cref="SlowParents"/>. Thread-safe.
 /// </summary>
 internal sealed partial class LinkTests(
     AgentOptions options, PeerClient client, IOverlayHost overlay, IPeerLocator locator, SlowParents slow, TimeProvider time,
@@ -25,9 +25,29 @@ internal sealed partial class LinkTests(
     private Task _running = Task.CompletedTask;
     private long _startedAt;
     private int _attempts;
+    private Task<bool?>? _ownTest;
+    private long _ownTestAt;
 
-    /// <summary>False in a cluster of two, which has no node to compare with.</summary>
-    public bool ArePossible => overlay.Node?.GetMembers().Count > 2;
+    /// <summary>
+    /// Returns true if this node cannot send much faster than a rate, to a node other than the parent; false if there is no such node.
+    /// A result counts for one attempt of a pull, whose blobs ask at about the same time.
+    /// </summary>
+    public async Task<bool> IsOwnLinkFullAsync(Peer parent, double rate)
+    {
+        Task<bool?> test;
+        lock (_lock)
+        {
+            if (_ownTest is null || time.GetElapsedTime(_ownTestAt) > TransferTiming.Attempt)
+            {
+                _ownTestAt = time.GetTimestamp();
+                _ownTest = HasRoomAsync(ChooseOther(parent, attempt: 0), rate);
+            }
+
+            test = _ownTest;
+        }
+
+        return await test == false;
+    }
 
     /// <summary>Begins a test if one is due. The task ends with the test that is running.</summary>
     /// <param name="pull">The slow pull.</param>
@@ -56,17 +76,12 @@ internal sealed partial class LinkTests(
         }
     }
 
+    private static byte[] CreateBody(double rate) => new byte[(int)Math.Clamp(rate * TestSeconds, 1, LinkTestEndpoint.MaxLength)];
+
     private async Task TestAsync(Pull pull, Peer parent, double rate, bool hasBacklog, int attempt)
     {
-        // The handshake could take most of the test's time.
-        if (ChooseOther(parent, attempt) is not { } other || !await ConnectAsync(other))
-        {
-            return;
-        }
-
         // A node whose own link is full blames nobody.
-        var body = new byte[(int)Math.Min(rate * TestSeconds, LinkTestEndpoint.MaxLength)];
-        if (await ReceivesAsync(other, body, FetchPolicy.MinGain * rate) != true)
+        if (ChooseOther(parent, attempt) is not { } other || await HasRoomAsync(other, rate) != true)
         {
             return;
         }
@@ -76,11 +91,23 @@ internal sealed partial class LinkTests(
             // This node may be one that sends fast and receives slowly. Only a gain shows that it is not.
             slow.Suspect(parent, leftBy: pull);
         }
-        else if (await ReceivesAsync(parent, body, rate) == false)
+        else if (await ReceivesAsync(parent, CreateBody(rate), rate) == false)
         {
             LogPoor(parent, other);
             slow.Confirm(parent, leftBy: pull);
         }
+    }
+
+    /// <summary>Returns whether this node sends to another much faster than a rate; null if that cannot be tested.</summary>
+    private async Task<bool?> HasRoomAsync(Peer? other, double rate)
+    {
+        // The handshake could take most of the test's time.
+        if (other is not { } peer || !await ConnectAsync(peer))
+        {
+            return null;
+        }
+
+        return await ReceivesAsync(peer, CreateBody(rate), FetchPolicy.MinGain * rate);
     }
 
     /// <summary>Leaves a connection to a node in the pool. Returns false if the node takes no test.</summary>

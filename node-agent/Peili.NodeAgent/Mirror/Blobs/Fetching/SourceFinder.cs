@@ -45,7 +45,8 @@ internal sealed class SourceFinder(FetchContext context)
     /// <param name="ended">The source that ended.</param>
     /// <param name="offset">The next byte.</param>
     /// <param name="end">The offset after the last byte.</param>
-    public async ValueTask<BodyStream?> ReplaceAsync(BodyStream ended, long offset, long end)
+    /// <param name="isInRollout">True if the source takes part in the same rollout.</param>
+    public async ValueTask<BodyStream?> ReplaceAsync(BodyStream ended, long offset, long end, bool isInRollout)
     {
         context.Reason = UpstreamReason.PeerFailed;
         if (_parents is not null)
@@ -54,8 +55,7 @@ internal sealed class SourceFinder(FetchContext context)
         }
 
         // On a full link, TCP can starve one connection for a second. A parent that hangs fails the next request too.
-        var wasStarved = !ended.WasClosed && offset > ended.Answer.Offset && context.IsInRollout(ended.Answer)
-            && context.State.SinceProgress < TransferTiming.Tick;
+        var wasStarved = !ended.WasClosed && offset > ended.Answer.Offset && isInRollout;
         if (!wasStarved)
         {
             ended.Report(_services.Health, context.Content.Digest);
@@ -102,7 +102,7 @@ internal sealed class SourceFinder(FetchContext context)
         _parents is not null && _waits.ShouldLeave(parent.Peer, report, isOrigin: parent.Answer.Path.Count == 1, hasBacklog);
 
     /// <summary>Returns true if leaving a source has helped another blob or another node, and a tracker can name a better one.</summary>
-    public bool IsKnownToBeSlow(Peer source) => _parents is not null && context.FindConfirmedSlow().Contains(source.Name);
+    public bool IsKnownToBeSlow(Peer source) => _parents is not null && context.IsConfirmedSlow(source);
 
     /// <summary>Returns a source in place of a parent that is too slow; null if this node is to continue upstream.</summary>
     public async ValueTask<BodyStream?> ReplaceParentAsync(Peer parent, long offset, long end)

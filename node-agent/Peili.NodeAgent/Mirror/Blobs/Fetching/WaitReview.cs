@@ -38,8 +38,7 @@ internal sealed class WaitReview(FetchContext context)
                 BeginSample();
             }
 
-            var isConfirmed = context.FindConfirmedSlow().Contains(parent.Name);
-            if (isConfirmed || (_review is { IsCompleted: true } && _review.GetAwaiter().GetResult()))
+            if (context.IsConfirmedSlow(parent) || (_review is { IsCompleted: true } && _review.GetAwaiter().GetResult()))
             {
                 _parent = null;
                 return true;

@@ -21,6 +21,9 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <summary>Bytes a second. containerd writes a mebibyte at a time, so a lower rate cannot be measured within a second.</summary>
     public const double MinMeasurableRate = 1.5e6;
 
+    /// <summary>An origin is too slow below this share of the rate that this node has measured.</summary>
+    public const double MinOriginShare = 0.25;
+
     /// <summary>Bytes a second that a registry is assumed to give before this node has measured it.</summary>
     private const double DefaultUpstreamRate = 8e6;
 
@@ -75,9 +78,9 @@ internal sealed class FetchPolicy(RelayOptions options)
         return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinExpectedRate));
     }
 
-    /// <summary>Returns the time that some bytes may take at a rollout's pace. The pull's requests share this node's link.</summary>
+    /// <summary>Returns the time that some bytes may take at a rollout's pace. Requests and downloads share this node's link.</summary>
     public TimeSpan EstimateTimeAtPace(in PullState pull, long bytes, double pace) =>
-        TimeSpan.FromSeconds(bytes * Math.Max(1, pull.Requests) / Math.Max(pace / MinGain, options.MinExpectedRate));
+        TimeSpan.FromSeconds(bytes * Math.Max(1, pull.Requests + pull.Downloads) / Math.Max(pace / MinGain, options.MinExpectedRate));
 
     /// <summary>Returns the time that a peer may take to respond. Two hung peers fit into the pull's budget.</summary>
     public TimeSpan ResponseTimeout(in PullState pull, bool isRelay)
@@ -155,7 +158,7 @@ internal sealed class FetchPolicy(RelayOptions options)
     /// <param name="rate">Bytes a second that this node gets.</param>
     /// <param name="pace">The highest known rate in the rollout. Only the head of a chain can hold that down.</param>
     public static bool MayBeBottleneck(RelayLimit limit, bool hasBacklog, double rate, double pace) =>
-        limit == RelayLimit.Root || ((hasBacklog || limit == RelayLimit.Backlog) && MinGain * rate < pace);
+        limit is RelayLimit.Root or RelayLimit.None || ((hasBacklog || limit == RelayLimit.Backlog) && MinGain * rate < pace);
 
     /// <summary>Returns true if an origin is so slow that a second download from upstream is worth trying.</summary>
     /// <remarks>For a background fetch, the gateway takes the place of the origin, and the holders that of upstream.</remarks>
@@ -176,7 +179,7 @@ internal sealed class FetchPolicy(RelayOptions options)
             return rate < MinBackgroundRelayRate;
         }
 
-        var minRate = Math.Max(pull.UpstreamRate / 4, options.MinOriginRate);
+        var minRate = Math.Max(MinOriginShare * pull.UpstreamRate, options.MinOriginRate);
         return pull.Upstream == UpstreamCondition.Up && Math.Max(rate * downloads, pullRate) < minRate;
     }
 

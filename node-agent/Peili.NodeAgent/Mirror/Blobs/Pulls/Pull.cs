@@ -73,6 +73,9 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     /// <summary>True if a tracker has placed it behind another node for any blob. One that pulls alone leaves without a grant.</summary>
     public bool HasCompany { get; set; }
 
+    /// <summary>True once a test has shown that this node's link is not much faster than the <see cref="Pace"/>.</summary>
+    public bool IsLinkFull { get; set; }
+
     /// <summary>False once <see cref="RenewBudget"/> has been called too often.</summary>
     public bool CanRenewBudget => Volatile.Read(ref _renewals) < MaxRenewals;
 
@@ -107,7 +110,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         }
     }
 
-    /// <summary>Forgets the lost time, because another node has gone upstream first. Concurrent blobs renew it only once.</summary>
+    /// <summary>Forgets the lost time, because going upstream would not help. Concurrent blobs renew it only once.</summary>
     public void RenewBudget()
     {
         lock (_lock)

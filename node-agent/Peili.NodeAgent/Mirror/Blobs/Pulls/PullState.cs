@@ -41,4 +41,7 @@ internal readonly record struct PullState(UpstreamCondition Upstream)
 
     /// <summary>The pull's open requests.</summary>
     public int Requests { get; init; }
+
+    /// <summary>The blobs that this node's containerd gets from upstream meanwhile.</summary>
+    public int Downloads { get; init; }
 }

@@ -21,6 +21,9 @@ internal sealed class UpstreamRates
     /// <summary>Bytes a second; 0 while nothing is known.</summary>
     public double Of(string registry) => _registries.TryGetValue(registry, out var rate) ? Volatile.Read(ref rate.Average) : 0;
 
+    /// <summary>Forgets a rate that this node's link no longer carries.</summary>
+    public void Forget(string? registry) => Volatile.Write(ref Find(registry).Average, 0);
+
     /// <summary>Records bytes from upstream.</summary>
     public void AddDirect(string? registry, long bytes) => Interlocked.Add(ref Find(registry).Direct, bytes);
 

@@ -1,6 +1,5 @@
 using System.Net;
 using Peili.Containerd.Ingests;
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
@@ -67,24 +66,24 @@ internal sealed class RelayServer(
         return new Answer(RequestOutcome.Redirected);
     }
 
-    /// <summary>Tells a child how this node's own pull of the image goes, unless it is no part of a rollout.</summary>
+    /// <summary>Tells a child how this node's own pull of the image goes, or else how fast its pulls were.</summary>
     private void Report(MirrorRequest request, Digest digest)
     {
         var session = sessions.FindRecent(digest);
-        if ((session?.Pull ?? pulls.Find(request.Content)) is not { HasDownloads: true } pull)
-        {
-            return;
-        }
-
-        if (slow.ListConfirmed(pull) is [_, ..] confirmed)
+        var pull = session?.Pull ?? pulls.Find(request.Content);
+        if (pull is not null && slow.ListConfirmed(pull) is [_, ..] confirmed)
         {
             RelayHeaders.WriteNames(request.Response, RelayHeaders.LeftPeers, confirmed);
         }
 
-        if (pull.HasCompany || pull.Idle < TransferTiming.RelayStall)
+        if (pull is { HasDownloads: true })
         {
-            var report = new ParentReport(session?.Limit ?? RelayLimit.Root, (long)pull.Rate, (long)pull.Pace, pull.Elapsed);
+            var report = new ParentReport(session?.Limit ?? RelayLimit.None, (long)pull.Rate, (long)pull.Pace, pull.Elapsed);
             request.Response.Headers[ParentReport.Header] = report.ToString();
+        }
+        else if (request.Content.Registry is { } registry && pulls.Rates.Of(registry) is > 0 and var rate)
+        {
+            request.Response.Headers[ParentReport.Header] = ParentReport.OfHolder(rate).ToString();
         }
     }
 
