@@ -12,12 +12,13 @@ public sealed class PoorNodeTests
     [Flags]
     public enum Directions
     {
+        None = 0,
         Receiving = 1,
         Sending = 2,
         Both = Receiving | Sending,
     }
 
-    public static MatrixTheoryData<int, Directions> Places => new([0, 2], Enum.GetValues<Directions>());
+    public static MatrixTheoryData<int, Directions> Places => new([0, 2], [Directions.Receiving, Directions.Sending, Directions.Both]);
 
     [Theory]
     [MemberData(nameof(Places))]
@@ -137,8 +138,7 @@ public sealed class PoorNodeTests
             var pulls = new List<Task<PullResult>>();
             foreach (var (index, node) in cluster.Nodes.SkipLast(1).Index())
             {
-                node.Receiving.Rate = index == place && directions.HasFlag(Directions.Receiving) ? 10 * Mbit : 100 * Mbit;
-                node.Sending.Rate = index == place && directions.HasFlag(Directions.Sending) ? 10 * Mbit : 100 * Mbit;
+                SetLink(node, index == place ? directions : Directions.None, 10 * Mbit);
                 pulls.Add(node.PullAsync(image));
                 await cluster.WaitAsync(seconds: 0.1);
             }
@@ -210,6 +210,12 @@ public sealed class PoorNodeTests
             (await cluster.Nodes[1].PullAsync(s_images[2])).Seconds.ShouldBeLessThan(8, "behind the poor node it takes 32 s");
         });
 
+    private static void SetLink(VirtualNode node, Directions poor, double poorRate)
+    {
+        node.Receiving.Rate = poor.HasFlag(Directions.Receiving) ? poorRate : 100 * Mbit;
+        node.Sending.Rate = poor.HasFlag(Directions.Sending) ? poorRate : 100 * Mbit;
+    }
+
     private static async Task CheckAsync(
         TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2,
         bool isHolder = false)
@@ -238,8 +244,7 @@ public sealed class PoorNodeTests
             var pulls = new List<Task<PullResult>>();
             foreach (var (index, node) in cluster.Nodes.Index())
             {
-                node.Receiving.Rate = index == place && directions.HasFlag(Directions.Receiving) ? rate : 100 * Mbit;
-                node.Sending.Rate = index == place && directions.HasFlag(Directions.Sending) ? rate : 100 * Mbit;
+                SetLink(node, index == place ? directions : Directions.None, rate);
                 if (index == place && isHolder)
                 {
                     await node.HoldAsync(image);

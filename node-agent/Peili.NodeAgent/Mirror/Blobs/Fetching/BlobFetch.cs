@@ -36,6 +36,9 @@ internal sealed class BlobFetch : IDisposable
     private long _reviewedAt;
     private bool _isInOtherZone;
 
+    /// <summary>True if the source began its pull with this node's, or later.</summary>
+    private bool _beganTogether;
+
     /// <summary>True if the source is measured against the pull's pace, not against an assumed registry.</summary>
     private bool _isInRollout;
 
@@ -323,7 +326,7 @@ internal sealed class BlobFetch : IDisposable
         _context.Session?.KeepAlive();
         _state = _context.State with { Downloads = _services.Sessions.Origins };
         _isInOtherZone = _context.IsInOtherZone(body.Peer);
-        _isInRollout |= _context.Pull.IsLinkFull && !_isInOtherZone;
+        _isInRollout = _beganTogether || (_context.Pull.IsLinkFull && !_isInOtherZone);
         _context.Session?.Limit = FindLimit(body);
         _silenceTimeout = _services.Policy.SilenceTimeout(_state, body.IsGrowing) + (2 * _services.Locator.RoundTripOf(body.Peer).Timeout);
     }
@@ -342,7 +345,7 @@ internal sealed class BlobFetch : IDisposable
 
         _body = _maySplit && !body.IsGrowing && End - Offset >= SplitBody.MinLength ? new SplitBody(_context, body) : body;
         _parent = body.IsGrowing ? new ParentMonitor(_context, body) : null;
-        _isInRollout = _context.IsInRollout(body.Answer);
+        _beganTogether = _context.IsInRollout(body.Answer);
         _lost = TimeSpan.Zero;
         _sample = (_context.Now, Offset, _context.Pull.ColdBytes);
         _reviewedAt = _context.Now;
