@@ -1,6 +1,6 @@
 namespace Peili.Fetching.Tests;
 
-/// <summary>Healthy nodes with equal links pull a new image at once, from a registry that is faster than all of them.</summary>
+/// <summary>Healthy nodes with equal links pull a new image at once. Unless a test says so, the registry is faster.</summary>
 public sealed class EqualLinksTests
 {
     private const double Mbit = 1e6 / 8;
@@ -12,6 +12,9 @@ public sealed class EqualLinksTests
     /// <summary>A node tests its own link with a third one.</summary>
     public static MatrixTheoryData<int, int, int> TestableRollouts => new([3, 8], [5, 10, 20], [1, 2]);
 
+    /// <summary>The third number is the registry's rate, in percent of a node's link.</summary>
+    public static MatrixTheoryData<int, int, int, int> RolloutsOverAnUplink => new([8, 12], [40, 60], [10, 50], [1, 2]);
+
     [Theory]
     [MemberData(nameof(Rollouts))]
     public Task Nodes_share_one_download_and_blame_nobody(int nodes, int megabits, int seed) =>
@@ -19,7 +22,23 @@ public sealed class EqualLinksTests
         {
             SetLinks(cluster, megabits);
 
-            await CheckRolloutAsync(cluster, cluster.Nodes, megabits);
+            await CheckRolloutAsync(cluster, cluster.Nodes);
+        });
+
+    [Theory]
+    [MemberData(nameof(RolloutsOverAnUplink))]
+    public Task So_do_nodes_whose_registry_is_slower_than_their_links(int nodes, int megabits, int percent, int seed) =>
+        new VirtualCluster { NodeCount = nodes, LayerOrder = new Random(seed) }.RunAsync(async cluster =>
+        {
+            SetLinks(cluster, megabits);
+            cluster.Registry.Uplink.Rate = megabits * Mbit * percent / 100;
+
+            var rollout = await RollOutAsync(cluster, cluster.Nodes);
+
+            CheckNobodyIsBlamed(cluster);
+            rollout.Downloads.ShouldBeLessThan(1.05, $"{rollout}");
+            rollout.Received.ShouldBeLessThan(1.2, $"links with room carry the tests of origins too: {rollout}");
+            rollout.Seconds.ShouldBeLessThan(rollout.TargetSeconds, $"{rollout}");
         });
 
     [Theory]
@@ -27,16 +46,27 @@ public sealed class EqualLinksTests
     public Task So_do_nodes_that_have_measured_the_registry_over_faster_links(int nodes, int megabits, int seed) =>
         new VirtualCluster { NodeCount = nodes, LayerOrder = new Random(seed) }.RunAsync(async cluster =>
         {
-            SetLinks(cluster, megabits: 200);
-            foreach (var (index, node) in cluster.Nodes.Index())
-            {
-                await node.PullAsync(TestImage.Of(1, 30_000_000, number: index + 1));
-            }
-
-            await cluster.WaitAsync(seconds: 30);
+            await MeasureRegistryOverFastLinksAsync(cluster);
             SetLinks(cluster, megabits);
 
-            await CheckRolloutAsync(cluster, cluster.Nodes, megabits, ToleranceAt(megabits));
+            await CheckRolloutAsync(cluster, cluster.Nodes, ToleranceAt(megabits));
+        });
+
+    [Theory]
+    [InlineData(5, 1.6)]
+    [InlineData(10, 1.6)]
+    [InlineData(20, 1.05)]
+    public Task Two_such_nodes_cannot_test_their_links_but_lose_no_time(int megabits, double maxDownloads) =>
+        new VirtualCluster { NodeCount = 2, LayerOrder = new Random(1) }.RunAsync(async cluster =>
+        {
+            await MeasureRegistryOverFastLinksAsync(cluster);
+            SetLinks(cluster, megabits);
+
+            var rollout = await RollOutAsync(cluster, cluster.Nodes);
+
+            cluster.Nodes.SelectMany(node => node.Agent!.Get<SlowParents>().ListConfirmed()).ShouldBeEmpty();
+            rollout.Downloads.ShouldBeLessThan(maxDownloads, $"{rollout}");
+            rollout.Seconds.ShouldBeLessThan(rollout.TargetSeconds, $"{rollout}");
         });
 
     [Theory]
@@ -48,7 +78,7 @@ public sealed class EqualLinksTests
             await cluster.Nodes[0].PullAsync(s_image);
             await cluster.WaitAsync(seconds: 120);
 
-            await CheckRolloutAsync(cluster, [.. cluster.Nodes.Skip(1)], megabits, ToleranceAt(megabits));
+            await CheckRolloutAsync(cluster, [.. cluster.Nodes.Skip(1)], ToleranceAt(megabits));
         });
 
     [Theory]
@@ -71,7 +101,7 @@ public sealed class EqualLinksTests
             && request.RequestUri!.AbsolutePath.EndsWith(layer.Digest.Hex, StringComparison.Ordinal);
 
         await Task.WhenAll(pulls);
-        cluster.Remarks.ShouldNotContain(remark => remark.Contains("slow", StringComparison.OrdinalIgnoreCase));
+        CheckNobodyIsBlamed(cluster);
         ((double)cluster.Registry.Uplink.Bytes / image.Size).ShouldBeLessThan(1.01);
     });
 
@@ -106,8 +136,33 @@ public sealed class EqualLinksTests
     /// <summary>At 5 Mbit/s, a node that waits for two of its three layers can miss the target by a tenth.</summary>
     private static double ToleranceAt(int megabits) => megabits == 5 ? 1.12 : 1;
 
-    private static async Task CheckRolloutAsync(
-        VirtualCluster cluster, IReadOnlyList<VirtualNode> nodes, int megabits, double tolerance = 1)
+    private static async Task MeasureRegistryOverFastLinksAsync(VirtualCluster cluster)
+    {
+        SetLinks(cluster, megabits: 200);
+        foreach (var (index, node) in cluster.Nodes.Index())
+        {
+            await node.PullAsync(TestImage.Of(1, 30_000_000, number: index + 1));
+        }
+
+        await cluster.WaitAsync(seconds: 30);
+    }
+
+    private static async Task CheckRolloutAsync(VirtualCluster cluster, IReadOnlyList<VirtualNode> nodes, double tolerance = 1)
+    {
+        var rollout = await RollOutAsync(cluster, nodes);
+
+        CheckNobodyIsBlamed(cluster);
+        rollout.Downloads.ShouldBeLessThan(1.05, $"{rollout}");
+        rollout.Received.ShouldBeLessThan(1.05, $"{rollout}");
+        rollout.MaxSent.ShouldBeLessThan(tolerance * 1.15, $"{rollout}");
+        rollout.Seconds.ShouldBeLessThan(tolerance * rollout.TargetSeconds, $"{rollout}");
+    }
+
+    private static void CheckNobodyIsBlamed(VirtualCluster cluster) =>
+        cluster.Remarks.ShouldNotContain(remark => remark.Contains("slow", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Pulls the image on all nodes at once.</summary>
+    private static async Task<Rollout> RollOutAsync(VirtualCluster cluster, IReadOnlyList<VirtualNode> nodes)
     {
         cluster.Registry.Uplink.Bytes = 0;
         foreach (var node in nodes)
@@ -117,19 +172,15 @@ public sealed class EqualLinksTests
 
         var pulls = await Task.WhenAll(nodes.Select(node => node.PullAsync(s_image)));
 
-        var seconds = pulls.Max(pull => pull.Seconds);
-        var linkSeconds = s_image.Size / (megabits * Mbit);
-        var downloads = (double)cluster.Registry.Uplink.Bytes / s_image.Size;
-        var received = nodes.Average(node => node.Receiving.Bytes) / s_image.Size;
-        var sent = (double)cluster.Nodes.Max(node => node.Sending.Bytes) / s_image.Size;
-        var summary = $"{nodes.Count} nodes, {megabits} Mbit/s: {seconds:0.0} s ({linkSeconds:0.0}), {downloads:0.00} downloads, "
-            + $"{received:0.00} copies received, up to {sent:0.00} sent";
-        TestContext.Current.SendDiagnosticMessage(summary);
-        cluster.Remarks.ShouldNotContain(remark => remark.Contains("slow", StringComparison.OrdinalIgnoreCase));
-        downloads.ShouldBeLessThan(1.05, summary);
-        received.ShouldBeLessThan(1.05, summary);
-        sent.ShouldBeLessThan(tolerance * 1.15, summary);
-        seconds.ShouldBeLessThan(tolerance * ((1.25 * linkSeconds) + 2), summary);
+        var linkSeconds = s_image.Size / Math.Min(nodes[0].Receiving.Rate, cluster.Registry.Uplink.Rate);
+        var rollout = new Rollout(
+            Seconds: pulls.Max(pull => pull.Seconds),
+            TargetSeconds: (1.25 * linkSeconds) + 2,
+            Downloads: (double)cluster.Registry.Uplink.Bytes / s_image.Size,
+            Received: nodes.Average(node => node.Receiving.Bytes) / s_image.Size,
+            MaxSent: (double)cluster.Nodes.Max(node => node.Sending.Bytes) / s_image.Size);
+        TestContext.Current.SendDiagnosticMessage($"{nodes.Count} nodes, {nodes[0].Receiving.Rate / Mbit} Mbit/s: {rollout}");
+        return rollout;
     }
 
     private static void SetLinks(VirtualCluster cluster, int megabits)
@@ -140,5 +191,12 @@ public sealed class EqualLinksTests
             node.Receiving.Rate = megabits * Mbit;
             node.Sending.Rate = megabits * Mbit;
         }
+    }
+
+    /// <summary>The result of a rollout. Bytes are counted in copies of the image.</summary>
+    private sealed record Rollout(double Seconds, double TargetSeconds, double Downloads, double Received, double MaxSent)
+    {
+        public override string ToString() => $"{Seconds:0.0} s (target {TargetSeconds:0.0}), {Downloads:0.00} downloads, "
+            + $"{Received:0.00} copies received, up to {MaxSent:0.00} sent";
     }
 }

@@ -31,7 +31,6 @@ internal static class BlobServices
         services.AddSingleton<DamagedBlobs>();
         services.AddJob<DamagedBlobs>("damage reports", blobs => blobs.RunAsync);
         services.AddRoute<OwnCopies>(Listener.Peer, OwnCopies.Has, copies => copies.HandleAsync);
-        services.AddSingleton<LinkTestEndpoint>();
         services.AddRoute<LinkTestEndpoint>(Listener.Peer, LinkTestEndpoint.Has, endpoint => endpoint.HandleAsync);
         services.AddSingleton<AllHolders>();
         services.AddSingleton<UpstreamBytes>();
@@ -52,6 +51,8 @@ internal static class BlobServices
         services.AddSingleton<PeerOpener>();
         services.AddSingleton<SlowParents>();
         services.AddSingleton<LinkTests>();
+        services.AddSingleton<LinkTestMeter>();
+        services.AddSingleton<LinkTestEndpoint>();
         services.AddSingleton<PullTable>();
         services.AddSingleton<PullRetries>();
         services.AddSingleton<FetchServices>();

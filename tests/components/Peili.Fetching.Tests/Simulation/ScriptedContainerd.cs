@@ -93,5 +93,11 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
 
     public void ResetSocketBytes() => _countedSocketBytes = UpstreamBytes;
 
+    public Func<long> BeginDownloadCount(int peerPort)
+    {
+        var before = node.DownloadedBytes;
+        return () => node.DownloadedBytes - before;
+    }
+
     public void Dispose() => _running.Dispose();
 }

@@ -125,7 +125,7 @@ internal sealed class VirtualAgent : IDisposable
 
         if (LinkTestEndpoint.Has(http.Request))
         {
-            http.Response.ContentLength = 0;
+            await Get<LinkTestEndpoint>().HandleAsync(http);
             return;
         }
 
@@ -187,14 +187,8 @@ internal sealed class VirtualAgent : IDisposable
                 throw new HttpRequestException("Connection refused");
             }
 
-            var listener = peer.Agent.PeerListener;
-            var upload = cluster.RouteBetween(agent._node, peer);
-            for (var left = request.Content?.Headers.ContentLength ?? 0; left > 0; left -= upload.BlockSize)
-            {
-                await upload.CarryAsync((int)Math.Min(left, upload.BlockSize), cancellationToken);
-            }
-
-            return await listener.SendAsync(request, route, cancellationToken);
+            var upload = cluster.RouteBetween(agent._node, peer).Through(peer.Posted);
+            return await peer.Agent.PeerListener.SendAsync(request, route, cancellationToken, upload);
         }
     }
 }

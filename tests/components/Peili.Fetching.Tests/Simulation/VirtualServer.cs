@@ -22,8 +22,13 @@ internal sealed class VirtualServer(Func<HttpContext, Task> handle, Action<Task>
     }
 
     /// <summary>Returns the response as soon as its headers have arrived.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="route">The way of the response.</param>
+    /// <param name="cancellationToken">Closes the connection.</param>
+    /// <param name="upload">The way of the request's body; null if the client sends none.</param>
     /// <exception cref="HttpRequestException">The server is stopped.</exception>
-    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Route route, CancellationToken cancellationToken)
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request, Route route, CancellationToken cancellationToken, Route? upload = null)
     {
         await route.CrossAsync(cancellationToken);
         if (_isStopped)
@@ -33,6 +38,11 @@ internal sealed class VirtualServer(Func<HttpContext, Task> handle, Action<Task>
 
         var connection = new Connection(route);
         var http = CreateContext(request, connection);
+        if (upload is not null && request.Content?.Headers.ContentLength is { } length)
+        {
+            RequestBody.Attach(http, length, upload, watch);
+        }
+
         watch(ServeAsync(http, connection));
         try
         {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
@@ -25,28 +26,31 @@ internal sealed partial class LinkTests(
     private Task _running = Task.CompletedTask;
     private long _startedAt;
     private int _attempts;
-    private Task<bool?>? _ownTest;
+    private Task<Result?>? _ownTest;
     private long _ownTestAt;
+    private double _ownTestRate;
 
     /// <summary>
     /// Returns true if this node cannot send much faster than a rate, to a node other than the parent; false if there is no such node.
-    /// A result counts for one attempt of a pull, whose blobs ask at about the same time.
+    /// A result counts for one attempt of a pull, whose blobs ask at about the same time and for about the same rate.
     /// </summary>
     public async Task<bool> IsOwnLinkFullAsync(Peer parent, double rate)
     {
-        Task<bool?> test;
+        Task<Result?> test;
         lock (_lock)
         {
-            if (_ownTest is null || time.GetElapsedTime(_ownTestAt) > TransferTiming.Attempt)
+            var isSimilar = Math.Max(rate, _ownTestRate) < FetchPolicy.MinGain * Math.Min(rate, _ownTestRate);
+            if (_ownTest is null || !isSimilar || time.GetElapsedTime(_ownTestAt) > TransferTiming.Attempt)
             {
+                _ownTestRate = rate;
                 _ownTestAt = time.GetTimestamp();
-                _ownTest = HasRoomAsync(ChooseOther(parent, attempt: 0), rate);
+                _ownTest = TestOwnLinkAsync(ChooseOther(parent, attempt: 0), rate);
             }
 
             test = _ownTest;
         }
 
-        return await test == false;
+        return await test is { HasPassed: false };
     }
 
     /// <summary>Begins a test if one is due. The task ends with the test that is running.</summary>
@@ -76,12 +80,10 @@ internal sealed partial class LinkTests(
         }
     }
 
-    private static byte[] CreateBody(double rate) => new byte[(int)Math.Clamp(rate * TestSeconds, 1, LinkTestEndpoint.MaxLength)];
-
     private async Task TestAsync(Pull pull, Peer parent, double rate, bool hasBacklog, int attempt)
     {
         // A node whose own link is full blames nobody.
-        if (ChooseOther(parent, attempt) is not { } other || await HasRoomAsync(other, rate) != true)
+        if (ChooseOther(parent, attempt) is not { } other || await TestOwnLinkAsync(other, rate) is not { HasPassed: true } own)
         {
             return;
         }
@@ -91,15 +93,15 @@ internal sealed partial class LinkTests(
             // This node may be one that sends fast and receives slowly. Only a gain shows that it is not.
             slow.Suspect(parent, leftBy: pull);
         }
-        else if (await ReceivesAsync(parent, CreateBody(rate), rate) == false)
+        else if (await SendAsync(parent, rate, minRate: rate) is { HasPassed: false } && await IsMuchSlowerAsync(parent, own.Rate))
         {
             LogPoor(parent, other);
             slow.Confirm(parent, leftBy: pull);
         }
     }
 
-    /// <summary>Returns whether this node sends to another much faster than a rate; null if that cannot be tested.</summary>
-    private async Task<bool?> HasRoomAsync(Peer? other, double rate)
+    /// <summary>Tests whether this node sends to another much faster than a rate. Returns null if that cannot be tested.</summary>
+    private async Task<Result?> TestOwnLinkAsync(Peer? other, double rate)
     {
         // The handshake could take most of the test's time.
         if (other is not { } peer || !await ConnectAsync(peer))
@@ -107,29 +109,56 @@ internal sealed partial class LinkTests(
             return null;
         }
 
-        return await ReceivesAsync(peer, CreateBody(rate), FetchPolicy.MinGain * rate);
+        return await SendAsync(peer, rate, minRate: FetchPolicy.MinGain * rate);
     }
 
     /// <summary>Leaves a connection to a node in the pool. Returns false if the node takes no test.</summary>
     private async Task<bool> ConnectAsync(Peer peer)
     {
-        var timeout = FetchPolicy.WithRoundTrips(TransferTiming.Heartbeat, locator.RoundTripOf(peer).Smoothed);
-        using var deadline = new CancellationTokenSource(timeout, time);
+        using var deadline = CreateDeadline(peer, TransferTiming.Heartbeat);
         return await client.PostAsync(peer.Address, LinkTestEndpoint.Path, new byte[1], maxReply: 0, deadline.Token) is not null;
     }
 
-    /// <summary>Returns whether a node receives the body at a rate; null if it refuses it, as agents before 0.6.0 do.</summary>
-    private async Task<bool?> ReceivesAsync(Peer peer, byte[] body, double rate)
+    /// <summary>Sends one test. Returns null if the node refuses it, as agents before 0.6.0 do.</summary>
+    /// <param name="peer">The node.</param>
+    /// <param name="pullRate">The bytes a second of the slow pull, which decide the test's size.</param>
+    /// <param name="minRate">The bytes a second with which the test passes.</param>
+    private async Task<Result?> SendAsync(Peer peer, double pullRate, double minRate)
     {
-        var timeout = FetchPolicy.WithRoundTrips(TimeSpan.FromSeconds(body.Length / rate), locator.RoundTripOf(peer).Smoothed);
-        using var deadline = new CancellationTokenSource(timeout, time);
-        if (await client.PostAsync(peer.Address, LinkTestEndpoint.Path, body, maxReply: 0, deadline.Token) is not null)
+        var body = new byte[(int)Math.Clamp(pullRate * TestSeconds, 1, LinkTestEndpoint.MaxLength)];
+        var start = time.GetTimestamp();
+        using var deadline = CreateDeadline(peer, TimeSpan.FromSeconds(body.Length / minRate));
+        var hasPassed = await client.PostAsync(peer.Address, LinkTestEndpoint.Path, body, maxReply: 0, deadline.Token) is not null;
+        if (!hasPassed && !deadline.IsCancellationRequested)
         {
+            return null;
+        }
+
+        var seconds = time.GetElapsedTime(start).TotalSeconds;
+        LogTest(peer, body.Length, seconds, hasPassed);
+        return new Result(hasPassed, hasPassed ? body.Length / seconds : 0);
+    }
+
+    /// <summary>
+    /// Asks a parent that has failed a test what its link has carried meanwhile, and returns true if that is much less than this node's
+    /// rate. A healthy link fails a test too, if downloads and other tests fill it.
+    /// </summary>
+    private async Task<bool> IsMuchSlowerAsync(Peer parent, double ownRate)
+    {
+        using var deadline = CreateDeadline(parent, TransferTiming.RelayStall);
+        var reply = await client.GetAsync(parent.Address, LinkTestEndpoint.Path, maxReply: sizeof(long), deadline.Token);
+        if (!BinaryPrimitives.TryReadInt64BigEndian(reply, out var parentRate))
+        {
+            // Its agent is of 0.6.0, or not even a request gets through.
             return true;
         }
 
-        return deadline.IsCancellationRequested ? false : null;
+        LogRates(parent, parentRate, (long)ownRate);
+        return parentRate > 0 && FetchPolicy.MinGain * parentRate <= ownRate;
     }
+
+    private CancellationTokenSource CreateDeadline(Peer peer, TimeSpan timeout) =>
+        new(FetchPolicy.WithRoundTrips(timeout, locator.RoundTripOf(peer).Smoothed), time);
 
     /// <summary>Nodes of the parent's zone come first, so that a thin link between zones is not taken for the parent's.</summary>
     private Peer? ChooseOther(Peer parent, int attempt)
@@ -149,4 +178,16 @@ internal sealed partial class LinkTests(
     [LoggerMessage(EventId = 436, Level = LogLevel.Warning, Message =
         "Peer {Peer} has a much slower link than {Other}. Not waiting for its downloads for 1 min. Check its network")]
     private partial void LogPoor(Peer peer, Peer other);
+
+    [LoggerMessage(EventId = 438, Level = LogLevel.Debug, Message =
+        "Link test of {Bytes} bytes to {Peer} took {Seconds:0.00} s. Passed: {HasPassed}")]
+    private partial void LogTest(Peer peer, int bytes, double seconds, bool hasPassed);
+
+    [LoggerMessage(EventId = 439, Level = LogLevel.Debug, Message =
+        "In their link tests, {Peer} received {PeerRate} bytes a second, and this node sent {OwnRate}")]
+    private partial void LogRates(Peer peer, long peerRate, long ownRate);
+
+    /// <param name="HasPassed">True if the body has arrived in time.</param>
+    /// <param name="Rate">Its bytes a second; 0 if it has not.</param>
+    private sealed record Result(bool HasPassed, double Rate);
 }

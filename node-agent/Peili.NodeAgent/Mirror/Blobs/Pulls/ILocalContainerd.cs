@@ -38,4 +38,7 @@ internal interface ILocalContainerd
 
     /// <summary>Makes the next call of <see cref="ReadNewSocketBytes"/> begin a new count.</summary>
     void ResetSocketBytes();
+
+    /// <summary>Returns a count of the bytes that the node's outgoing connections receive from now on, also from peers.</summary>
+    Func<long> BeginDownloadCount(int peerPort);
 }

@@ -37,4 +37,6 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
     public long ReadNewSocketBytes(int peerPort) => _sockets.ReadNewBytes(peerPort);
 
     public void ResetSocketBytes() => _sockets.Reset();
+
+    public Func<long> BeginDownloadCount(int peerPort) => OutgoingSockets.BeginCount(peerPort);
 }

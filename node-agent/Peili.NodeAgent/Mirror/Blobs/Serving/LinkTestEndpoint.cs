@@ -1,10 +1,15 @@
+using System.Buffers.Binary;
+using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http.Features;
 using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
-/// <summary>Discards a body, so that its sender can tell how fast this node receives.</summary>
-internal sealed class LinkTestEndpoint(TimeProvider time)
+/// <summary>
+/// Discards the body of a POST, so that its sender can tell how fast this node receives. A GET returns the rate of
+/// <see cref="LinkTestMeter"/> as a big-endian number. 0.6.0 answers that with 405.
+/// </summary>
+internal sealed class LinkTestEndpoint(LinkTestMeter meter, TimeProvider time)
 {
     public const string Path = "/peili/v1/LinkTest";
     public const int MaxLength = 2 * 1024 * 1024;
@@ -14,7 +19,17 @@ internal sealed class LinkTestEndpoint(TimeProvider time)
 
     public static bool Has(HttpRequest request) => request.Path.Equals(Path, StringComparison.Ordinal);
 
-    public async Task HandleAsync(HttpContext http)
+    public Task HandleAsync(HttpContext http) => HttpMethods.IsGet(http.Request.Method) ? SendRateAsync(http) : ReceiveAsync(http);
+
+    private async Task SendRateAsync(HttpContext http)
+    {
+        var reply = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(reply, meter.ReadRate());
+        http.Response.ContentLength = reply.Length;
+        await http.Response.Body.WriteAsync(reply, http.RequestAborted);
+    }
+
+    private async Task ReceiveAsync(HttpContext http)
     {
         if (!ProtobufBody.IsPost(http, minLength: 1, MaxLength, out var length))
         {
@@ -22,16 +37,39 @@ internal sealed class LinkTestEndpoint(TimeProvider time)
         }
 
         http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = length;
+        http.Response.ContentLength = 0;
+        if (length == 1)
+        {
+            // The sender only opens a connection, which must not replace the last measurement.
+            return;
+        }
+
         using var deadline = new CancellationTokenSource(s_timeout, time);
+        meter.Begin();
         try
         {
-            await http.Request.Body.CopyToAsync(Stream.Null, deadline.Token);
-            http.Response.ContentLength = 0;
+            await DiscardAsync(http.Request.BodyReader, deadline.Token);
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException)
         {
-            // The sender has its result: this link is slow.
+            // The sender has stopped waiting.
             http.Abort();
         }
+        finally
+        {
+            meter.End();
+        }
+    }
+
+    private async Task DiscardAsync(PipeReader body, CancellationToken cancellationToken)
+    {
+        ReadResult read;
+        do
+        {
+            read = await body.ReadAsync(cancellationToken);
+            meter.Add(read.Buffer.Length);
+            body.AdvanceTo(read.Buffer.End);
+        }
+        while (!read.IsCompleted);
     }
 }
