@@ -25,6 +25,18 @@ public sealed class PoorNodeTests
     public Task It_costs_the_others_at_most_a_fifth_and_four_seconds(int place, Directions directions) =>
         CheckAsync(s_images[0], place, directions, 10 * Mbit, "2.1", seed: 1);
 
+    /// <summary>The test needs the origin's rate, which its first mebibytes show only after some seconds.</summary>
+    [Theory]
+    [InlineData(25, 3, 0, Directions.Both)]
+    [InlineData(25, 3, 2, Directions.Both)]
+    [InlineData(25, 3, 0, Directions.Receiving)]
+    [InlineData(25, 3, 0, Directions.Sending)]
+    [InlineData(25, 6, 0, Directions.Both)]
+    [InlineData(15, 2, 0, Directions.Both)]
+    public Task Among_nodes_with_thin_links_it_costs_a_fifth_and_eight_seconds(
+        int megabits, int poorMegabits, int place, Directions directions) =>
+        CheckAsync(s_images[0], place, directions, poorMegabits * Mbit, "2.1", seed: 1, goodRate: megabits * Mbit, maxDelay: 8);
+
     [Fact]
     public Task Nodes_that_have_left_it_form_one_chain_so_that_its_cost_does_not_grow_with_the_image() =>
         CheckAsync(TestImage.Of(4, 40_000_000), place: 0, Directions.Both, 10 * Mbit, "2.1", seed: 1, factor: 1);
@@ -210,15 +222,15 @@ public sealed class PoorNodeTests
             (await cluster.Nodes[1].PullAsync(s_images[2])).Seconds.ShouldBeLessThan(8, "behind the poor node it takes 32 s");
         });
 
-    private static void SetLink(VirtualNode node, Directions poor, double poorRate)
+    private static void SetLink(VirtualNode node, Directions poor, double poorRate, double goodRate = 100 * Mbit)
     {
-        node.Receiving.Rate = poor.HasFlag(Directions.Receiving) ? poorRate : 100 * Mbit;
-        node.Sending.Rate = poor.HasFlag(Directions.Sending) ? poorRate : 100 * Mbit;
+        node.Receiving.Rate = poor.HasFlag(Directions.Receiving) ? poorRate : goodRate;
+        node.Sending.Rate = poor.HasFlag(Directions.Sending) ? poorRate : goodRate;
     }
 
     private static async Task CheckAsync(
         TestImage image, int place, Directions directions, double rate, string release, int seed, double factor = 1.2,
-        bool isHolder = false)
+        bool isHolder = false, double goodRate = 100 * Mbit, double maxDelay = 4)
     {
         var control = 0.0;
         await Create(hasAgents: false).RunAsync(async cluster => control = await RollOutAsync(cluster));
@@ -230,7 +242,7 @@ public sealed class PoorNodeTests
             var summary = $"{directions} at {place}, {rate / Mbit} Mbit/s, {image.Layers.Count} layers, {release}: "
                 + $"{seconds:0.0} s ({control:0.0}), {downloads:0.0} downloads";
             TestContext.Current.SendDiagnosticMessage(summary);
-            seconds.ShouldBeLessThan((factor * control) + 4, summary);
+            seconds.ShouldBeLessThan((factor * control) + maxDelay, summary);
             downloads.ShouldBeLessThan(3, summary);
         });
 
@@ -244,7 +256,7 @@ public sealed class PoorNodeTests
             var pulls = new List<Task<PullResult>>();
             foreach (var (index, node) in cluster.Nodes.Index())
             {
-                SetLink(node, index == place ? directions : Directions.None, rate);
+                SetLink(node, index == place ? directions : Directions.None, rate, goodRate);
                 if (index == place && isHolder)
                 {
                     await node.HoldAsync(image);

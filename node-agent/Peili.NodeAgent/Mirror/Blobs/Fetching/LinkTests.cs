@@ -22,6 +22,9 @@ internal sealed partial class LinkTests(
     /// <summary>A test sends the bytes that the pull gets in this time.</summary>
     private const double TestSeconds = 0.5;
 
+    /// <summary>Bytes a second. A test for a lower rate would be so small that even a poor link passes it in one burst.</summary>
+    private const double MinTestRate = 0.5e6;
+
     private readonly Lock _lock = new();
     private Task _running = Task.CompletedTask;
     private long _startedAt;
@@ -73,7 +76,7 @@ internal sealed partial class LinkTests(
             if (_running.IsCompleted && sinceLast.TotalSeconds >= pauseSeconds)
             {
                 _startedAt = time.GetTimestamp();
-                _running = TestAsync(pull, parent, Math.Max(rate, FetchPolicy.MinMeasurableRate), hasBacklog, _attempts++);
+                _running = TestAsync(pull, parent, Math.Max(rate, MinTestRate), hasBacklog, _attempts++);
             }
 
             return _running;
