@@ -18,6 +18,7 @@ using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
 using Peili.Overlay;
 using Peili.TestSupport;
 using Peili.TestSupport.Agent;
@@ -34,6 +35,7 @@ internal sealed class TestAgent : IAsyncDisposable
     private readonly WebApplication _agent;
     private readonly List<BackgroundService> _jobs = [];
     private readonly DirectoryInfo _state;
+    private readonly StoppableProbe? _probe;
 
     /// <summary>The program's one line, ready, would stand between those of the test runner, which has its writer already.</summary>
     static TestAgent() => Console.SetOut(TextWriter.Null);
@@ -42,6 +44,7 @@ internal sealed class TestAgent : IAsyncDisposable
     {
         _agent = agent;
         _state = state;
+        _probe = agent.Services.GetService<StoppableProbe>();
         _agent.Services.GetRequiredService<ILoggerFactory>().AddProvider(Log);
     }
 
@@ -155,6 +158,11 @@ internal sealed class TestAgent : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client.Dispose();
+        if (_probe is not null)
+        {
+            await _probe.StopAsync();
+        }
+
         await _agent.DisposeAsync();
 
         // Disposing only cancels the jobs, and some save their state as they end.
@@ -170,6 +178,8 @@ internal sealed class TestAgent : IAsyncDisposable
             return AgentHost.Build(change?.Invoke(options) ?? options, services =>
             {
                 services.AddSingleton<INodeLoad, IdleNode>();
+                services.AddSingleton<StoppableProbe>();
+                services.AddSingleton<IContainerdProbe>(provider => provider.GetRequiredService<StoppableProbe>());
                 replace?.Invoke(services);
             });
         });
