@@ -16,6 +16,10 @@ public sealed class HostsTests
     public static TheoryData<string, string> Hosts =>
         [.. Recording.Releases.SelectMany(release => Directory.GetDirectories(Recording.PathOf(release.Data, "hosts")).Select(host => (release.Data, Path.GetFileName(host))))];
 
+    /// <summary>From 0.7.0 on, each backup has a record.json with the file's author and the settings of `configure`.</summary>
+    public static TheoryData<string> Releases(bool withRecords) =>
+        [.. Recording.Releases.Select(row => row.Data).Where(release => (Version.Parse(release) >= new Version(0, 7, 0)) == withRecords)];
+
     [Theory]
     [MemberData(nameof(Hosts))]
     public async Task What_it_wrote_is_taken_back(string release, string name)
@@ -54,7 +58,23 @@ public sealed class HostsTests
     }
 
     [Theory]
-    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
+    [MemberData(nameof(Releases), true)]
+    public async Task Its_recorded_cache_stays_behind_todays_agent_where_todays_settings_omit_the_registry(string release)
+    {
+        await RecordIfAskedAsync(release, "kubeadm");
+        using var host = new HostFolder(Recording.PathOf(release, "hosts", "kubeadm", "after"));
+
+        await ServeAsync(host, "1.7", ["--registry", "docker.io"], folder: "_default");
+
+        File.ReadAllText($"{host.Path}{HostsDirectory}/_default/hosts.toml").ShouldContain("http://10.0.0.10:5000");
+        var (_, findings, _) = await ProgramRun.RunAsync("peili-agent", "check", "--host-root", host.Path, "--containerd-version", "1.7");
+        findings.ShouldNotContain("HostsLeftOver");
+        (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
+        ShouldBeAsBefore(host, release, "kubeadm");
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases), false)]
     public async Task Its_cache_stays_without_the_agent_where_todays_settings_omit_the_registry(string release)
     {
         using var host = new HostFolder(Recording.PathOf(release, "hosts", "kubeadm", "after"));
@@ -75,6 +95,7 @@ public sealed class HostsTests
     public async Task What_it_wrote_without_an_agent_returns_when_an_agent_has_replaced_it_and_left(string release)
     {
         const string directory = "/etc/k0s/containerd.d/certs.d";
+        await RecordIfAskedAsync(release, "k0s");
         using var host = new HostFolder(Recording.PathOf(release, "hosts", "k0s", "after"));
         var file = $"{host.Path}{directory}/quay.io/hosts.toml";
 

@@ -50,7 +50,10 @@ public sealed partial class ServingTests
             {
                 using var body = JsonDocument.Parse(await answer.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
                 // What a check finds depends on the machine.
-                answers.AddRange(MembersOf(body.RootElement, "").Where(member => !member.StartsWith("findings[]", StringComparison.Ordinal)).Select(member => $"{request} {member}"));
+                answers.AddRange(MembersOf(body.RootElement, "")
+                    .Where(member => !member.StartsWith("findings[]", StringComparison.Ordinal))
+                    .Where(member => !member.StartsWith("problems[]", StringComparison.Ordinal))
+                    .Select(member => $"{request} {member}"));
             }
         }
 
