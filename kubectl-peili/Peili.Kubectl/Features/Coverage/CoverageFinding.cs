@@ -8,9 +8,10 @@ namespace Peili.Kubectl.Features.Coverage;
 /// <summary>A verdict with its cause and its remedy.</summary>
 internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason = null, string? Remedy = null)
 {
-    private const string KeepCopies = "List the image in an ImageSet with copies: 2.";
+    public const string KeepCopies = "List the image in an ImageSet with copies: 2.";
+    public const string Retry = "Run the command again. If it persists, run kubectl peili nodes --wrong.";
+
     private const string LoadIt = "Load it with kubectl peili load. No registry can have this name.";
-    private const string Retry = "Run the command again. If it persists, run kubectl peili nodes --wrong.";
 
     /// <summary>For a container that the kubelet never pulls for.</summary>
     public static CoverageFinding NeverPulled { get; } = new(
@@ -62,6 +63,24 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         };
     }
 
+    /// <summary>
+    /// Returns the remedy for discarded layers, with the command on a line of its own. A pull does not help: containerd fetches no
+    /// layer that it has unpacked, and a new node may pull before its agent runs.
+    /// </summary>
+    public static string FetchLayers(ImageCopies copies, string platform)
+    {
+        // ctr needs the registry in the name. The digest is the nodes', because the tag may have moved.
+        var image = ImageReference.ParseOrNull(copies.Image);
+        if (Digest.TryParse(copies.Digest, out var digest))
+        {
+            image = image?.WithDigest(digest);
+        }
+
+        return "Keep the image with an ImageSet, and check spec.keepLayers. "
+            + $"While the registry is up, run this on a {platform} node that has the image, with --user for a private one:\n"
+            + $"    ctr --namespace k8s.io content fetch {image}";
+    }
+
     private static CoverageFinding WithFullDisks(CoverageFinding finding, IReadOnlyList<string> nodes, string mirror)
     {
         return finding with
@@ -99,9 +118,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             CoverageVerdict.Incomplete, $"no node has it for {platform}",
             "List the image in an ImageSet that selects nodes of that platform."),
         PullObstacle.MissingBlobs => new(
-            CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs",
-            "While the registry is up, pull the image on a new node: containerd does not fetch layers that it has unpacked before. "
-            + "Then keep it with an ImageSet, and check spec.keepLayers."),
+            CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs", FetchLayers(copies, platform)),
         _ => new(CoverageVerdict.Unknown, $"it was not found, but not every possible holder was asked{Silent(copies)}", Retry),
     };
 

@@ -28,7 +28,7 @@ internal static class CoverageTable
         }
 
         foreach (var remedy in rows.Select(row => row.Image).Where(image => image.Remedy is not null)
-            .OrderByDescending(image => image.Verdict).GroupBy(image => (image.Verdict, image.Remedy)))
+            .OrderByDescending(image => image.Verdict).GroupBy(image => (image.Verdict, Remedy: AdviceOf(image))))
         {
             var reasons = remedy.Select(image => $"{image.Image}: {image.Reason}").Distinct(StringComparer.Ordinal).ToList();
             var shown = report.IsWide ? reasons.Count : Math.Min(reasons.Count, MaxExplained);
@@ -39,6 +39,10 @@ internal static class CoverageTable
             }
 
             report.Paragraph($"What to do: {remedy.Key.Remedy}", indent: 2);
+            foreach (var command in remedy.SelectMany(CommandsOf).Distinct(StringComparer.Ordinal).Take(shown))
+            {
+                report.Line(command);
+            }
         }
 
         WriteList(report, "new nodes", [.. coverage.NewNodes.Select(Describe)]);
@@ -47,6 +51,11 @@ internal static class CoverageTable
         WriteList(report, "notes", coverage.Notes);
         report.Paragraph(Summarize(coverage));
     }
+
+    /// <summary>Images share the first line of a remedy. Further lines are commands for one image.</summary>
+    private static string AdviceOf(ImageCoverage image) => image.Remedy!.Split('\n')[0];
+
+    private static IEnumerable<string> CommandsOf(ImageCoverage image) => image.Remedy!.Split('\n').Skip(1);
 
     private static Cell[] Row(WorkloadCoverage workload, ImageCoverage image, bool hasGrants, bool isWide)
     {
@@ -97,7 +106,7 @@ internal static class CoverageTable
         if (lines.Count > 0)
         {
             report.Line(heading);
-            report.Paragraph(string.Join('\n', lines), indent: 2);
+            report.Instructions(string.Join('\n', lines), indent: 2);
         }
     }
 

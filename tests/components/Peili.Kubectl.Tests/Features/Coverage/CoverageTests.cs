@@ -96,6 +96,20 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
     }
 
     [Fact]
+    public async Task Images_with_discarded_layers_share_their_advice_and_get_a_command_each()
+    {
+        var digest = $"sha256:{new string('1', 64)}";
+        var discarded = s_report.Images.Select(image => ImageCopies.Of(image.Image, PullObstacle.MissingBlobs) with { Digest = digest });
+        using var agent = new AgentStandIn(copies: s_report with { Images = [.. discarded] }).Forwarding();
+
+        var result = await RunAsync(agent, "-n", "shop", "-l", "tier=web", "--skip-sandbox");
+
+        result.Output.ShouldContain(
+            $"\n    ctr --namespace k8s.io content fetch docker.io/library/single@{digest}"
+            + $"\n    ctr --namespace k8s.io content fetch docker.io/library/web@{digest}\n");
+    }
+
+    [Fact]
     public async Task Without_an_answering_agent_the_verdicts_are_unknown()
     {
         using var agent = new AgentStandIn(copies: s_report).Forwarding(broken: "agent-b");
