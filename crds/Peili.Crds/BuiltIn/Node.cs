@@ -91,7 +91,11 @@ internal sealed record Node : ApiObject
     /// <summary>Whether it is about to go: cordoned, deleted, or being removed by Karpenter or Cluster Autoscaler, which taint a node and need not cordon it.</summary>
     public bool IsLeaving =>
         Spec?.Unschedulable == true || Metadata.DeletionTimestamp is not null
-        || Taints.Any(taint => taint.Key is "karpenter.sh/disrupted" or "karpenter.sh/disruption" or "ToBeDeletedByClusterAutoscaler");
+        || Taints.Any(IsRemovalTaint);
+
+    /// <summary>Returns true for a taint by which an autoscaler marks a node that it removes.</summary>
+    public static bool IsRemovalTaint(Taint taint) =>
+        taint.Key is "karpenter.sh/disrupted" or "karpenter.sh/disruption" or "ToBeDeletedByClusterAutoscaler";
 
     /// <summary>Returns true during the <see cref="StartupGrace"/> after its registration.</summary>
     public bool IsJoining(DateTimeOffset now) => now - Metadata.CreationTimestamp < StartupGrace;

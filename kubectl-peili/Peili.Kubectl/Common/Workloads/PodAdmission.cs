@@ -61,7 +61,7 @@ internal sealed class PodAdmission(ApiClient client, Progress progress)
         var workload = ConcernsOnlyDryRun(refusal) && source.NewestPod?.PodSpec is { } pod
             ? Describe(source, pod, Placement.Of(pod) with { NodeName = template.NodeName, Affinity = template.Affinity }, PodEvidence.Pod)
             : Describe(source, template, Placement.Of(template), PodEvidence.Template);
-        return workload with { Refusal = refusal.Message };
+        return workload with { Refusal = refusal.Message, IsOnlyDryRunRefused = ConcernsOnlyDryRun(refusal) };
     }
 
     /// <summary>Makes the pod as the controller would.</summary>

@@ -14,6 +14,9 @@ internal sealed record Workload(string Namespace, string Kind, string Name, Plac
     /// <summary>The API server's reason if it did not admit a dry run.</summary>
     public string? Refusal { get; init; }
 
+    /// <summary>True if the <see cref="Refusal"/> would not apply to a real pod, as when the user may create none.</summary>
+    public bool IsOnlyDryRunRefused { get; init; }
+
     public bool HasPullSecrets { get; init; }
 
     /// <summary>The UID of its newest pod, if that got its images with the same pull secrets; otherwise null.</summary>

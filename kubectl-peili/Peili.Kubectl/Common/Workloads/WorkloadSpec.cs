@@ -13,6 +13,8 @@ internal sealed record WorkloadSpec
 
     public IReadOnlyList<PullSecret>? ImagePullSecrets { get; init; }
 
+    public string? PriorityClassName { get; init; }
+
     public string? NodeName { get; init; }
 
     public IReadOnlyDictionary<string, string>? NodeSelector { get; init; }

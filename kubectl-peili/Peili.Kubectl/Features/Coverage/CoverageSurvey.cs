@@ -49,6 +49,8 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
             workloads = await Allowed.OrNullAsync(checking, "Pull secrets are assumed to exist", skipped) ?? workloads;
         }
 
+        var daemonSetReader = new CriticalDaemonSetReader(installation.Client, admission, skipped);
+        var daemonSets = await daemonSetReader.ReadAsync(scope.Namespace, cancellationToken);
         var isOperatorDown = await IsOperatorDownAsync(skipped, cancellationToken);
         var remaining = nodes.Where(node => !exclusions.Contains(node)).ToList();
         var groups = new NodeGroups(remaining, mirrors, statuses, agents.Select(agent => agent.Pod));
@@ -59,6 +61,8 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
                 agentImages.GetValueOrDefault(group.Pool!, []), ChecksSandbox)
             {
                 Nodes = remaining,
+                Agents = [.. agents.Select(agent => agent.Pod)],
+                DaemonSets = new NewNodeDaemonSets(group, nodes, daemonSets),
                 IsOperatorDown = isOperatorDown,
             })
             .ToList();
@@ -68,6 +72,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
 
         var report = plan.Evaluate(answers);
         var pullsAlways = agentImages.Values.Any(images => images.Any(use => use.PullPolicy == AgentPullPolicy.Always));
+        var outdatedSandboxes = mirrors.Select(mirror => OutdatedSandbox.FindWarning(mirror, answers)).OfType<string>();
         return report with
         {
             NewNodes = [.. newNodes.Select(node => node.Evaluate(answers.GetValueOrDefault(node.Pool)))],
@@ -78,6 +83,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
                 .. isOperatorDown ? [OperatorDown] : Array.Empty<string>(),
                 .. NameList.Note(LeavingNodes, remaining.Where(node => node.IsLeaving).Select(node => node.Name)),
                 .. pullsAlways ? [$"{AgentPullPolicy.Warning} {AgentPullPolicy.Remedy}"] : Array.Empty<string>(),
+                .. ChecksSandbox ? outdatedSandboxes : [],
                 .. webhooks.Warnings,
             ],
             Notes = [.. report.Notes, .. NotesOf(listing, statuses.Count(CopiesClient.IsOlder)), .. webhooks.Notes, .. skipped],

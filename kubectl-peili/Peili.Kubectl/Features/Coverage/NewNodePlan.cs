@@ -9,14 +9,15 @@ using Peili.Oci;
 
 namespace Peili.Kubectl.Features.Coverage;
 
-/// <summary>Predicts whether a new node like those of a group would get its agent from the other nodes.</summary>
+/// <summary>Predicts whether a new node like those of a group would get its agent and its node-critical pods in an outage.</summary>
 /// <param name="group">Nodes that mirror.</param>
 /// <param name="mirror">Their RegistryMirror.</param>
 /// <param name="agentImages">The images of a new agent pod, as admission leaves them.</param>
 /// <param name="needsSandbox">False if new nodes come with the sandbox image.</param>
 internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadOnlyList<ImageUse> agentImages, bool needsSandbox)
 {
-    private const string Setup = "Set spec.bootstrap.address, and add the script of kubectl peili bootstrap to the nodes' user data.";
+    private const string Setup = "Set spec.bootstrap.address, and add the script of kubectl peili bootstrap to the nodes' user data. "
+        + "If new nodes come with the sandbox image, spec.agent.imageDelivery: OnPullFailure is enough.";
 
     private readonly (RegistryMirrorSpec Spec, string AgentImage) _resolved =
         BootstrapImages.Resolve(mirror.Spec, mirror.Status?.AgentImage ?? "", mirror.Status?.Bootstrap);
@@ -26,25 +27,47 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
     /// <summary>All nodes that remain.</summary>
     public IReadOnlyList<Node> Nodes { get; init; } = [];
 
+    /// <summary>The pods of all agents.</summary>
+    public IReadOnlyList<Pod> Agents { get; init; } = [];
+
+    public required NewNodeDaemonSets DaemonSets { get; init; }
+
     public bool IsOperatorDown { get; init; }
 
     private string AgentImage => mirror.Status?.AgentImage ?? "";
 
     /// <summary>True if the operator copies the agent's image to new nodes.</summary>
-    private bool IsDelivered => !HasBootstrap && OwnImages.IsOwn(AgentImage);
+    private bool IsDelivered => IsOwn ? !HasBootstrap : mirror.Spec.Agent.ImageDelivery == ImageDeliveryMode.OnPullFailure;
+
+    private bool IsOwn => OwnImages.IsOwn(AgentImage);
+
+    /// <summary>Admission may rename an image of a registry. The operator copies the one that the pod names.</summary>
+    private string AdmittedImage => agentImages.FirstOrDefault(use => use.Container == "agent")?.Image ?? AgentImage;
+
+    private ImageQuestion DeliveryQuestion => new(group.Architecture, IsOwn ? AgentImage : AdmittedImage);
 
     private bool HasBootstrap => mirror.Spec.Bootstrap.Address.Length > 0;
 
     private IReadOnlyList<ImageReference> Served => BootstrapImages.Of(_resolved.Spec, _resolved.AgentImage);
 
-    public IEnumerable<ImageQuestion> ListQuestions() => IsDelivered
-        ? [new ImageQuestion(group.Architecture, AgentImage)]
-        : Served.Where((_, index) => index == 0 || needsSandbox).Select(image => new ImageQuestion(group.Architecture, image.ToString()));
+    public IEnumerable<ImageQuestion> ListQuestions()
+    {
+        var questions = ListBootstrapQuestions().ToList();
+        if (IsDelivered)
+        {
+            questions.Add(DeliveryQuestion);
+        }
+
+        // A node that cannot get an agent fails whatever its DaemonSets need.
+        return questions.Count == 0 ? [] : questions.Union(DaemonSets.ListQuestions());
+    }
 
     /// <param name="answer">The pool's answer; null if it was not asked.</param>
     public NewNodeCoverage Evaluate(PoolAnswer? answer)
     {
-        var finding = FindObstacle(answer) ?? ListQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
+        var ofAgent = JudgeAgent(answer);
+        var ofDaemonSets = DaemonSets.Judge(answer);
+        var finding = ofDaemonSets.Verdict > ofAgent.Verdict ? ofDaemonSets : ofAgent;
         if (finding.Verdict <= CoverageVerdict.Unknown)
         {
             finding = FindIdleOperator() ?? finding;
@@ -63,15 +86,27 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         _ => copies.Obstacle,
     };
 
-    private CoverageFinding? FindObstacle(PoolAnswer? answer)
+    private static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);
+
+    private IEnumerable<ImageQuestion> ListBootstrapQuestions() =>
+        Served.Where((_, index) => index == 0 || needsSandbox).Select(image => new ImageQuestion(group.Architecture, image.ToString()));
+
+    /// <summary>If a node has two ways to get its agent, the better one counts.</summary>
+    private CoverageFinding JudgeAgent(PoolAnswer? answer)
     {
-        if (IsDelivered)
+        var ofBootstrap = FindObstacle(answer)
+            ?? ListBootstrapQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
+        if (!IsDelivered)
         {
-            return needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
-                ? NotServed("the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.")
-                : JudgeDelivery(answer);
+            return ofBootstrap;
         }
 
+        var ofDelivery = JudgeDelivery(answer);
+        return HasBootstrap && ofBootstrap.Verdict <= ofDelivery.Verdict ? ofBootstrap : ofDelivery;
+    }
+
+    private CoverageFinding? FindObstacle(PoolAnswer? answer)
+    {
         if (!HasBootstrap)
         {
             return NotServed("spec.bootstrap.address is not set, so it needs the agent's image from its machine image", Setup);
@@ -94,8 +129,6 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true
             ? NotServed("the agents serve no sandbox image", "Set spec.bootstrap.sandboxImage, or use --skip-sandbox if nodes have it.")
             : null;
-
-        static CoverageFinding NotServed(string reason, string remedy) => new(CoverageVerdict.NotMirrored, reason, remedy);
     }
 
     /// <summary>A node gets an agent only after the operator has labelled it.</summary>
@@ -108,20 +141,33 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             : null;
     }
 
-    /// <summary>The operator copies from labelled nodes. A label can outlast its image, so the agents' answer counts too.</summary>
+    private bool IsCopied(string image) => IsOwn ? OwnImages.IsOwn(image) : image == AdmittedImage;
+
     private CoverageFinding JudgeDelivery(PoolAnswer? answer)
     {
-        if (agentImages.FirstOrDefault(use => !OwnImages.IsOwn(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)
+        if (needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true)
+        {
+            return NotServed(
+                "the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.");
+        }
+
+        if (agentImages.FirstOrDefault(use => !IsCopied(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)
         {
             return new(
                 CoverageVerdict.NotMirrored, $"admission makes the agent's pod pull {pulled.Image}", "Exempt the agents from that policy.");
         }
 
-        if (answer?.Images.GetValueOrDefault(ListQuestions().Single()) is not { } copies)
+        if (answer?.Images.GetValueOrDefault(DeliveryQuestion) is not { } copies)
         {
             return CoverageFinding.OfSilentPool(Pool);
         }
 
+        return IsOwn ? JudgeOwnImage(copies) : new PullFailureDelivery(group, Nodes, Agents).Judge(copies);
+    }
+
+    /// <summary>The operator copies from labelled nodes. A label can outlast its image, so the agents' answer counts too.</summary>
+    private CoverageFinding JudgeOwnImage(ImageCopies copies)
+    {
         // Agents do not search for an image that the RegistryMirror excludes.
         var isCounted = copies is { Digest: not null, IsSample: false } || WithoutPolicies(copies) == PullObstacle.NoHolder;
         var tag = ImageReference.ParseOrNull(AgentImage)?.Tag ?? "";

@@ -62,6 +62,7 @@ public sealed class NewNodePlanTests
         var plan = new NewNodePlan(group, mirror, [new ImageUse("agent", Image, pullPolicy)], needsSandbox: false)
         {
             Nodes = s_nodes,
+            DaemonSets = new NewNodeDaemonSets(group, s_nodes, []),
             IsOperatorDown = isOperatorDown,
         };
         return plan.Evaluate(new PoolAnswer(plan.ListQuestions().ToDictionary(question => question, _ => copies), SandboxImage: null));
