@@ -48,7 +48,7 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         this.options = options;
         this.memory = memory;
         Core = new MemberCore(options, time, random, transport, memory);
-        Core.Joiner.ResolveSeeds = new SeedResolver(options.Seeds, Core.Joiner.JoinThrough, JoinThrough, stopping.Token).Resolve;
+        Core.Joiner.ResolveSeeds = new SeedResolver(options, Core.Joiner, RunUnlessStopped, stopping.Token).Resolve;
         alarm = new Alarm(Core, time, Wake);
     }
 
@@ -74,6 +74,9 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
 
     /// <summary>The last of <see cref="OverlayCounters.Faults"/>, for a log; null while there was none.</summary>
     public Exception? LastFault => Read(static core => core.LastFault);
+
+    /// <summary>True once another member has answered a ping. Joining needs only TCP; lookups need datagrams to get through.</summary>
+    public bool HasReachedPeer => Read(static core => core.Joiner.HasReachedPeer);
 
     internal MemberCore Core { get; }
 
@@ -386,13 +389,13 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    private void JoinThrough(IReadOnlyList<PeerAddress> seeds)
+    private void RunUnlessStopped(Action action)
     {
         using (Enter())
         {
             if (!stopping.IsCancellationRequested)
             {
-                Core.Joiner.JoinThrough(seeds);
+                action();
             }
         }
     }

@@ -31,6 +31,9 @@ public sealed class OverlayOptions
     public Func<CancellationToken, ValueTask<IReadOnlyList<PeerAddress>>> Seeds { get; init; } =
         static _ => ValueTask.FromResult<IReadOnlyList<PeerAddress>>([]);
 
+    /// <summary>Returns the seeds that need no name server. They are used while <see cref="Seeds"/> has not completed.</summary>
+    public Func<IReadOnlyList<PeerAddress>> SeedAddresses { get; init; } = static () => [];
+
     /// <summary>Peers known before the last stop: as good as seeds.</summary>
     public IReadOnlyList<PeerAddress> KnownPeers { get; init; } = [];
 

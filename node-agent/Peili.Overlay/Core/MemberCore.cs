@@ -79,7 +79,7 @@ internal sealed class MemberCore
         Lookups = new Lookups(timers, choice, View, Placement, Local, order, Tracker, Avoided, Candidates, direct, Messenger, Counters);
         roleTracker = new RoleTracker(timers, View, Placement, order, Tracker, Messenger);
         Roles = new RoleClient(timers, choice, View, Placement, Local, order, roleTracker, Candidates, Messenger);
-        Joiner = new Joiner(options, timers, choice, View, Local, pushPull, Transfer, changes, dissemination, Messenger, memory);
+        Joiner = new Joiner(options, timers, choice, View, Local, pushPull, detector, Transfer, changes, dissemination, Messenger, memory);
         messages = new MessageIntake(
             View, Local, handshake, news, detector, pushPull, Tracker, Publisher, Lookups, Renewals, roleTracker, Roles);
         bulk = new BulkServer(View, Local, pushPull, Transfer, Messenger.Tunnel);

@@ -34,6 +34,9 @@ internal sealed class FailureDetector(
     private readonly Dictionary<uint, (int Requester, ulong Session, uint Number)> helped = [];
     private uint probeTurn;
 
+    /// <summary>True once any ping was answered, over UDP or through the tunnel.</summary>
+    public bool HasReceivedAck { get; private set; }
+
     /// <summary>Whether a probe is under way.</summary>
     public bool IsWaitingFor(uint number) => probes.ContainsKey(number);
 
@@ -156,6 +159,7 @@ internal sealed class FailureDetector(
 
     public void HandleAck(int sender, Ack ack)
     {
+        HasReceivedAck = true;
         members.ForgetClaim(sender);
         if (helped.Remove(ack.Number, out var help))
         {

@@ -12,6 +12,7 @@ internal sealed class Joiner(
     MemberView view,
     LocalMember local,
     PushPull pushPull,
+    FailureDetector detector,
     SlotTransfer transfer,
     PlacementChanges changes,
     Dissemination dissemination,
@@ -31,6 +32,13 @@ internal sealed class Joiner(
 
     /// <summary>Called to resolve the seeds; the caller continues with <see cref="JoinThrough"/>, on whatever thread.</summary>
     public Action? ResolveSeeds { get; set; }
+
+    /// <summary>True while the seeds' names are resolved for the first time. Until then this member cannot know that it is alone.</summary>
+    public bool AwaitsNames { get; set; }
+
+    public bool IsPulling => underWay > 0;
+
+    public bool HasReachedPeer => detector.HasReceivedAck;
 
     public void Join()
     {
@@ -166,8 +174,26 @@ internal sealed class Joiner(
         local.HasJoined = true;
         retry = Timing.JoinFirstRetry;
         dissemination.AddRow(memory.News, view.Self, withRecord: true, asSuspicion: false);
-        messenger.Call(seed, new BulkRequest { Fetch = new FetchRequest { News = memory.News.Finish() } }, Timing.SyncTimeout, static _ => { });
+        var introduction = new BulkRequest { Fetch = new FetchRequest { News = memory.News.Finish() } };
+        messenger.Call(seed, introduction, Timing.SyncTimeout, _ => ProbeFirstPeer(seed));
         dissemination.Publish(view.Self, withRecord: true);
+    }
+
+    /// <summary>Finds out whether datagrams get through, without waiting for the next round of probes.</summary>
+    private void ProbeFirstPeer(PeerAddress seed)
+    {
+        if (HasReachedPeer || !local.IsActive)
+        {
+            return;
+        }
+
+        for (var member = 0; member < view.End; member++)
+        {
+            if (member != view.Self && view[member].IsLive && view[member].Record.Address == seed)
+            {
+                detector.ProbeOnce(member);
+            }
+        }
     }
 
     /// <summary>After a restart that the cluster has not noticed this member keeps its slots: no tracker changes for a short restart.</summary>
@@ -193,7 +219,7 @@ internal sealed class Joiner(
     /// <summary>Nobody answers: what this node has is all there is, and it is ready.</summary>
     private void StayAlone()
     {
-        if (!local.HasJoined && view.IsAlone)
+        if (!local.HasJoined && view.IsAlone && !AwaitsNames)
         {
             local.SetStatus(MemberStatus.Ready);
             transfer.WarmUpAll(isAlone: true);

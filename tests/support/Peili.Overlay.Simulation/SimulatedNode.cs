@@ -55,6 +55,9 @@ internal sealed class SimulatedNode : IOverlayTransport
 
     public List<PeerAddress> Seeds { get; set; } = [];
 
+    /// <summary>The result of resolving all seeds, names included; null if the seeds are only addresses.</summary>
+    public Task<IReadOnlyList<PeerAddress>>? ResolvedSeeds { get; set; }
+
     public List<PeerAddress> KnownPeers { get; set; } = [];
 
     /// <summary>Told when the overlay, or the end of a stall, empties the socket.</summary>
@@ -94,7 +97,8 @@ internal sealed class SimulatedNode : IOverlayTransport
             Zone = Zone,
             Version = "1.0",
             Keys = Keys,
-            Seeds = _ => ValueTask.FromResult<IReadOnlyList<PeerAddress>>(Seeds),
+            Seeds = _ => ResolvedSeeds is { } resolving ? new(resolving) : new(Seeds),
+            SeedAddresses = () => Seeds,
             KnownPeers = KnownPeers,
             PersistedEpoch = PersistedEpoch,
             ProvesIntroductions = simulation.ProvesIntroductions,

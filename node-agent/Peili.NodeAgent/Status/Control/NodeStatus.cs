@@ -68,6 +68,7 @@ internal sealed class NodeStatus(
             Suspect = (uint)members.Count(member => member.State == MemberState.Suspect),
             Digests = (uint)(watcher.Current?.Digests.Count ?? 0),
             Images = (uint)(watcher.Current?.Images ?? 0),
+            AwaitsPeer = overlay.Node?.HasReachedPeer != true,
         };
         var cutOff = members.Where(member => member.IsCutOff);
         status.Overlay.UdpBlocked.AddRange(cutOff.Select(member => member.Name).Take(MostBlocked));
@@ -103,6 +104,7 @@ internal sealed class NodeStatus(
     public StatusReply ReadEssentials()
     {
         var notReady = readiness.WhyNot;
+        var sandboxImage = sandbox.Find();
         var status = new StatusReply
         {
             Version = AgentVersion.Current,
@@ -114,7 +116,8 @@ internal sealed class NodeStatus(
             Loaded = new Loaded(),
             Address = overlay.AdvertisedAddress?.ToString() ?? string.Empty,
             Zone = overlay.Zone,
-            SandboxImage = sandbox.Find()?.Pinned ?? string.Empty,
+            SandboxImage = sandboxImage?.Pinned ?? string.Empty,
+            SandboxName = sandboxImage?.Name ?? string.Empty,
             LeadsColdStart = sessions.Load > 0,
             Check = nodeHealth.ReadCheck() is { } report ? CheckOf(report) : null,
         };

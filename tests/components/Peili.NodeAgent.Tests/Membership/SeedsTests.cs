@@ -35,6 +35,14 @@ public sealed class SeedsTests : IDisposable
     public async Task A_name_stands_for_one_address_at_least() => (await ResolveAsync(Seeds(null, "localhost:7"))).ShouldNotBeEmpty();
 
     [Fact]
+    public void Addresses_are_known_without_a_name_server()
+    {
+        var seeds = Seeds(_directory.Write("seeds", "10.0.0.2:1\nbad\nlocalhost:1\n"), "localhost:2", "10.0.0.1:1");
+
+        seeds.ReadAddresses().Select(address => $"{address}").ShouldBe(["10.0.0.1:1", "10.0.0.2:1"]);
+    }
+
+    [Fact]
     public async Task What_is_said_twice_counts_once() =>
         (await ResolveAsync(Seeds(_directory.Write("seeds", "10.0.0.1:1\n10.0.0.2:1\n"), "10.0.0.1:1", "10.0.0.1:1", "[::ffff:10.0.0.2]:1")))
             .ShouldBe(["10.0.0.1:1", "10.0.0.2:1"], ignoreOrder: true);

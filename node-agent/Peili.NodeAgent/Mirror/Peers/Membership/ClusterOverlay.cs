@@ -162,6 +162,7 @@ internal sealed partial class ClusterOverlay(
             Version = AgentVersion.Current,
             Keys = keys.Current,
             Seeds = seeds.ResolveAsync,
+            SeedAddresses = seeds.ReadAddresses,
             KnownPeers = state.KnownPeers,
             PersistedEpoch = state.Current.Epoch,
         },

@@ -24,6 +24,10 @@ internal sealed partial class Seeds(AgentOptions options, ILogger<Seeds> logger)
     /// <summary>What was logged last, so that a name that never resolves does not fill the log.</summary>
     private string _problems = string.Empty;
 
+    /// <summary>The seeds that are addresses. It logs no problems, because a resolution runs at the same time.</summary>
+    public IReadOnlyList<PeerAddress> ReadAddresses() =>
+        [.. options.Seeds.Concat(ReadFile(problems: [])).Select(ParseAddress).OfType<PeerAddress>()];
+
     /// <summary>Every address of every seed. Bounded by itself; names that do not resolve are logged and left out.</summary>
     public async ValueTask<IReadOnlyList<PeerAddress>> ResolveAsync(CancellationToken cancellationToken)
     {
@@ -70,11 +74,14 @@ internal sealed partial class Seeds(AgentOptions options, ILogger<Seeds> logger)
         return seeds;
     }
 
+    private static PeerAddress? ParseAddress(HostAndPort seed) =>
+        IPAddress.TryParse(seed.Host, out var address) ? PeerAddress.From(new IPEndPoint(address, seed.Port)) : null;
+
     private static async Task<IEnumerable<PeerAddress>> ResolveAsync(HostAndPort seed, List<string> problems, CancellationToken cancellationToken)
     {
-        if (IPAddress.TryParse(seed.Host, out var literal))
+        if (ParseAddress(seed) is { } literal)
         {
-            return [PeerAddress.From(new IPEndPoint(literal, seed.Port))];
+            return [literal];
         }
 
         try
