@@ -16,6 +16,8 @@ internal sealed record Pod : ApiObject
 
     public bool IsReady => Status?.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
 
+    public bool IsRunning => Status?.ContainerStatuses?.Any(container => container.State?.Running is not null) == true;
+
     /// <summary>Whether a container of it runs, or ran.</summary>
     public bool HasRun => Status?.ContainerStatuses?.Any(container => container.State is { Waiting: null } || container.LastState?.Terminated is not null) == true;
 

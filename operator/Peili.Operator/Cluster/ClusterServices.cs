@@ -48,6 +48,7 @@ internal static class ClusterServices
         services.AddSingleton<ControllerRunner>();
         services.AddSingleton<AgentAddresses>();
         services.AddSingleton<AgentReports>();
+        services.AddSingleton<RunningAgents>();
         services.AddSingleton<AgentPoller>();
     }
 }

@@ -18,6 +18,9 @@ internal sealed class AgentReports
     /// <summary>Told the node's name when something about its agent changed.</summary>
     public Action<string>? Changed { get; set; }
 
+    /// <summary>Raised when an agent was asked for the first time, and when it begins or ceases to answer.</summary>
+    public Action? ReachabilityChanged { get; set; }
+
     /// <summary>Raised when a node's outages of upstream registries have changed.</summary>
     public Action? OutagesChanged { get; set; }
 
@@ -42,6 +45,10 @@ internal sealed class AgentReports
         var before = Of(node);
         _reports[node] = report;
         Changed?.Invoke(node);
+        if (before?.IsReachable != report.IsReachable)
+        {
+            ReachabilityChanged?.Invoke();
+        }
 
         // The first report replaces what the node's stored status has.
         if (before is null || !before.Outages.SequenceEqual(report.Outages))

@@ -24,6 +24,7 @@ internal sealed partial class InstallationController(
     AppliedObjects applied,
     AgentReports reports,
     AgentAddresses addresses,
+    RunningAgents running,
     OperatorCredentials credentials,
     EventRecorder events,
     OperatorOptions options,
@@ -173,6 +174,11 @@ internal sealed partial class InstallationController(
     {
         var standing = cache.ConfigMaps.Items.GetValueOrDefault(new NamespacedName(options.Namespace, "peili-seeds")) is { } map ? map.Metadata.Annotations?.GetValueOrDefault("peili.dev/seeds") ?? "" : "";
         var candidates = cache.Nodes.Items.Values.Select(node => (node, Address: addresses.Of(node)?.ToString())).Where(node => node.Address is not null);
+        if (candidates.Where(candidate => running.Contains(candidate.node)).ToList() is [_, ..] withAgent)
+        {
+            candidates = withAgent;
+        }
+
         var seeds = Seeds.Choose(candidates.Select(candidate => (candidate.node, candidate.Address!)), standing.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         var rendered = new JsonObject
         {

@@ -20,6 +20,14 @@ internal sealed class InstallationWatches(
         cache.Mirrors.SubscribeToSpecs(() => queue.Add(options.Namespace));
         cache.Nodes.Subscribe(_ => queue.AddSoon(options.Namespace));
         cache.SubscribeToInstallationObjects(() => queue.AddSoon(options.Namespace));
+        cache.Pods.Subscribe(key =>
+        {
+            if (cache.Pods.Items.GetValueOrDefault(key) is null or { IsAgent: true })
+            {
+                queue.AddSoon(options.Namespace);
+            }
+        });
+        reports.ReachabilityChanged += () => queue.AddSoon(options.Namespace);
         reports.Changed += _ =>
         {
             if (controller.IsRotating)
