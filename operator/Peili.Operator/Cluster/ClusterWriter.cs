@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Threading.RateLimiting;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -15,7 +14,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
     /// <summary>Who owns what the operator writes.</summary>
     public const string FieldManager = "peili-operator";
 
-    private readonly TokenBucketRateLimiter _budget = BudgetOf(options.WritesPerSecond);
+    private readonly WriteBudget _budget = WriteBudget.Of(options.WritesPerSecond);
 
     private long _writes;
 
@@ -36,7 +35,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
     public async Task<T> ApplyAsync<T>(ResourceKind<T> kind, T applied, CancellationToken cancellationToken, string? subresource = null, string? mirror = null)
         where T : ApiObject
     {
-        await WaitAsync(cancellationToken);
+        await WaitAsync(kind.Kind, cancellationToken);
         return await refusals.HeedAsync(
             subresource is null ? $"{kind.Kind} {applied.Key}" : $"{subresource} of {kind.Kind} {applied.Key}",
             mirror ?? applied.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel),
@@ -75,7 +74,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
     public async Task<T> CreateAsync<T>(ResourceKind<T> kind, JsonObject created, CancellationToken cancellationToken)
         where T : ApiObject
     {
-        await WaitAsync(cancellationToken);
+        await WaitAsync(kind.Kind, cancellationToken);
         var typed = created.Deserialize(kind.TypeInfo)!;
         return await refusals.HeedAsync($"{kind.Kind} {typed.Key}", null, IsOfNodes(kind), client.CreateAsync(kind, typed, cancellationToken));
     }
@@ -90,7 +89,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
     public async Task<T?> PatchAsync<T>(ResourceKind<T> kind, NamespacedName key, Patch patch, CancellationToken cancellationToken, string? mirror = null)
         where T : ApiObject
     {
-        await WaitAsync(cancellationToken);
+        await WaitAsync(kind.Kind, cancellationToken);
         return await refusals.HeedAsync($"{kind.Kind} {key}", mirror, IsOfNodes(kind), client.PatchAsync(kind, key, patch, cancellationToken));
     }
 
@@ -100,7 +99,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
         ResourceKind<T> kind, NamespacedName key, CancellationToken cancellationToken, string? resourceVersion = null)
         where T : ApiObject
     {
-        await WaitAsync(cancellationToken);
+        await WaitAsync(kind.Kind, cancellationToken);
         var deletion = client.DeleteAsync(kind, key, cancellationToken, resourceVersion);
         return await refusals.HeedAsync($"deletion of {kind.Kind} {key}", null, IsOfNodes(kind), deletion);
     }
@@ -115,7 +114,7 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
             return on;
         }
 
-        await WaitAsync(cancellationToken);
+        await WaitAsync(kind.Kind, cancellationToken);
         return await refusals.HeedAsync(
             $"the finalizer of {kind.Kind} {on.Key}",
             on.Key.Name,
@@ -124,31 +123,17 @@ internal sealed class ClusterWriter(ApiClient client, Refusals refusals, Operato
     }
 
     /// <summary>Takes a write from the budget for somebody who sends it by other means, such as an event.</summary>
-    public ValueTask ReserveAsync(CancellationToken cancellationToken) => WaitAsync(cancellationToken);
+    public ValueTask ReserveAsync(CancellationToken cancellationToken) => WaitAsync(kind: null, cancellationToken);
 
     public void Dispose() => _budget.Dispose();
-
-    /// <summary>Allows bursts of a tenth of a second.</summary>
-    private static TokenBucketRateLimiter BudgetOf(int writesPerSecond)
-    {
-        var burst = (int)Math.Ceiling(writesPerSecond / 10.0);
-        return new TokenBucketRateLimiter(new TokenBucketRateLimiterOptions
-        {
-            TokenLimit = burst,
-            TokensPerPeriod = burst,
-            ReplenishmentPeriod = TimeSpan.FromSeconds(burst) / writesPerSecond,
-            QueueLimit = int.MaxValue,
-            QueueProcessingOrder = QueueProcessingOrder.OldestFirst,
-        });
-    }
 
     // The pods that the operator makes itself are each for one node.
     private static bool IsOfNodes<T>(ResourceKind<T> kind)
         where T : ApiObject => kind.Kind is "Node" or "NodeMirrorStatus" or "Pod";
 
-    private async ValueTask WaitAsync(CancellationToken cancellationToken)
+    private async ValueTask WaitAsync(string? kind, CancellationToken cancellationToken)
     {
-        using var lease = await _budget.AcquireAsync(1, cancellationToken);
+        await _budget.AcquireAsync(kind, cancellationToken);
         Interlocked.Increment(ref _writes);
     }
 }
