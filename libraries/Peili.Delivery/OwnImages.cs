@@ -65,7 +65,9 @@ internal sealed record OwnImages(string Tag, IReadOnlyDictionary<string, string>
 
     public static string? TagOn(Node node) => node.Metadata.Labels?.GetValueOrDefault(NodeLabel);
 
-    public string NameOf(string program) => $"{Prefix}{program}:{Tag}";
+    public static string NameOf(string program, string tag) => $"{Prefix}{program}:{tag}";
+
+    public string NameOf(string program) => NameOf(program, Tag);
 
     /// <summary>The ConfigMap, with the labels that the operator watches.</summary>
     public JsonObject ToConfigMap(string inNamespace)

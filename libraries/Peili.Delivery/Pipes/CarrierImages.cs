@@ -1,26 +1,88 @@
 using System.Text.Json;
 using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
 using Peili.Oci;
 
 namespace Peili.Delivery.Pipes;
 
-/// <summary>Chooses the image in which a pipe pod runs.</summary>
-internal static class CarrierImages
+/// <summary>
+/// Chooses the images in which to try a pipe pod. A Node's status is not enough for that: it lists only the 50 largest images, lags by
+/// 30 s, and does not tell the private ones, which kubelet may refuse to a pod without their pull secret.
+/// </summary>
+internal sealed class CarrierImages(ApiClient client, PipeTarget target)
 {
     /// <summary>No node has this image. A pod with it still makes containerd pull the sandbox image, if a registry is reachable.</summary>
     public const string Placeholder = "peili.invalid/none:none";
 
-    /// <summary>
-    /// The images in a Node's status, the best first: the sandbox image, which is never removed and needs no credentials, then the
-    /// smallest. Peili's own come last, because the pod may have to remove them.
-    /// </summary>
-    public static IEnumerable<string> Of(ApiObject node) =>
+    /// <summary>Each wrong guess costs the start of a pod.</summary>
+    private const int MaxGuesses = 2;
+
+    private const int MaxSampledNodes = 50;
+
+    private readonly HashSet<string> _tried = new(StringComparer.Ordinal);
+    private IReadOnlyList<string>? _guesses;
+
+    /// <summary>Returns the manifest of a pod in the best image that was not tried yet; null if there is none at the moment.</summary>
+    /// <exception cref="DeliveryException">The node is gone, or admission rejects the pod with an image that the node lists.</exception>
+    public async Task<ApiObject?> NextPodAsync(CancellationToken cancellationToken)
+    {
+        var node = await client.GetAsync(CoreKinds.RawNode, target.Node.Key, cancellationToken)
+            ?? throw new DeliveryException($"the node {target.Node.Name} was deleted");
+        var listed = ListedBy(node).ToList();
+        if (!listed.Except(_tried).Any(IsSandbox))
+        {
+            _guesses ??= await GuessAsync(cancellationToken);
+        }
+
+        // The sandbox image is never removed and needs no credentials.
+        string[] candidates = [.. listed.Where(IsSandbox), .. _guesses ?? [], .. listed];
+        foreach (var image in candidates.Except(_tried).ToList())
+        {
+            _tried.Add(image);
+            try
+            {
+                return await PipeAdmission.FindAsync(client, target, image, cancellationToken);
+            }
+            catch (DeliveryException) when (!listed.Contains(image))
+            {
+                // A policy may admit only some registries. If it admits no pod at all, a listed image or the placeholder reports that.
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns images that the node probably has without listing them: the sandbox image, then the agent's.</summary>
+    private async Task<IReadOnlyList<string>> GuessAsync(CancellationToken cancellationToken)
+    {
+        var sandboxes = target.SandboxImages.Count > 0 ? target.SandboxImages : await ListSandboxesAsync(cancellationToken);
+        var guesses = sandboxes.Take(MaxGuesses).ToList();
+        if (OwnImages.TagOn(target.Node) is { } tag)
+        {
+            guesses.Add(OwnImages.NameOf(OwnImages.Agent, tag));
+        }
+
+        return guesses;
+    }
+
+    /// <summary>Returns the sandbox images that Nodes list, the most frequent first.</summary>
+    private async Task<IEnumerable<string>> ListSandboxesAsync(CancellationToken cancellationToken)
+    {
+        var nodes = await client.ListAsync(CoreKinds.RawNode, new ListOptions { Limit = MaxSampledNodes }, cancellationToken);
+        var counts = nodes.Items.SelectMany(ListedBy).Where(IsSandbox).CountBy(name => name);
+        return counts.OrderByDescending(count => count.Value).Select(count => count.Key);
+    }
+
+    private static bool IsSandbox(string image) => image.Contains("pause", StringComparison.Ordinal);
+
+    /// <summary>The images in a Node's status, the smallest first.</summary>
+    private static IEnumerable<string> ListedBy(ApiObject node) =>
         from image in node.Field("status").Items("images")
         let name = ChooseName(image)
         where name is not null
         let size = image.Field("sizeBytes") is { ValueKind: JsonValueKind.Number } bytes ? bytes.GetInt64() : 0
-        orderby OwnImages.IsOwn(name), !name.Contains("pause", StringComparison.Ordinal), size
+        orderby size
         select name;
 
     /// <summary>Prefers a name by digest. Returns null if the image has only its ID, or names such as <c>&lt;none&gt;</c>.</summary>

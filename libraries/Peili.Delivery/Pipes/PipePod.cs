@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Serialization;
@@ -11,6 +12,10 @@ internal sealed class PipePod : IAsyncDisposable
 {
     public const string Container = "pipe";
 
+    /// <summary>A healthy pod runs within this time. After it the pod is polled less often, and its events are read this often.</summary>
+    private static readonly TimeSpan s_usualStart = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan s_firstInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(2);
 
@@ -32,24 +37,23 @@ internal sealed class PipePod : IAsyncDisposable
     /// <exception cref="DeliveryException">It does not run. Nothing is left behind.</exception>
     public static async Task<PipePod> StartAsync(ApiClient client, PipeTarget target, CancellationToken cancellationToken)
     {
-        var tried = new HashSet<string>(StringComparer.Ordinal);
-        var image = await FindImageAsync(client, target, tried, cancellationToken) ?? CarrierImages.Placeholder;
+        var carriers = new CarrierImages(client, target);
+        var candidate = await carriers.NextPodAsync(cancellationToken);
         while (true)
         {
-            tried.Add(image);
-            var manifest = await PipeAdmission.FindAsync(client, target, image, cancellationToken);
+            var manifest = candidate ?? await PipeAdmission.FindAsync(client, target, CarrierImages.Placeholder, cancellationToken);
             var pod = new PipePod(client, target, manifest.Key);
             var isRunning = false;
             try
             {
                 await pod.CreateAsync(manifest, cancellationToken);
-                isRunning = image != CarrierImages.Placeholder && await pod.WaitUntilRunningAsync(cancellationToken);
+                isRunning = candidate is not null && await pod.WaitUntilRunningAsync(cancellationToken);
                 if (isRunning)
                 {
                     return pod;
                 }
 
-                image = await pod.WaitForAnotherImageAsync(tried, cancellationToken);
+                candidate = await pod.WaitForAnotherImageAsync(carriers, cancellationToken);
             }
             finally
             {
@@ -78,14 +82,6 @@ internal sealed class PipePod : IAsyncDisposable
         await _client.DeleteAsync(CoreKinds.ConfigMap, _key, CancellationToken.None);
     }
 
-    private static async Task<string?> FindImageAsync(
-        ApiClient client, PipeTarget target, HashSet<string> tried, CancellationToken cancellationToken)
-    {
-        var node = await client.GetAsync(CoreKinds.RawNode, target.Node.Key, cancellationToken)
-            ?? throw new DeliveryException($"the node {target.Node.Name} was deleted");
-        return CarrierImages.Of(node).FirstOrDefault(image => !tried.Contains(image));
-    }
-
     /// <summary>The pod comes first and owns the ConfigMap, so that a crash never leaves a ConfigMap alone.</summary>
     private async Task CreateAsync(ApiObject manifest, CancellationToken cancellationToken)
     {
@@ -107,9 +103,11 @@ internal sealed class PipePod : IAsyncDisposable
     private async Task<bool> WaitUntilRunningAsync(CancellationToken cancellationToken)
     {
         var start = TimeProvider.System.GetTimestamp();
-        for (var round = 1; ; round++)
+        var nextEventCheck = s_usualStart;
+        while (true)
         {
-            await Task.Delay(s_interval, cancellationToken);
+            var waited = TimeProvider.System.GetElapsedTime(start);
+            await Task.Delay(waited < s_usualStart ? s_firstInterval : s_interval, cancellationToken);
             var pod = await _client.GetAsync(CoreKinds.Pod, _key, cancellationToken) ?? throw DoesNotStart("it was deleted");
             var isRunning = pod.Status?.ContainerStatuses?.Any(status => status is { Name: Container, State.Running: not null }) == true;
             if (isRunning || pod.LacksImage)
@@ -122,40 +120,60 @@ internal sealed class PipePod : IAsyncDisposable
                 throw DoesNotStart(pod.Trouble ?? "it ended");
             }
 
-            // Only events tell of volumes and sandboxes.
-            var isLate = TimeProvider.System.GetElapsedTime(start) > s_startTimeout;
-            var warning = isLate || round % 8 == 0 ? await ReadWarningAsync(cancellationToken) : null;
-            if (warning?.Contains("hostPath type check failed", StringComparison.Ordinal) == true)
+            if (waited >= nextEventCheck)
             {
-                throw new DeliveryException(
-                    $"{_target.Node.Name} has no socket of containerd at {_target.Socket}. Set spec.containerd.socketPath of its "
-                    + "RegistryMirror, or --containerd-socket of kubectl peili install");
-            }
-
-            if (isLate)
-            {
-                throw DoesNotStart(pod.Trouble ?? warning ?? "kubelet has not reported it");
+                nextEventCheck = waited + s_usualStart;
+                ThrowIfStuck(pod, await ReadWarningAsync(cancellationToken), waited);
             }
         }
     }
 
-    private async Task<string> WaitForAnotherImageAsync(HashSet<string> tried, CancellationToken cancellationToken)
+    /// <summary>Only events tell of volumes and sandboxes.</summary>
+    private void ThrowIfStuck(Pod pod, string? warning, TimeSpan waited)
+    {
+        if (warning?.Contains("hostPath type check failed", StringComparison.Ordinal) == true)
+        {
+            throw new DeliveryException(
+                $"{_target.Node.Name} has no socket of containerd at {_target.Socket}. Set spec.containerd.socketPath of its "
+                + "RegistryMirror, or --containerd-socket of kubectl peili install");
+        }
+
+        if (waited > s_imageTimeout && IsAboutSandboxImage(warning))
+        {
+            throw NoUsableImage(warning);
+        }
+
+        if (waited > s_startTimeout)
+        {
+            throw DoesNotStart(pod.Trouble ?? warning ?? "kubelet has not reported it");
+        }
+    }
+
+    private async Task<ApiObject> WaitForAnotherImageAsync(CarrierImages carriers, CancellationToken cancellationToken)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(start) < s_imageTimeout)
         {
-            if (await FindImageAsync(_client, _target, tried, cancellationToken) is { } image)
+            if (await carriers.NextPodAsync(cancellationToken) is { } manifest)
             {
-                return image;
+                return manifest;
             }
 
             await Task.Delay(s_interval * 2, cancellationToken);
         }
 
-        var warning = await ReadWarningAsync(cancellationToken);
-        throw new DeliveryException(
-            $"{_target.Node.Name} lists no usable image in its status, and a pod needs at least the sandbox image. Import that on the node"
-            + (warning is null ? "" : $" ({warning})"));
+        throw NoUsableImage(await ReadWarningAsync(cancellationToken));
+    }
+
+    private static bool IsAboutSandboxImage(string? warning) => warning?.Contains("sandbox image", StringComparison.Ordinal) == true;
+
+    private DeliveryException NoUsableImage(string? warning)
+    {
+        var remedy = IsAboutSandboxImage(warning)
+            ? "A pod needs at least the sandbox image. Import that on the node"
+            : "The copy needs an image that runs without a pull secret. Install Peili from a registry";
+        var cause = warning is null ? "" : $" ({warning})";
+        return new DeliveryException($"{_target.Node.Name} lists no usable image in its status. {remedy}{cause}");
     }
 
     private async Task<string?> ReadWarningAsync(CancellationToken cancellationToken)

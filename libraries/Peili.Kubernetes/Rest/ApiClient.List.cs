@@ -51,7 +51,7 @@ public sealed partial class ApiClient
             var request = new ApiRequest(HttpMethod.Get, path)
                 .With("labelSelector", options.LabelSelector)
                 .With("fieldSelector", options.FieldSelector)
-                .With("limit", _options.PageSize.ToString(CultureInfo.InvariantCulture))
+                .With("limit", (options.Limit ?? _options.PageSize).ToString(CultureInfo.InvariantCulture))
                 .With("continue", rest);
             var page = await CallAsync(request, cancellationToken);
             try
@@ -65,7 +65,7 @@ public sealed partial class ApiClient
                     JsonValueKind.Null => [],
                     _ => throw new JsonException("a list must have items"),
                 });
-                if ((rest = metadata.Text("continue")) is null)
+                if ((rest = metadata.Text("continue")) is null || options.Limit is not null)
                 {
                     return new ResourceList<T>(
                         items, metadata.Text("resourceVersion") ?? throw new JsonException("a list must have a version"));

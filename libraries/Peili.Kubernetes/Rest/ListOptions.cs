@@ -11,4 +11,7 @@ public sealed record ListOptions
 
     /// <summary>As in <c>spec.nodeName=x</c>; null for every object.</summary>
     public string? FieldSelector { get; init; }
+
+    /// <summary>Reads only one page, of at most this many objects; null for all pages. Watches ignore it.</summary>
+    public int? Limit { get; init; }
 }

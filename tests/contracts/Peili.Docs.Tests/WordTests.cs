@@ -12,7 +12,7 @@ public sealed partial class WordTests
     // Of others: minikube, k3s, the demo, Helm, Podman, skopeo.
     private static readonly string[] s_otherOptions =
     [
-        "--container-runtime", "--data-dir", "--disable-default-registry-endpoint", "--keep",
+        "--container-runtime", "--data-dir", "--disable-default-registry-endpoint", "--keep", "--register-with-taints",
         "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic", "--tls-verify", "--dest-tls-verify",
     ];
     private static readonly string[] s_otherFields = ["imagePullPolicy", "interactiveMode", "limits"];

@@ -20,6 +20,7 @@ internal sealed class DeliveryController(
     ClusterWriter writer,
     AgentAddresses agents,
     ImageCopier copier,
+    AgentPodWaker waker,
     EventRecorder events,
     OperatorOptions options,
     TimeProvider time) : IEntityController<Node>, IAgentImageSource
@@ -115,17 +116,11 @@ internal sealed class DeliveryController(
         var images = string.Join(" and ", plan.Images.Select(image => image.Name));
         try
         {
-            var source = await copier.CopyAsync(node, plan, cancellationToken);
+            var source = await copier.CopyAsync(node, plan, () => waker.WakeAsync(node, cancellationToken), cancellationToken);
             if (plan.Own is not null)
             {
                 await writer.PatchAsync(
                     Kinds.Node, node.Key, OwnImages.MarkNode(plan.Own.Tag, copier.TargetOf(node).Socket), cancellationToken);
-            }
-
-            // Its successor starts at once, without kubelet's backoff.
-            if (cache.AgentPodOn(node.Name) is { LacksImage: true } stuck)
-            {
-                await writer.DeleteAsync(Kinds.Pod, stuck.Key, cancellationToken);
             }
 
             events.Record(Kinds.Node, node, isWarning: false, EventReasons.ImagesDelivered, "Deliver", $"Copied {images} from {source}.");

@@ -10,6 +10,8 @@ internal static class DeliveryServices
 {
     public static void AddDelivery(this IServiceCollection services)
     {
+        services.AddSingleton<SandboxImages>();
+        services.AddSingleton<AgentPodWaker>();
         services.AddSingleton<ImageCopier>();
         services.AddSingleton<IEvictionGate, DeliveryGate>();
 

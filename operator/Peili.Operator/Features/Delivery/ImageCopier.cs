@@ -14,7 +14,8 @@ namespace Peili.Operator.Features.Delivery;
 /// <summary>
 /// Copies images from one node's containerd to another's, through a pipe pod on each. That needs no running agent, and no pod network.
 /// </summary>
-internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCatalog flavors, OperatorOptions options) : IDisposable
+internal sealed class ImageCopier(
+    ApiClient client, ClusterCache cache, SandboxImages sandboxes, FlavorCatalog flavors, OperatorOptions options) : IDisposable
 {
     private const string Owner = "operator";
     private const int MaxSources = 3;
@@ -25,14 +26,18 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
     public PipeTarget TargetOf(Node node)
     {
         var mirror = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror ?? ""));
-        var target = PipeTarget.Of(options.Namespace, Owner, node, mirror?.Spec, flavors);
+        var target = PipeTarget.Of(options.Namespace, Owner, node, mirror?.Spec, flavors) with { SandboxImages = sandboxes.Of(node) };
         var recorded = node.Metadata.Annotations?.GetValueOrDefault(OwnImages.SocketAnnotation);
         return mirror is null && recorded is not null ? target with { Socket = recorded } : target;
     }
 
     /// <summary>Carries out a plan, and returns the name of the node that had the images.</summary>
+    /// <param name="node">The node that lacks the images.</param>
+    /// <param name="plan">The images and their sources.</param>
+    /// <param name="onAgentImage">Called when the node has the agent's image, which is the plan's first.</param>
+    /// <param name="cancellationToken">Cancels the copy.</param>
     /// <exception cref="DeliveryException">The node cannot be reached, or no source has the images.</exception>
-    public async Task<string> CopyAsync(Node node, DeliveryPlan plan, CancellationToken cancellationToken)
+    public async Task<string> CopyAsync(Node node, DeliveryPlan plan, Func<Task> onAgentImage, CancellationToken cancellationToken)
     {
         if (plan.Sources.Count == 0 && (plan.Own is null || plan.Images[0].Digest.Length == 0))
         {
@@ -40,20 +45,23 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
         }
 
         await DeleteLeftoversOnceAsync(cancellationToken);
-        await using var pipe = await ContainerdPipe.OpenAsync(client, TargetOf(node), cancellationToken);
-        var target = new ImageImporter(pipe, onSent: _ => { });
-        var failure = NoSource(node, plan);
 
         // The node itself comes first: an earlier attempt may have ended after the copy.
-        foreach (var source in plan.Sources.Shuffle().Take(MaxSources).Prepend(node))
+        Node[] sources = [node, .. plan.Sources.Shuffle().Take(MaxSources)];
+
+        // A pod takes a second to start, so that of the first peer starts beside the node's own.
+        await using var own = Open(node);
+        await using var firstPeer = sources.Length > 1 ? Open(sources[1]) : null;
+        PendingPipe?[] started = [own, firstPeer];
+        var pipe = await own.Opened;
+        var failure = NoSource(node, plan);
+        foreach (var (index, source) in sources.Index())
         {
             try
             {
-                await using var other = source == node ? null : await ContainerdPipe.OpenAsync(client, TargetOf(source), cancellationToken);
-                foreach (var image in plan.Images)
-                {
-                    await CopyAsync(image, source, new ImageReader(other ?? pipe), target, cancellationToken);
-                }
+                await using var laterPeer = index < started.Length ? null : Open(source);
+                var pending = laterPeer ?? started[index]!;
+                await CopyAllAsync(source, await pending.Opened);
             }
             catch (DeliveryException exception)
             {
@@ -70,6 +78,20 @@ internal sealed class ImageCopier(ApiClient client, ClusterCache cache, FlavorCa
         }
 
         throw failure;
+
+        PendingPipe Open(Node on) => new(client, TargetOf(on), cancellationToken);
+
+        async Task CopyAllAsync(Node source, ContainerdPipe from)
+        {
+            var reader = new ImageReader(from);
+            var importer = new ImageImporter(pipe, onSent: _ => { });
+            await CopyAsync(plan.Images[0], source, reader, importer, cancellationToken);
+            await onAgentImage();
+            foreach (var image in plan.Images.Skip(1))
+            {
+                await CopyAsync(image, source, reader, importer, cancellationToken);
+            }
+        }
     }
 
     public void Dispose() => _cleaning.Dispose();

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Features.Delivery;
 using Peili.Operator.Tests.Support;
@@ -55,5 +56,24 @@ public sealed class DeliveryControllerTests(SharedControlPlane shared)
         await scene.AddAgentPodAsync("a", "ImagePullBackOff");
         await scene.EventAsync("DeliveryFailed", "a", "Warning");
         await scene.ConditionAsync("Degraded", "True", reason: "AgentsFailing");
+    }
+
+    [Theory]
+    [InlineData("ContainerCreating", false)]
+    [InlineData("ErrImageNeverPull", false)]
+    [InlineData("ImagePullBackOff", true)]
+    public async Task Waiting_agent_is_woken_and_replaced_only_if_kubelet_pulls_its_image(string reason, bool isReplaced)
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await scene.AddNodeAsync("a");
+        await scene.AddAgentPodAsync("a", reason);
+        var cache = scene.Services.GetRequiredService<ClusterCache>();
+        await Eventually.IsTrueAsync(() => cache.AgentPodOn("a")?.Status?.ContainerStatuses is not null, "the operator knows the pod");
+
+        await scene.Services.GetRequiredService<AgentPodWaker>().WakeAsync((await scene.NodeAsync("a"))!, Cancellation);
+
+        var pod = (await scene.Client.GetAsync(Kinds.Pod, new NamespacedName(OperatorScene.Namespace, "agent-a"), Cancellation))!;
+        pod.Metadata.DeletionTimestamp.HasValue.ShouldBe(isReplaced);
+        (pod.Metadata.Annotations is { Count: > 0 }).ShouldBe(!isReplaced);
     }
 }

@@ -1,0 +1,59 @@
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.Delivery;
+using Peili.Delivery.Pipes;
+using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
+using Peili.Kubernetes.Serialization;
+using Peili.Operator.Tests.Support;
+using Peili.TestSupport.Kubernetes;
+
+namespace Peili.Operator.Tests.Features.Delivery;
+
+public sealed class CarrierImagesTests(SharedControlPlane shared)
+{
+    private const string Private = "hub.test/private/app:1";
+    private const string ListedSandbox = "listed.test/pause:1";
+    private const string ReportedSandbox = "reported.test/sandbox:1";
+    private const string Agent = "install.peili.invalid/peili-agent:abc";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Images_without_credentials_come_first_also_where_the_node_does_not_list_them()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await scene.ApplyAsync("default");
+        await scene.ConditionAsync("PodSecurityReady", "True");
+        var roomy = await AddNodeAsync(scene, "roomy", Private, ListedSandbox);
+        var crowded = await AddNodeAsync(scene, "crowded", Private);
+
+        (await ListAsync(scene, roomy with { SandboxImages = [ReportedSandbox] }))[0].ShouldBe(ListedSandbox);
+        (await ListAsync(scene, crowded with { SandboxImages = [ReportedSandbox] })).ShouldBe([ReportedSandbox, Agent, Private]);
+        (await ListAsync(scene, crowded)).ShouldBe([ListedSandbox, Agent, Private]);
+
+        using var policy = scene.Api.Refuse(write => write.Body.Contains(ReportedSandbox, StringComparison.Ordinal) ? "foreign" : null);
+        (await ListAsync(scene, crowded with { SandboxImages = [ReportedSandbox] })).ShouldBe([Agent, Private]);
+    }
+
+    private static async Task<PipeTarget> AddNodeAsync(OperatorScene scene, string name, params string[] images)
+    {
+        await scene.AddNodeAsync(name, labels: (OwnImages.NodeLabel, "abc"));
+        var listed = new JsonArray([.. images.Select(image => new JsonObject { ["names"] = new JsonArray(image) })]);
+        var patch = Patch.Merge(new JsonObject { ["status"] = new JsonObject { ["images"] = listed } });
+        var node = await scene.Client.PatchAsync(CoreKinds.Node, new NamespacedName(null, name), patch, Cancellation, "status");
+        return new PipeTarget(OperatorScene.Namespace, "test", node!, "/run/containerd/containerd.sock");
+    }
+
+    private static async Task<List<string>> ListAsync(OperatorScene scene, PipeTarget target)
+    {
+        var carriers = new CarrierImages(scene.Services.GetRequiredService<ApiClient>(), target);
+        var images = new List<string>();
+        while (await carriers.NextPodAsync(Cancellation) is { } pod)
+        {
+            images.Add(pod.Field("spec").Items("containers").Single().Text("image")!);
+        }
+
+        return images;
+    }
+}
