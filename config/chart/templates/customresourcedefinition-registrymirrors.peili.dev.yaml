@@ -1153,8 +1153,8 @@ spec:
               startupTaint:
                 description: >-
                   How the startup taint peili.dev/agent-not-ready is handled. Nodes registered with this taint run no other pods before the agent
-                  is ready. Remove removes the taint when the agent is ready, at the latest 5 minutes after the node was registered. Ignore leaves
-                  it in place. Defaults to Remove.
+                  is ready. Remove removes the taint when the agent is ready and has reached a peer, at the latest 5 minutes after the node was
+                  registered. Ignore leaves it in place. Defaults to Remove.
                 type: string
                 enum:
                 - Remove
@@ -1362,6 +1362,12 @@ spec:
                     format: int32
                     minimum: 0
                     maximum: 2147483647
+              nodeWithoutStartupTaint:
+                description: >-
+                  The newest node, if the operator's current leader saw it register without the startup taint while mirroring was on. At most
+                  253 characters.
+                type: string
+                maxLength: 253
               flavors:
                 description: "Selected nodes by flavor and verdict, with the remedy. At most 64."
                 type: array
@@ -2426,8 +2432,8 @@ spec:
               startupTaint:
                 description: >-
                   How the startup taint peili.dev/agent-not-ready is handled. Nodes registered with this taint run no other pods before the agent
-                  is ready. Remove removes the taint when the agent is ready, at the latest 5 minutes after the node was registered. Ignore leaves
-                  it in place. Defaults to Remove.
+                  is ready. Remove removes the taint when the agent is ready and has reached a peer, at the latest 5 minutes after the node was
+                  registered. Ignore leaves it in place. Defaults to Remove.
                 type: string
                 enum:
                 - Remove
@@ -2613,6 +2619,12 @@ spec:
                     format: int32
                     minimum: 0
                     maximum: 2147483647
+              nodeWithoutStartupTaint:
+                description: >-
+                  The newest node, if the operator's current leader saw it register without the startup taint while mirroring was on. At most
+                  253 characters.
+                type: string
+                maxLength: 253
               flavors:
                 description: "Selected nodes by flavor and verdict, with the remedy. At most 64."
                 type: array

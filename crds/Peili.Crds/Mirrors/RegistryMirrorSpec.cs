@@ -159,7 +159,8 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>
     /// How the startup taint peili.dev/agent-not-ready is handled. Nodes registered with this taint run no other pods before the agent is ready. Remove removes the taint when the
-    /// agent is ready, at the latest 5 minutes after the node was registered. Ignore leaves it in place. Defaults to Remove.
+    /// agent is ready and has reached a peer, at the latest 5 minutes after the node was registered.
+    /// Ignore leaves it in place. Defaults to Remove.
     /// </summary>
     public StartupTaintMode StartupTaint { get; init; }
 

@@ -28,6 +28,13 @@ public sealed record RegistryMirrorStatus
     /// <summary>Number of selected nodes by state.</summary>
     public NodeCounts Nodes { get; init => field = value ?? new NodeCounts(); } = new();
 
+    /// <summary>
+    /// The newest node, if the operator's current leader saw it register without the startup taint while mirroring was on.
+    /// At most 253 characters.
+    /// </summary>
+    [Length(253)]
+    public string NodeWithoutStartupTaint { get; init => field = Bounded.Text(value, 253); } = "";
+
     /// <summary>Selected nodes by flavor and verdict, with the remedy. At most 64.</summary>
     [Items(64, Keys = ["name", "verdict"])]
     public IReadOnlyList<FlavorStatus> Flavors { get; init => field = Bounded.List(value, 64); } = [];

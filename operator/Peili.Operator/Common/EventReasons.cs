@@ -28,6 +28,10 @@ internal static class EventReasons
     /// <summary>On a Node: the startup taint was removed, because the agent is ready.</summary>
     public const string AgentReady = nameof(AgentReady);
 
+    /// <summary>On a Node: the startup taint was removed, although the ready agent has reported no peer for five seconds.</summary>
+    /// <remarks>Check the <see href="../install.md#firewall">firewall</see>.</remarks>
+    public const string NoPeerReached = nameof(NoPeerReached);
+
     /// <summary>On a Node: the startup taint was removed, because no RegistryMirror selects the node.</summary>
     public const string NotSelected = nameof(NotSelected);
 

@@ -14,6 +14,7 @@ internal sealed partial class Controllers(
     ControllerQueue<NodeController> nodeQueue,
     AgentReports reports,
     AgentPoller poller,
+    StartupPoller startupPoller,
     OperatorCredentials credentials,
     JobRunner jobs,
     ILogger<Controllers> logger)
@@ -39,7 +40,8 @@ internal sealed partial class Controllers(
             await Task.Delay(s_period, cancellationToken);
         }
 
-        await jobs.RunAsync(new Job("agent polling", poller.RunAsync), cancellationToken);
+        var polling = new Job("agent polling", poller.RunAsync);
+        await Together.RunAsync(cancellationToken, token => jobs.RunAsync(polling, token), startupPoller.RunAsync);
     }
 
     /// <summary>A new leader knows nothing of the agents; until it has caught up, statuses are those that it found.</summary>

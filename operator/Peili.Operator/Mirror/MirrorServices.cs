@@ -29,7 +29,12 @@ internal static class MirrorServices
         services.AddController<MirrorController, MirrorWatches>("mirror", workers: 1);
 
         services.AddSingleton<NodeAssignments>();
+        services.AddSingleton<NodeRegistrations>();
+        services.AddSingleton<StartupPoller>();
+        services.AddSingleton<StartupReadiness>();
         services.AddSingleton<StartupTaint>();
+        services.AddController<StartupController, StartupWatches>("startup", workers: 16);
+
         services.AddSingleton<NodeCleanup>();
         services.AddSingleton<MissingResolvConf>();
         services.AddSingleton<NodeReassignment>();

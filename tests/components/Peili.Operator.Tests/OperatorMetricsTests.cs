@@ -69,7 +69,8 @@ public sealed class OperatorMetricsTests(SharedControlPlane shared)
         Value(scraped, "peili_operator_mirrors", ("ready", "true")).ShouldBe(1);
         Value(scraped, "peili_operator_api_requests_total", ("method", "GET"), ("code", "200")).ShouldBeGreaterThan(0);
         Value(scraped, "peili_operator_api_requests_total", ("method", "PATCH"), ("code", "200")).ShouldBeGreaterThan(0);
-        foreach (var controller in new[] { "installation", "budget", "mirror", "node", "delivery", "imageset", "loadedimage", "drain" })
+        string[] controllers = ["installation", "budget", "mirror", "startup", "node", "delivery", "imageset", "loadedimage", "drain"];
+        foreach (var controller in controllers)
         {
             scraped["peili_operator_reconcile_seconds"].Value("peili_operator_reconcile_seconds_count", ("controller", controller), ("result", "ok")).ShouldBeGreaterThan(0);
             Value(scraped, "peili_operator_queue_depth", ("controller", controller)).ShouldBeGreaterThanOrEqualTo(0);

@@ -28,6 +28,8 @@ internal sealed partial class AgentPoller(
         .Build();
 
     private readonly TaskCompletionSource _askedAll = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _storing = new();
+    private long _queries;
     private ulong _tableHash;
     private string? _teller;
     private volatile Loaded? _loaded;
@@ -78,13 +80,46 @@ internal sealed partial class AgentPoller(
     }
 
     /// <summary>Asks one agent now.</summary>
-    public async Task AskAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
+    public async Task AskAsync(string node, IPEndPoint agent, CancellationToken cancellationToken) =>
+        Store(node, await QueryAsync(node, agent, cancellationToken));
+
+    /// <summary>Asks an agent that is starting. Only a ready agent's answer is stored: each step before it would cost a write.</summary>
+    public async Task AskIfReadyAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
+    {
+        if (await QueryAsync(node, agent, cancellationToken) is { IsReady: true } report)
+        {
+            Store(node, report);
+        }
+    }
+
+    private void Store(string node, AgentReport report)
+    {
+        lock (_storing)
+        {
+            // Queries of one agent can overlap, and end in any order.
+            var before = reports.Of(node);
+            if (before?.Sequence > report.Sequence)
+            {
+                return;
+            }
+
+            if (report is { IsReachable: true, Reply.Bytes: { } bytes })
+            {
+                meter.CountBytes(before?.Reply?.Bytes, bytes);
+            }
+
+            reports.Set(node, report);
+        }
+    }
+
+    private async Task<AgentReport> QueryAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
     {
         var before = reports.Of(node);
         var member = reports.Members.GetValueOrDefault(node);
         var request = new StatusRequest { WantsInventory = WantsInventories, KnownInventory = before?.Inventory?.Version ?? 0 };
         var report = new AgentReport
         {
+            Sequence = Interlocked.Increment(ref _queries),
             AskedAt = time.GetUtcNow(),
             Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
             Inventory = before?.Inventory,
@@ -99,11 +134,6 @@ internal sealed partial class AgentPoller(
 
             // Old when it would be read, and much of it in the middle of a cold start; who looks at the page has it asked for.
             reply.ColdStart.Clear();
-            if (reply.NodeName == node && reply.Bytes is { } bytes)
-            {
-                meter.CountBytes(before?.Reply?.Bytes, bytes);
-            }
-
             report = reply.NodeName == node
                 ? WithReply(report, reply)
                 : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} belongs to another node, {reply.NodeName}" };
@@ -113,7 +143,7 @@ internal sealed partial class AgentPoller(
             report = report with { Reply = before?.Reply, UnreachableSince = Since(), Error = AgentFailure.Describe(exception, agent) };
         }
 
-        reports.Set(node, report);
+        return report;
 
         DateTimeOffset Since() => before?.UnreachableSince ?? report.AskedAt;
     }

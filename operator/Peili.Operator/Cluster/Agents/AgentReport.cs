@@ -17,6 +17,9 @@ internal sealed record AgentReport
     /// <summary>True if the last query asked for the inventory.</summary>
     public bool WasAskedForInventory { get; init; }
 
+    /// <summary>Orders the queries by their start, whatever the clock does.</summary>
+    public long Sequence { get; init; }
+
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }
 
@@ -31,6 +34,12 @@ internal sealed record AgentReport
 
     /// <summary>Whether it answered when it was asked last.</summary>
     public bool IsReachable => Reply is not null && UnreachableSince is null;
+
+    /// <summary>True if it answered that it serves pulls.</summary>
+    public bool IsReady => IsReachable && Reply!.NotReady.Length == 0;
+
+    /// <summary>True if it answered that another agent responds to it.</summary>
+    public bool HasPeer => IsReachable && Reply!.Overlay is { Alive: > 1, AwaitsPeer: false };
 
     /// <summary>
     /// The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.

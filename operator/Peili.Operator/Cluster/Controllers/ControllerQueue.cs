@@ -23,6 +23,14 @@ internal abstract class ControllerQueue(string name, int workers, ClusterCache c
 
     public void Add(string key) => Items.Add(key);
 
+    public void AddAllNodes()
+    {
+        foreach (var node in cache.Nodes.Items.Keys)
+        {
+            Add(node.Name);
+        }
+    }
+
     /// <summary>Adds an item after a short delay, so that a burst of changes causes one reconcile that reads all nodes.</summary>
     public void AddSoon(string key) => Items.AddAfter(key, BatchDelay);
 

@@ -1,4 +1,3 @@
-using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Controllers;
 using Peili.Kubernetes.Models;
@@ -8,9 +7,9 @@ using Peili.Operator.Common;
 
 namespace Peili.Operator.Mirror.Nodes;
 
-/// <summary>Reconciles a node: its startup taint, the RegistryMirror that it belongs to, and its NodeMirrorStatus.</summary>
+/// <summary>Reconciles a node: its move to another RegistryMirror or to none, and its NodeMirrorStatus.</summary>
 internal sealed class NodeController(
-    ClusterCache cache, NodeAssignments assignments, AgentReports reports, StartupTaint taint, NodeReassignment reassignment,
+    ClusterCache cache, NodeAssignments assignments, AgentReports reports, NodeReassignment reassignment,
     MissingResolvConf resolvConf, NodeStatusWriter statuses) : IEntityController<Node>
 {
     public async Task<ReconciliationResult<Node>> ReconcileAsync(Node node, CancellationToken cancellationToken)
@@ -18,25 +17,29 @@ internal sealed class NodeController(
         var assignment = assignments.Of(node);
         var report = reports.Of(node.Name);
         var owner = assignment.Mirror is { } mirror ? cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, mirror)) : null;
+        if (NodeLabels.AreMissing(node, assignment))
+        {
+            // StartupController writes them, which enqueues the node again.
+            return ReconciliationResult<Node>.Success(node);
+        }
 
-        // First, and whatever becomes of the rest: pods wait for it.
-        var again = await taint.SettleAsync(node, assignment, owner?.Spec.StartupTaint ?? StartupTaintMode.Remove, report, cancellationToken);
         if (!NodeLabels.Match(node, assignment))
         {
             var retry = await reassignment.ReassignAsync(node, assignment, cancellationToken);
-            return ReconciliationResult<Node>.Success(node, Deadlines.Earliest(again, retry));
+            return ReconciliationResult<Node>.Success(node, retry);
         }
 
         if (owner is null)
         {
             await ForgetAsync(node.Name, cancellationToken);
-            return ReconciliationResult<Node>.Success(node, again);
+            return ReconciliationResult<Node>.Success(node);
         }
 
         reassignment.Forget(node.Name);
+        TimeSpan? again = null;
         try
         {
-            again = Deadlines.Earliest(again, await statuses.UpdateAsync(node, assignment, report, cancellationToken));
+            again = await statuses.UpdateAsync(node, assignment, report, cancellationToken);
         }
         finally
         {
@@ -53,7 +56,6 @@ internal sealed class NodeController(
 
     public async Task<ReconciliationResult<Node>> DeletedAsync(Node node, CancellationToken cancellationToken)
     {
-        taint.Forget(node.Name);
         await ForgetAsync(node.Name, cancellationToken);
         return ReconciliationResult<Node>.Success(node);
     }

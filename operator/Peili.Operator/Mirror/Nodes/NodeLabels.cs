@@ -13,6 +13,9 @@ internal static class NodeLabels
     public static bool Match(Node node, NodeAssignment assignment) =>
         assignment.Mirror is null ? node.Mirror is null && node.Flavor is null : node.Mirror == assignment.Mirror && node.Flavor == assignment.Flavor.Name;
 
+    /// <summary>True if the node is to get them, and has no RegistryMirror that it must leave first.</summary>
+    public static bool AreMissing(Node node, NodeAssignment assignment) => node.Mirror is null && assignment.Mirror is not null;
+
     /// <summary>
     /// Sets them, or removes both where the RegistryMirror is null. They are applied, so that release 0.1.0, which removes only what was applied, can remove them after a rollback; and
     /// removed by name, because a kubelet's --node-labels or a NodePool may have set them, which apply would leave.

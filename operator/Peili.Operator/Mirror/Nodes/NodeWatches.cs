@@ -14,13 +14,7 @@ internal sealed class NodeWatches(
 {
     public void Subscribe()
     {
-        cache.Mirrors.SubscribeToSpecs(() =>
-        {
-            foreach (var node in cache.Nodes.Items.Keys)
-            {
-                queue.Add(node.Name);
-            }
-        });
+        cache.Mirrors.SubscribeToSpecs(queue.AddAllNodes);
         cache.Nodes.Subscribe(key => queue.Add(key.Name));
         cache.Statuses.Subscribe(key => queue.Add(key.Name));
         cache.Pods.Subscribe(key =>

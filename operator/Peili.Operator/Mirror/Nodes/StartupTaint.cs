@@ -2,11 +2,9 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
-using Peili.Flavors;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster;
-using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
 
@@ -17,12 +15,11 @@ internal sealed class StartupTaint(
     ClusterWriter writer,
     ApiClient client,
     Refusals refusals,
-    IEnumerable<IStartupGate> gates,
+    StartupReadiness readiness,
     EventRecorder events,
     OperatorOptions options,
     TimeProvider time)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_whileRefused = TimeSpan.FromSeconds(30);
 
     /// <summary>AKS refuses it for a whole node pool, and for good: all these nodes together take one write of the budget in this time.</summary>
@@ -32,34 +29,22 @@ internal sealed class StartupTaint(
 
     /// <summary>Takes it off, where it is there and it is time. That somebody refuses is told, and is no exception: the rest of the node must not wait for it.</summary>
     /// <returns>After what time to look again; null for when something changes.</returns>
-    public async Task<TimeSpan?> SettleAsync(Node node, NodeAssignment assignment, StartupTaintMode mode, AgentReport? report, CancellationToken cancellationToken)
+    public async Task<TimeSpan?> SettleAsync(Node node, NodeAssignment assignment, StartupTaintMode mode, CancellationToken cancellationToken)
     {
         if (mode == StartupTaintMode.Ignore || !node.Taints.Any(IsOurs))
         {
             Keep(node, new TaintHistory(node.Metadata.Uid, null));
+            readiness.Forget(node.Name);
             return null;
         }
 
         var now = time.GetUtcNow();
         var history = HistoryOf(node, now);
         Keep(node, history);
-        var waited = now - history.Since!.Value;
-        var (reason, note) = assignment switch
+        var (wait, reason, note, isWarning) = readiness.Decide(node, assignment, now - history.Since!.Value);
+        if (wait is not null)
         {
-            { Mirror: null } => ("NotSelected", "no RegistryMirror selects the node"),
-            { Flavor.Verdict: FlavorVerdict.Unsupported } => ("Unsupported", $"there is no agent for {assignment.Flavor.Title}"),
-            _ when report is { IsReachable: true, Reply.NotReady: "" } => ("AgentReady", "the agent is ready"),
-            _ when waited >= s_patience => ("WaitedLongEnough", $"the agent is not ready after {s_patience.TotalMinutes:0} minutes"),
-            _ => ("", ""),
-        };
-        if (reason.Length == 0)
-        {
-            return s_patience - waited;
-        }
-
-        if (reason == "AgentReady" && gates.Min(gate => gate.WaitFor(node, waited)) is { } rest)
-        {
-            return rest;
+            return wait;
         }
 
         if (history.TryAgain > now)
@@ -70,7 +55,7 @@ internal sealed class StartupTaint(
         try
         {
             await RemoveAsync(node, cancellationToken);
-            events.Record(Kinds.Node, node, reason == "WaitedLongEnough", reason, "RemoveStartupTaint", $"Removed the startup taint: {note}");
+            events.Record(Kinds.Node, node, isWarning, reason, "RemoveStartupTaint", $"Removed the startup taint: {note}");
             Keep(node, history with { Refusal = null });
             return null;
         }
@@ -95,7 +80,11 @@ internal sealed class StartupTaint(
         node.Taints.Any(IsOurs) && _tainted.TryGetValue(node.Name, out var history) && history.Uid == node.Metadata.Uid ? history.Refusal : null;
 
     /// <summary>Forgets a node that is gone: another one may come by its name.</summary>
-    public void Forget(string node) => _tainted.TryRemove(node, out _);
+    public void Forget(string node)
+    {
+        _tainted.TryRemove(node, out _);
+        readiness.Forget(node);
+    }
 
     // A node is registered with it, so it has it since then; the operator that looked before this one may have known no more. One that was seen without has it since now.
     private TaintHistory HistoryOf(Node node, DateTimeOffset now) =>

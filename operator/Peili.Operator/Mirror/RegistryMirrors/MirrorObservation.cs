@@ -55,6 +55,9 @@ internal sealed record MirrorObservation(
     /// <summary>Nodes whose startup taint nobody may remove, each with the server's words.</summary>
     public IReadOnlyList<(string Node, string Why)> Tainted { get; init; } = [];
 
+    /// <summary>Its newest node, if that registered without the startup taint; otherwise null.</summary>
+    public string? UntaintedNode { get; init; }
+
     /// <summary>Upstream registries that are down for some of its nodes.</summary>
     public IReadOnlyList<RegistryOutage> Outages { get; init; } = [];
 

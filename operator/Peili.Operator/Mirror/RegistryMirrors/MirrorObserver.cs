@@ -19,6 +19,7 @@ internal sealed class MirrorObserver(
     MissingPods missingPods,
     IEnumerable<IAgentImageSource> imageSources,
     StartupTaint taint,
+    NodeRegistrations registrations,
     Refusals refusals,
     ReconcileFailures failures,
     FailureTable jobs,
@@ -84,6 +85,7 @@ internal sealed class MirrorObserver(
             Failures = [.. failures.Of(pass.Name), .. jobs.Read().Select(failure => $"its job {failure.Message}")],
             IsStuck = pass.Error is not (null or ApiException { IsRefused: true }),
             Outages = RegistryOutages.Of(pass.Nodes.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Status))),
+            UntaintedNode = registrations.FindUntainted(pass.Mirror),
             Tainted = [.. tainted.OrderBy(node => node.Name, StringComparer.Ordinal)],
         };
     }

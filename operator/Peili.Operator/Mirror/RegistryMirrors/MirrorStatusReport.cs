@@ -27,6 +27,7 @@ internal static class MirrorStatusReport
                 Unsupported = Count(Verdict.Unsupported),
                 Unknown = Count(Verdict.Unknown),
             },
+            NodeWithoutStartupTaint = seen.UntaintedNode ?? "",
             Flavors =
             [
                 .. seen.Nodes.GroupBy(node => (node.Flavor.Name, Verdict: VerdictOf(node.Status, node.Flavor)))

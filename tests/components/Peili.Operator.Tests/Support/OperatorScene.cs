@@ -321,6 +321,16 @@ internal sealed class OperatorScene : IAsyncDisposable
         await HoldPodAsync($"agent-{node}", reason);
     }
 
+    /// <summary>Adds the pod of an agent that runs and is ready.</summary>
+    public async Task AddReadyAgentPodAsync(string node)
+    {
+        var key = new NamespacedName(Namespace, $"agent-{node}");
+        await AddAgentPodAsync(node, "ContainerCreating");
+        await SetPodAsync(key.Name, "Running", new JsonObject { ["running"] = new JsonObject() });
+        var ready = JsonNode.Parse("""{"status": {"conditions": [{"type": "Ready", "status": "True"}]}}""")!.AsObject();
+        await Client.PatchAsync(Kinds.Pod, key, Patch.Merge(ready), Cancellation, "status");
+    }
+
     /// <summary>Removes a pod, as its kubelet does when it has ended.</summary>
     public Task RemovePodAsync(string name) => KubectlAsync("delete", "pod", name, "-n", Namespace, "--grace-period=0", "--force", "--ignore-not-found");
 
