@@ -9,6 +9,9 @@ internal static class Advice
     /// <summary>The command that installs Peili. The kustomize bases alone would pull from a domain that the project does not own.</summary>
     public const string Install = "kubectl peili install";
 
+    /// <summary>The manual's section on the startup taint. Whatever advises that taint links to it, for its warning.</summary>
+    public const string AutoscaledClusters = "docs/configure.md#autoscaled-clusters";
+
     /// <summary>Creates a RegistryMirror for all nodes. It needs no file, because the plugin's archive has no samples.</summary>
     public const string CreateMirror =
         """echo '{"apiVersion":"peili.dev/v1alpha1","kind":"RegistryMirror","metadata":{"name":"default"}}' | kubectl apply -f -""";

@@ -25,6 +25,13 @@ internal static class Verdicts
             }
         }
 
+        if (rollout.IsSuccess
+            && rollout.Mirrors.Any(mirror => mirror.Spec is { Mode: MirrorMode.Mirror, StartupTaint: StartupTaintMode.Remove }))
+        {
+            report.Line();
+            report.Line($"If nodes join later, their first pods can go past the mirror. See {Advice.AutoscaledClusters}");
+        }
+
         // An offer switches the mode too.
         var hasOffer = rollout.WrongNodes.Any(node => RemediationOffer.For(node, rollout.Mirrors) is not null);
         if (!hasOffer && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])

@@ -63,6 +63,9 @@ internal sealed record InstallationOverview(
             ofFeatures.Add(await readAsync(inputs, cancellationToken));
         }
 
+        var heldNodes = ProblemFinder.LacksLeader(@operator, unread, now)
+            ? await StartupTaintProblems.ReadHeldNodesAsync(installation, deployment, unread, cancellationToken)
+            : [];
         return new InstallationOverview(
             installation.Server,
             installation.Namespace,
@@ -77,6 +80,7 @@ internal sealed record InstallationOverview(
             ],
             SavedOverview.Of(nodes),
             [
+                .. heldNodes,
                 .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, ofFeatures, nodes, now, agentPods),
                 .. AgentPullPolicy.ProblemsOf(agentPods ?? []),
                 .. PlaceholderImages.Find(deployment, [.. operatorPods ?? [], .. agentPods ?? []], mirrors),

@@ -27,14 +27,17 @@ internal static class ProblemFinder
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]),
             .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
             .. GrantProblems.Find(mirrors, nodes),
-            .. UnusedSettingNotes.Find(mirrors)];
+            .. UnusedSettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
+
+    public static bool LacksLeader(OperatorOverview @operator, IReadOnlyList<string> unread, DateTimeOffset now) =>
+        !@operator.Leads(now) && !unread.Any(what => what.StartsWith("the operator's Lease", StringComparison.Ordinal));
 
     private static IEnumerable<Problem> OfOperator(string inNamespace, OperatorOverview @operator, IReadOnlyList<string> unread, DateTimeOffset now)
     {
         var isDeploymentUnread = unread.Any(what => what.StartsWith("the operator's Deployment", StringComparison.Ordinal));
-        var lacksLeader = !@operator.Leads(now) && !unread.Any(what => what.StartsWith("the operator's Lease", StringComparison.Ordinal));
+        var lacksLeader = LacksLeader(@operator, unread, now);
         var logs = $"kubectl -n {inNamespace} logs deployment/peili-operator";
         if (@operator.Replicas is null && !isDeploymentUnread)
         {

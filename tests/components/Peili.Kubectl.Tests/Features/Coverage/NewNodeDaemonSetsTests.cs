@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Peili.AgentApi.Reports.Coverage;
-using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Workloads;
 using Peili.Kubectl.Features.Coverage;
