@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
 .PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites
 
@@ -174,6 +174,9 @@ bench-field: setup native ## Measure pulls over four kinds of network, with agen
 
 bench-rollout: setup native ## Measure a DaemonSet's rollout of a large image: without Peili, with the mirror, with staging (ARGS="--nodes 5")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench rollout $(ARGS)
+
+bench-new-node: setup native ## Measure how soon a new node pulls from a peer and loses its startup taint (ARGS="--rounds 5")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench new-node $(ARGS)
 
 bench-coverage: setup native ## Measure kubectl peili coverage for 2,000 images
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench coverage $(ARGS)

@@ -5,6 +5,7 @@ using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
 using Peili.Bench.LoadedImages;
+using Peili.Bench.NewNodes;
 using Peili.Bench.Results;
 using Peili.Bench.Rollout;
 using Peili.Bench.Soak;
@@ -14,7 +15,7 @@ using Peili.LocalCluster.Agents;
 
 // A managed program has other memory and speed than the one that users get. The load client measures no program by itself.
 var usesKubernetes = args is
-    [LoadCommand.Name or CoverageCommand.Name or RolloutCommand.Name or BenchCommand.Workloads or BenchCommand.Operator, ..];
+    [LoadCommand.Name or CoverageCommand.Name or RolloutCommand.Name or NewNodeCommand.Name or BenchCommand.Workloads or BenchCommand.Operator, ..];
 string[] programs = usesKubernetes ? [AgentOptions.DefaultProgram, "peili-operator", "kubectl-peili"] : [AgentOptions.DefaultProgram];
 if (args is not [LoadClient.Command, ..] && Array.Find(programs, program => !Checkout.IsNative(program)) is { } managed)
 {
@@ -37,6 +38,7 @@ return args switch
     [LoadCommand.Name, .. var load] => await LoadCommand.RunAsync(load),
     [CoverageCommand.Name, .. var coverage] => await CoverageCommand.RunAsync(coverage),
     [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
+    [NewNodeCommand.Name, .. var newNode] => await NewNodeCommand.RunAsync(newNode),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
     [BenchCommand.Workloads, var nodes] => await BenchCommand.RunWorkloadsAsync(nodes),
     [var part, ..] => await BenchCommand.RunAsync(part),

@@ -1,3 +1,4 @@
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster.Images;
@@ -21,6 +22,18 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
     /// <summary>Packs them, once a process: the same programs give the same bytes.</summary>
     /// <exception cref="InvalidOperationException">The script failed; the message has what it wrote.</exception>
     public static Task<PackedImages> PackAsync(CancellationToken cancellationToken = default) => s_packed.Value.WaitAsync(cancellationToken);
+
+    /// <summary>Pushes them from a machine to a path in a registry, as the manual does.</summary>
+    public async Task PushAsync(Machine machine, string registry, string tag, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(machine);
+        foreach (var archive in Archives)
+        {
+            var image = $"docker://{registry}/{Path.GetFileNameWithoutExtension(archive)}:{tag}";
+            string[] push = ["NO_PROXY=*", "no_proxy=*", "skopeo", "copy", "--dest-tls-verify=false", $"oci-archive:{archive}", image];
+            (await machine.RunAsync("env", push, cancellationToken)).OutputOrThrow("skopeo");
+        }
+    }
 
     private static async Task<PackedImages> PackOnceAsync()
     {

@@ -33,4 +33,7 @@ public sealed record KubernetesNodeOptions
 
     /// <summary>Taints it registers with, each as <c>key=value:Effect</c>.</summary>
     public IReadOnlyList<string> Taints { get; init; } = [];
+
+    /// <summary>Further flags of its kubelet.</summary>
+    public IReadOnlyList<string> KubeletFlags { get; init; } = [];
 }

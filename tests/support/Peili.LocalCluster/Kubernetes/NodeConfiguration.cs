@@ -138,6 +138,7 @@ internal static class NodeConfiguration
         .. options.ImageDiskSize is null ? [] : s_defaultDiskThresholds,
         $"--node-labels={string.Join(',', options.Labels.Select(label => $"{label.Key}={label.Value}"))}",
         $"--register-with-taints={string.Join(',', options.Taints)}",
+        .. options.KubeletFlags,
     ];
 
     // The limits of connection tracking are this machine's, and stay as they are.

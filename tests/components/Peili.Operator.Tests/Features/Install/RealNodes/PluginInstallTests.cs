@@ -42,6 +42,10 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         ((string?)JsonNode.Parse(coverage.Output)!["newNodes"]![0]!["verdict"]).ShouldBe("Safe", coverage.Output);
         coverage.ExitCode.ShouldBe(0, coverage.Output);
         var late = await JoinAsync(cluster, new KubernetesNodeOptions { Containerd = ContainerdRelease.V1_7 });
+        await RealCluster.IsTrueAsync(
+            async () => (await cluster.KubectlAsync("get", "nodes", "-l", "!peili.dev/images", "-o", "name")).Length == 0,
+            "the operator's image has followed the agent's");
+        (await cluster.PluginAsync("status")).Output.ShouldContain($"the newest, {late.Name}, registered without");
         var images = (await late.Containerd.RunCtrAsync(["images", "list"], Cancellation)).OutputOrThrow("ctr");
         images.ShouldMatch(@"install\.peili\.invalid/peili-operator:\S+ .*io.cri-containerd.pinned=pinned");
         (await late.Containerd.RunCtrAsync(["leases", "list"], Cancellation)).OutputOrThrow("ctr").ShouldNotContain("peili-delivery");
@@ -128,12 +132,8 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         await using var cluster = await RealCluster.StartAsync(nodes: 1, importsImages: false);
         using var release = await UnpackedRelease.CreateAsync();
         var registry = $"{UpstreamRegistry.Host}/team";
-        foreach (var archive in (await PackedImages.PackAsync(Cancellation)).Archives)
-        {
-            var image = $"docker://{registry}/{Path.GetFileNameWithoutExtension(archive)}:{s_version}";
-            string[] push = ["NO_PROXY=*", "no_proxy=*", "skopeo", "copy", "--dest-tls-verify=false", $"oci-archive:{archive}", image];
-            (await cluster.Kubernetes.ControlPlaneMachine.RunAsync("env", push, Cancellation)).OutputOrThrow("skopeo");
-        }
+        var images = await PackedImages.PackAsync(Cancellation);
+        await images.PushAsync(cluster.Kubernetes.ControlPlaneMachine, registry, s_version, Cancellation);
 
         var hosts = cluster.ReadHosts();
         (await InstallAsync(cluster, release, "--registry", registry, "--mode", "Inspect"))
