@@ -48,7 +48,7 @@ public sealed class AutoscaledNodeTests
         var requests = await cluster.Machines.Upstream.ReadRequestsAsync(Cancellation);
         var downloads = requests.Where(request => request.IsBlobDownload && request.Client.Equals(node.Machine.Address));
         downloads.Select(request => request.Target.Split("/blobs/")[0]).Distinct().ShouldBe(["/v2/pause"]);
-        (await cluster.KubectlAsync("get", "events", "--field-selector=reason=AgentReady")).ShouldContain(node.Name);
+        (await cluster.KubectlAsync("get", "events", "-A", "--field-selector=reason=AgentReady")).ShouldContain(node.Name);
         (await cluster.PluginAsync("status")).Output.ShouldNotContain("taint");
     }
 
