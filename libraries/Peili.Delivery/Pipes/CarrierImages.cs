@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
@@ -30,16 +31,13 @@ internal sealed class CarrierImages(ApiClient client, PipeTarget target)
         var node = await client.GetAsync(CoreKinds.RawNode, target.Node.Key, cancellationToken)
             ?? throw new DeliveryException($"the node {target.Node.Name} was deleted");
         var listed = ListedBy(node).ToList();
-        if (!listed.Except(_tried).Any(IsSandbox))
+        await foreach (var image in ListCandidatesAsync(listed, cancellationToken))
         {
-            _guesses ??= await GuessAsync(cancellationToken);
-        }
+            if (!_tried.Add(image))
+            {
+                continue;
+            }
 
-        // The sandbox image is never removed and needs no credentials.
-        string[] candidates = [.. listed.Where(IsSandbox), .. _guesses ?? [], .. listed];
-        foreach (var image in candidates.Except(_tried).ToList())
-        {
-            _tried.Add(image);
             try
             {
                 return await PipeAdmission.FindAsync(client, target, image, cancellationToken);
@@ -53,25 +51,29 @@ internal sealed class CarrierImages(ApiClient client, PipeTarget target)
         return null;
     }
 
-    /// <summary>Returns images that the node probably has without listing them: the sandbox image, then the agent's.</summary>
-    private async Task<IReadOnlyList<string>> GuessAsync(CancellationToken cancellationToken)
+    /// <summary>The sandbox image and the agent's come first: they are never removed, and need no credentials.</summary>
+    private async IAsyncEnumerable<string> ListCandidatesAsync(
+        List<string> listed, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var sandboxes = target.SandboxImages.Count > 0 ? target.SandboxImages : await ListSandboxesAsync(cancellationToken);
-        var guesses = sandboxes.Take(MaxGuesses).ToList();
-        if (OwnImages.TagOn(target.Node) is { } tag)
+        foreach (var image in listed.Where(IsSandbox).Concat(target.SandboxImages))
         {
-            guesses.Add(OwnImages.NameOf(OwnImages.Agent, tag));
+            yield return image;
         }
 
-        return guesses;
+        _guesses ??= await ListSandboxesAsync(cancellationToken);
+        string[] agent = OwnImages.TagOn(target.Node) is { } tag ? [OwnImages.NameOf(OwnImages.Agent, tag)] : [];
+        foreach (var image in _guesses.Concat(agent).Concat(listed))
+        {
+            yield return image;
+        }
     }
 
     /// <summary>Returns the sandbox images that Nodes list, the most frequent first.</summary>
-    private async Task<IEnumerable<string>> ListSandboxesAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> ListSandboxesAsync(CancellationToken cancellationToken)
     {
         var nodes = await client.ListAsync(CoreKinds.RawNode, new ListOptions { Limit = MaxSampledNodes }, cancellationToken);
         var counts = nodes.Items.SelectMany(ListedBy).Where(IsSandbox).CountBy(name => name);
-        return counts.OrderByDescending(count => count.Value).Select(count => count.Key);
+        return [.. counts.OrderByDescending(count => count.Value).Select(count => count.Key).Take(MaxGuesses)];
     }
 
     private static bool IsSandbox(string image) => image.Contains("pause", StringComparison.Ordinal);

@@ -123,6 +123,11 @@ internal sealed class PipePod : IAsyncDisposable
             if (waited >= nextEventCheck)
             {
                 nextEventCheck = waited + s_usualStart;
+                if (await _client.GetAsync(CoreKinds.Node, _target.Node.Key, cancellationToken) is null or { IsUnreachable: true })
+                {
+                    throw DoesNotStart("the node is unreachable, or was deleted");
+                }
+
                 ThrowIfStuck(pod, await ReadWarningAsync(cancellationToken), waited);
             }
         }
@@ -171,7 +176,7 @@ internal sealed class PipePod : IAsyncDisposable
     {
         var remedy = IsAboutSandboxImage(warning)
             ? "A pod needs at least the sandbox image. Import that on the node"
-            : "The copy needs an image that runs without a pull secret. Install Peili from a registry";
+            : "The copy needs an image that runs without a pull secret";
         var cause = warning is null ? "" : $" ({warning})";
         return new DeliveryException($"{_target.Node.Name} lists no usable image in its status. {remedy}{cause}");
     }

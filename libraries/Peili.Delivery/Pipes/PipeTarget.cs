@@ -14,7 +14,7 @@ internal sealed record PipeTarget(string Namespace, string Owner, Node Node, str
     /// <summary>The settings of the node's agent. Admission policies may require its labels and annotations of every pod.</summary>
     public AgentSpec Agent { get; init; } = new();
 
-    /// <summary>The probable names of the node's sandbox image, the best first. Without any, those of other Nodes are tried.</summary>
+    /// <summary>The probable names of the node's sandbox image, the best first.</summary>
     public IReadOnlyList<string> SandboxImages { get; init; } = [];
 
     /// <summary>Takes the socket and the agent's settings from the node's RegistryMirror, and the default socket from its flavor.</summary>

@@ -10,7 +10,7 @@ using Peili.TestSupport.Kubernetes;
 
 namespace Peili.Operator.Tests.Features.Delivery;
 
-public sealed class CarrierImagesTests(SharedControlPlane shared)
+public sealed class PipePodTests(SharedControlPlane shared)
 {
     private const string Private = "hub.test/private/app:1";
     private const string ListedSandbox = "listed.test/pause:1";
@@ -29,11 +29,26 @@ public sealed class CarrierImagesTests(SharedControlPlane shared)
         var crowded = await AddNodeAsync(scene, "crowded", Private);
 
         (await ListAsync(scene, roomy with { SandboxImages = [ReportedSandbox] }))[0].ShouldBe(ListedSandbox);
-        (await ListAsync(scene, crowded with { SandboxImages = [ReportedSandbox] })).ShouldBe([ReportedSandbox, Agent, Private]);
+        var withReport = crowded with { SandboxImages = [ReportedSandbox] };
+        (await ListAsync(scene, withReport)).ShouldBe([ReportedSandbox, ListedSandbox, Agent, Private]);
         (await ListAsync(scene, crowded)).ShouldBe([ListedSandbox, Agent, Private]);
 
         using var policy = scene.Api.Refuse(write => write.Body.Contains(ReportedSandbox, StringComparison.Ordinal) ? "foreign" : null);
-        (await ListAsync(scene, crowded with { SandboxImages = [ReportedSandbox] })).ShouldBe([Agent, Private]);
+        (await ListAsync(scene, withReport)).ShouldBe([ListedSandbox, Agent, Private]);
+    }
+
+    [Fact]
+    public async Task The_wait_for_a_pod_ends_when_its_node_is_unreachable()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var target = await AddNodeAsync(scene, "dead", ListedSandbox);
+        await scene.KubectlAsync("taint", "node", "dead", "node.kubernetes.io/unreachable:NoSchedule");
+        await scene.ApplyAsync("default");
+        await scene.ConditionAsync("PodSecurityReady", "True");
+
+        var failure = await Should.ThrowAsync<DeliveryException>(PipePod.StartAsync(scene.Client, target, Cancellation));
+
+        failure.Message.ShouldContain("the node is unreachable");
     }
 
     private static async Task<PipeTarget> AddNodeAsync(OperatorScene scene, string name, params string[] images)
