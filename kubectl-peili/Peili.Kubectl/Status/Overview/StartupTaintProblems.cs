@@ -25,7 +25,7 @@ internal static class StartupTaintProblems
             false,
             $"New nodes can go past the mirror: the newest, {node}, registered without the startup taint. "
             + "Pods that start before its agent pull from the registry.",
-            $"Register new nodes with the taint {Node.StartupTaint}:NoSchedule. "
+            $"Register new nodes with a startup taint, such as {Node.StartupTaint}:NoSchedule. "
             + $"First read the warning about network plugins in {Advice.AutoscaledClusters}");
 
     /// <summary>Lists the Nodes of a cluster without a leader, and returns the commands that free them.</summary>
