@@ -15,7 +15,8 @@ using Peili.LocalCluster.Agents;
 
 // A managed program has other memory and speed than the one that users get. The load client measures no program by itself.
 var usesKubernetes = args is
-    [LoadCommand.Name or CoverageCommand.Name or RolloutCommand.Name or NewNodeCommand.Name or BenchCommand.Workloads or BenchCommand.Operator, ..];
+    [LoadCommand.Name or CoverageCommand.Name or RolloutCommand.Name or NewNodeCommand.Name
+        or BenchCommand.Workloads or BenchCommand.Operator, ..];
 string[] programs = usesKubernetes ? [AgentOptions.DefaultProgram, "peili-operator", "kubectl-peili"] : [AgentOptions.DefaultProgram];
 if (args is not [LoadClient.Command, ..] && Array.Find(programs, program => !Checkout.IsNative(program)) is { } managed)
 {

@@ -84,12 +84,16 @@ internal sealed partial class AgentPoller(
         Store(node, await QueryAsync(node, agent, cancellationToken));
 
     /// <summary>Asks an agent that is starting. Only a ready agent's answer is stored: each step before it would cost a write.</summary>
-    public async Task AskIfReadyAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
+    /// <returns>True if it answered at all.</returns>
+    public async Task<bool> AskIfReadyAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
     {
-        if (await QueryAsync(node, agent, cancellationToken) is { IsReady: true } report)
+        var report = await QueryAsync(node, agent, cancellationToken);
+        if (report.IsReady)
         {
             Store(node, report);
         }
+
+        return report.IsReachable;
     }
 
     private void Store(string node, AgentReport report)

@@ -19,7 +19,7 @@ internal sealed class AgentReports
     public Action<string>? Changed { get; set; }
 
     /// <summary>Raised when an agent was asked for the first time, and when it begins or ceases to answer.</summary>
-    public Action? ReachabilityChanged { get; set; }
+    public Action<string>? ReachabilityChanged { get; set; }
 
     /// <summary>Raised when a node's outages of upstream registries have changed.</summary>
     public Action? OutagesChanged { get; set; }
@@ -47,7 +47,7 @@ internal sealed class AgentReports
         Changed?.Invoke(node);
         if (before?.IsReachable != report.IsReachable)
         {
-            ReachabilityChanged?.Invoke();
+            ReachabilityChanged?.Invoke(node);
         }
 
         // The first report replaces what the node's stored status has.

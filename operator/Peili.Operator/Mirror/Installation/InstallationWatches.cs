@@ -27,7 +27,14 @@ internal sealed class InstallationWatches(
                 queue.AddSoon(options.Namespace);
             }
         });
-        reports.ReachabilityChanged += () => queue.AddSoon(options.Namespace);
+        reports.ReachabilityChanged += node =>
+        {
+            // With a ready pod the node can be a seed either way. A new leader gets thousands of such first answers.
+            if (cache.AgentPodOn(node) is not { IsReady: true })
+            {
+                queue.AddSoon(options.Namespace);
+            }
+        };
         reports.Changed += _ =>
         {
             if (controller.IsRotating)

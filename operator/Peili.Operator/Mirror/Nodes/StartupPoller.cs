@@ -15,25 +15,20 @@ internal sealed partial class StartupPoller(
     private const int MaxConcurrentQueries = 16;
     private const int MaxQueriesPerSecond = 100;
 
+    /// <summary>A refused connection is cheap. An answer needs a TLS handshake, and the operator has half a core.</summary>
+    private const int MaxAnswersPerSecond = 20;
+
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>For each node, whether its agent answered the last query.</summary>
     private readonly ConcurrentDictionary<string, bool> _awaited = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _queue = new(time);
 
-    private TimeSpan Interval
-    {
-        get
-        {
-            var round = TimeSpan.FromSeconds(_awaited.Count) / MaxQueriesPerSecond;
-            return round > s_minInterval ? round : s_minInterval;
-        }
-    }
-
     public void Start(string node)
     {
-        if (_awaited.TryAdd(node, true))
+        if (_awaited.TryAdd(node, false))
         {
-            _queue.AddAfter(node, Interval);
+            _queue.AddAfter(node, IntervalAfter(hasAnswered: false));
         }
     }
 
@@ -51,12 +46,22 @@ internal sealed partial class StartupPoller(
             return null;
         }
 
+        var hasAnswered = false;
         if (cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name)) is { } node && addresses.Of(node) is { } agent)
         {
-            await poller.AskIfReadyAsync(name, agent, cancellationToken);
+            hasAnswered = await poller.AskIfReadyAsync(name, agent, cancellationToken);
         }
 
-        return Interval;
+        _awaited.TryUpdate(name, hasAnswered, comparisonValue: !hasAnswered);
+        return IntervalAfter(hasAnswered);
+    }
+
+    private TimeSpan IntervalAfter(bool hasAnswered)
+    {
+        var round = hasAnswered
+            ? TimeSpan.FromSeconds(_awaited.Count(node => node.Value)) / MaxAnswersPerSecond
+            : TimeSpan.FromSeconds(_awaited.Count) / MaxQueriesPerSecond;
+        return round > s_minInterval ? round : s_minInterval;
     }
 
     [LoggerMessage(EventId = 420, Level = LogLevel.Error, Message = "The query of the starting agent of {Node} failed, retrying")]

@@ -29,7 +29,8 @@ internal sealed class StartupTaint(
 
     /// <summary>Takes it off, where it is there and it is time. That somebody refuses is told, and is no exception: the rest of the node must not wait for it.</summary>
     /// <returns>After what time to look again; null for when something changes.</returns>
-    public async Task<TimeSpan?> SettleAsync(Node node, NodeAssignment assignment, StartupTaintMode mode, CancellationToken cancellationToken)
+    public async Task<TimeSpan?> SettleAsync(
+        Node node, NodeAssignment assignment, StartupTaintMode mode, CancellationToken cancellationToken)
     {
         if (mode == StartupTaintMode.Ignore || !node.Taints.Any(IsOurs))
         {
