@@ -11,6 +11,7 @@ internal static class FullStatus
     {
         ObservedGeneration = 1,
         AgentImage = "registry.example/peili-agent:1",
+        NodeWithoutStartupTaint = "node4",
         Conditions = [ConditionOf("Ready"), ConditionOf("Progressing"), ConditionOf("Degraded"), ConditionOf("Conflicted"), ConditionOf("PodSecurityReady")],
         Nodes = new NodeCounts { Selected = 4, Ready = 3, Compatible = 2, NeedsConfiguration = 1, Unsupported = 1, Unknown = 0 },
         Flavors =
