@@ -25,7 +25,7 @@ internal static class NodeFileSystem
         change var/lib
         mount --bind "$2" /etc/hosts
         rm -f /etc/resolv.conf && : >/etc/resolv.conf
-        for folder in etc/containerd etc/cni/net.d run var/lib/containerd var/lib/kubelet var/lib/cni var/lib/peili var/log; do
+        for folder in etc/containerd etc/docker etc/cni/net.d run var/lib/containerd var/lib/kubelet var/lib/cni var/lib/peili var/log; do
             mkdir -p "$folder" "/$folder"
             mount --bind "$folder" "/$folder"
         done
