@@ -23,6 +23,7 @@ internal sealed class CarrierImages(ApiClient client, PipeTarget target)
 
     private readonly HashSet<string> _tried = new(StringComparer.Ordinal);
     private IReadOnlyList<string>? _guesses;
+    private IReadOnlyList<string>? _systemImages;
 
     /// <summary>Returns the manifest of a pod in the best image that was not tried yet; null if there is none at the moment.</summary>
     /// <exception cref="DeliveryException">The node is gone, or admission rejects the pod with an image that the node lists.</exception>
@@ -62,10 +63,34 @@ internal sealed class CarrierImages(ApiClient client, PipeTarget target)
 
         _guesses ??= await ListSandboxesAsync(cancellationToken);
         string[] agent = OwnImages.TagOn(target.Node) is { } tag ? [OwnImages.NameOf(OwnImages.Agent, tag)] : [];
-        foreach (var image in _guesses.Concat(agent).Concat(listed))
+        foreach (var image in _guesses.Concat(agent))
         {
             yield return image;
         }
+
+        _systemImages ??= target.MayListSystemPods ? await ListSystemImagesAsync(cancellationToken) : [];
+        foreach (var image in _systemImages.Concat(listed))
+        {
+            yield return image;
+        }
+    }
+
+    /// <summary>Returns images that run on the node without a pull secret, such as kube-proxy's.</summary>
+    private async Task<IReadOnlyList<string>> ListSystemImagesAsync(CancellationToken cancellationToken)
+    {
+        var running = new ListOptions
+        {
+            Namespace = "kube-system",
+            FieldSelector = $"spec.nodeName={target.Node.Name},status.phase=Running",
+        };
+        var pods = await client.ListAsync(CoreKinds.RawPod, running, cancellationToken);
+        var images =
+            from pod in pods.Items
+            let spec = pod.Field("spec")
+            where !spec.Items("imagePullSecrets").Any()
+            from container in spec.Items("containers")
+            select container.Text("image");
+        return [.. images.OfType<string>().Distinct().Take(MaxGuesses)];
     }
 
     /// <summary>Returns the sandbox images that Nodes list, the most frequent first.</summary>

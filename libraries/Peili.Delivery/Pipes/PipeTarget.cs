@@ -17,6 +17,9 @@ internal sealed record PipeTarget(string Namespace, string Owner, Node Node, str
     /// <summary>The probable names of the node's sandbox image, the best first.</summary>
     public IReadOnlyList<string> SandboxImages { get; init; } = [];
 
+    /// <summary>True if the owner may list the pods of kube-system, whose images a pipe pod can use too. The operator may not.</summary>
+    public bool MayListSystemPods { get; init; }
+
     /// <summary>Takes the socket and the agent's settings from the node's RegistryMirror, and the default socket from its flavor.</summary>
     public static PipeTarget Of(string inNamespace, string owner, Node node, RegistryMirrorSpec? mirror, FlavorCatalog flavors)
     {

@@ -156,11 +156,10 @@ internal sealed class Installer(Installation installation, InstallOptions option
                 + $"Build the package with: make package ARCHITECTURES={architectures}");
         }
 
-        return
-        [
-            .. groups.Select(group =>
-                group.Select(node => PipeTarget.Of(installation.Namespace, PipeOwner, node, mirror.SpecOf(node.Mirror), flavors)).ToList()),
-        ];
+        return [.. groups.Select(group => group.Select(TargetOf).ToList())];
+
+        PipeTarget TargetOf(Node node) =>
+            PipeTarget.Of(installation.Namespace, PipeOwner, node, mirror.SpecOf(node.Mirror), flavors) with { MayListSystemPods = true };
     }
 
     /// <summary>Copies the images to the first nodes, and then tells the operator of them.</summary>

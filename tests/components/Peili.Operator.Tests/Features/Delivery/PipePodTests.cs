@@ -38,6 +38,29 @@ public sealed class PipePodTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task A_first_installation_uses_an_image_that_runs_on_the_node_without_a_pull_secret()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await scene.ApplyAsync("default");
+        await scene.ConditionAsync("PodSecurityReady", "True");
+        var crowded = await AddNodeAsync(scene, "crowded", Private);
+        try
+        {
+            await AddSystemPodAsync(scene, "a-private", "crowded", "Running", pullSecret: "login");
+            await AddSystemPodAsync(scene, "b-pending", "crowded", "Pending");
+            await AddSystemPodAsync(scene, "c-elsewhere", "other", "Running");
+            await AddSystemPodAsync(scene, "proxy", "crowded", "Running");
+
+            (await ListAsync(scene, crowded with { MayListSystemPods = true })).ShouldBe([Agent, "system.test/proxy:1", Private]);
+            (await ListAsync(scene, crowded)).ShouldBe([Agent, Private]);
+        }
+        finally
+        {
+            await scene.KubectlAsync("delete", "pods", "--namespace=kube-system", "--all", "--force");
+        }
+    }
+
+    [Fact]
     public async Task The_wait_for_a_pod_ends_when_its_node_is_unreachable()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
@@ -60,9 +83,23 @@ public sealed class PipePodTests(SharedControlPlane shared)
         return new PipeTarget(OperatorScene.Namespace, "test", node!, "/run/containerd/containerd.sock");
     }
 
+    private static async Task AddSystemPodAsync(OperatorScene scene, string name, string node, string phase, string? pullSecret = null)
+    {
+        var spec = new JsonObject
+        {
+            ["nodeName"] = node,
+            ["imagePullSecrets"] = pullSecret is null ? [] : new JsonArray(new JsonObject { ["name"] = pullSecret }),
+        };
+        var overrides = new JsonObject { ["spec"] = spec }.ToJsonString();
+        await scene.KubectlAsync("run", name, "--namespace=kube-system", $"--image=system.test/{name}:1", $"--overrides={overrides}");
+        var patch = Patch.Merge(new JsonObject { ["status"] = new JsonObject { ["phase"] = phase } });
+        await scene.Client.PatchAsync(CoreKinds.RawPod, new NamespacedName("kube-system", name), patch, Cancellation, "status");
+    }
+
     private static async Task<List<string>> ListAsync(OperatorScene scene, PipeTarget target)
     {
-        var carriers = new CarrierImages(scene.Services.GetRequiredService<ApiClient>(), target);
+        var client = target.MayListSystemPods ? scene.Client : scene.Services.GetRequiredService<ApiClient>();
+        var carriers = new CarrierImages(client, target);
         var images = new List<string>();
         while (await carriers.NextPodAsync(Cancellation) is { } pod)
         {
