@@ -136,6 +136,9 @@ public sealed class JoiningNodeTests(SharedControlPlane shared)
 
         await scene.AddNodeAsync("b");
         await scene.AddNodeAsync("a");
+        await scene.AddNodeAsync("short-lived");
+        await ShouldNoteAsync(scene, nodes: 4, "short-lived");
+        await scene.KubectlAsync("delete", "node", "short-lived");
         await ShouldNoteAsync(scene, nodes: 3, "a");
         await scene.ConditionAsync("Degraded", "False");
 
@@ -145,6 +148,23 @@ public sealed class JoiningNodeTests(SharedControlPlane shared)
 
         await scene.KubectlAsync("delete", "node", "tainted");
         await ShouldNoteAsync(scene, nodes: 3, "");
+    }
+
+    [Theory]
+    [InlineData($"{Node.StartupTaint}:NoSchedule", "")]
+    [InlineData($"{Node.StartupTaint}:PreferNoSchedule", "new")]
+    [InlineData("example.test/other:NoSchedule", "new")]
+    public async Task A_node_of_Karpenter_counts_with_the_taints_that_complete_its_registration(string taintOfPool, string expected)
+    {
+        await using var scene = await StartMirroringAsync();
+        await scene.AddNodeAsync("new", taint: "karpenter.sh/unregistered");
+        await ShouldNoteAsync(scene, nodes: 2, "");
+
+        await scene.KubectlAsync("taint", "node", "new", taintOfPool, "karpenter.sh/unregistered-");
+
+        // The status reflects this later change of a Node only after the one above.
+        await scene.KubectlAsync("delete", "node", "old");
+        await ShouldNoteAsync(scene, nodes: 1, expected);
     }
 
     [Fact]

@@ -21,8 +21,8 @@ public sealed partial class ReasonTests
         "PeersReachable", "ContainerdCompatible", "LayersKept", "True", "False", "Unknown",
         "Pull", "Reconcile", "Deliver", "Release", "Remediate", "RemoveStartupTaint", "Rotate", "Drain", "Store",
 
-        // An operation in managedFields
-        "Apply",
+        // An operation in managedFields, and an effect of taints
+        "Apply", "PreferNoSchedule",
 
         // A reason of the agent that the operator reads, and names of operating systems
         "HostsNotWritten", "AlmaLinux", "Bottlerocket", "CentOS", "Fedora",

@@ -8,13 +8,21 @@ using Peili.Operator.Common;
 namespace Peili.Operator.Mirror.Nodes;
 
 /// <summary>
-/// Remembers whether the newest node of each RegistryMirror registered with the startup taint. A Node does not show that later, so only
-/// the registrations that this leader has seen count.
+/// Remembers which nodes registered without the startup taint. A Node does not show that later, so only the registrations that this
+/// leader has seen count.
 /// </summary>
 internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assignments, OperatorOptions options)
 {
-    /// <summary>The newest node of each RegistryMirror, as it registered.</summary>
-    private readonly ConcurrentDictionary<string, Registration> _newest = new(StringComparer.Ordinal);
+    /// <summary>Holds pods off a node until Karpenter replaces it with the NodePool's taints. kubelet need not know those.</summary>
+    private const string UnregisteredTaint = "karpenter.sh/unregistered";
+
+    /// <summary>By node: those that still exist, and whose pods could go past the mirror.</summary>
+    private readonly ConcurrentDictionary<string, Registration> _untainted = new(StringComparer.Ordinal);
+
+    /// <summary>By RegistryMirror: the newest other registration. It outlasts its node, because it shows that the pool is set up.</summary>
+    private readonly ConcurrentDictionary<string, Registration> _newestOther = new(StringComparer.Ordinal);
+
+    private long _sequence;
 
     /// <summary>Follows the nodes that register from now on.</summary>
     public void Subscribe()
@@ -23,13 +31,17 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
         var uids = cache.Nodes.Items.Values.ToDictionary(node => node.Name, node => node.Metadata.Uid, StringComparer.Ordinal);
         cache.Nodes.Subscribe(key =>
         {
-            if (cache.Nodes.Items.GetValueOrDefault(key) is not { } node)
+            var node = cache.Nodes.Items.GetValueOrDefault(key);
+            if (node is not null && uids.GetValueOrDefault(key.Name) == node.Metadata.Uid)
             {
-                uids.Remove(key.Name);
+                return;
             }
-            else if (uids.GetValueOrDefault(node.Name) != node.Metadata.Uid)
+
+            uids.Remove(key.Name);
+            _untainted.TryRemove(key.Name, out _);
+            if (node is not null && !node.Taints.Any(taint => taint.Key == UnregisteredTaint))
             {
-                uids[node.Name] = node.Metadata.Uid;
+                uids[key.Name] = node.Metadata.Uid;
                 Record(node);
             }
         });
@@ -38,15 +50,15 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
     /// <summary>Returns the name of a RegistryMirror's newest node if its pods could go past the mirror; otherwise null.</summary>
     public string? FindUntainted(RegistryMirror mirror)
     {
-        if (mirror.Spec is not { Mode: MirrorMode.Mirror, StartupTaint: StartupTaintMode.Remove }
-            || _newest.GetValueOrDefault(mirror.Key.Name) is not { CouldBypass: true } newest || newest.MirrorUid != mirror.Metadata.Uid)
+        if (mirror.Spec is not { Mode: MirrorMode.Mirror, StartupTaint: StartupTaintMode.Remove })
         {
             return null;
         }
 
-        var node = cache.Nodes.Items.GetValueOrDefault(newest.Node.Key);
-        var isStillMirrored = node?.Mirror == mirror.Key.Name && node.Metadata.Uid == newest.Node.Metadata.Uid;
-        return isStillMirrored ? newest.Node.Name : null;
+        var newest = _untainted.Values
+            .Where(registration => registration.MirrorUid == mirror.Metadata.Uid && cache.MirrorOf(registration.Node) == mirror.Key.Name)
+            .MaxBy(registration => registration.Order);
+        return newest?.IsAfter(_newestOther.GetValueOrDefault(mirror.Key.Name)) == true ? newest.Node : null;
     }
 
     private void Record(Node node)
@@ -57,17 +69,26 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
             return;
         }
 
-        // After a broken watch, the informer reports new nodes in any order.
-        if (_newest.GetValueOrDefault(name)?.Node.Metadata.CreationTimestamp > node.Metadata.CreationTimestamp)
-        {
-            return;
-        }
+        _sequence++;
+        var registration = new Registration(node.Name, mirror.Metadata.Uid, (node.Metadata.CreationTimestamp, _sequence));
 
         // A RegistryMirror without a status was created together with the node.
         var isMirroring = mirror is { Spec.Mode: MirrorMode.Mirror, Status.Conditions.Count: > 0 };
-        var couldBypass = isMirroring && !node.HasStartupTaint(options.StartupTaint);
-        _newest[name] = new Registration(node, mirror.Metadata.Uid, couldBypass);
+        if (isMirroring && !node.Taints.Any(HoldsPods))
+        {
+            _untainted[node.Name] = registration;
+        }
+        else if (registration.IsAfter(_newestOther.GetValueOrDefault(name)))
+        {
+            _newestOther[name] = registration;
+        }
     }
 
-    private sealed record Registration(Node Node, string? MirrorUid, bool CouldBypass);
+    private bool HoldsPods(Taint taint) => Node.IsStartupTaint(taint, options.StartupTaint) && taint.Effect != "PreferNoSchedule";
+
+    /// <summary>The order has two parts: creation times are in whole seconds, and a broken watch reports nodes in any order.</summary>
+    private sealed record Registration(string Node, string? MirrorUid, (DateTimeOffset? CreatedAt, long Sequence) Order)
+    {
+        public bool IsAfter(Registration? other) => other is null || Order.CompareTo(other.Order) > 0;
+    }
 }

@@ -158,8 +158,11 @@ internal sealed class OperatorScene : IAsyncDisposable
     }
 
     /// <summary>Adds a Linux node, by default one of kubeadm's, with an agent that is simulated.</summary>
-    public async Task<SimulatedAgent> AddNodeAsync(string name, string runtime = "containerd://1.7.24", string kubelet = "v1.30.0", string? zone = null, bool isTainted = false, string notReady = "", string architecture = "amd64", params (string Key, string Value)[] labels)
+    public async Task<SimulatedAgent> AddNodeAsync(
+        string name, string runtime = "containerd://1.7.24", string kubelet = "v1.30.0", string? zone = null, bool isTainted = false,
+        string notReady = "", string architecture = "amd64", string? taint = null, params (string Key, string Value)[] labels)
     {
+        taint ??= isTainted ? Node.StartupTaint : null;
         var address = new IPAddress([127, 0, 7, (byte)Interlocked.Increment(ref _lastNode)]);
         var agent = Agents.Add(name, address);
         agent.NotReady = notReady;
@@ -181,7 +184,7 @@ internal sealed class OperatorScene : IAsyncDisposable
             },
             ["spec"] = new JsonObject
             {
-                ["taints"] = isTainted ? new JsonArray(new JsonObject { ["key"] = Node.StartupTaint, ["effect"] = "NoSchedule" }) : new JsonArray(),
+                ["taints"] = taint is null ? [] : new JsonArray(new JsonObject { ["key"] = taint, ["effect"] = "NoSchedule" }),
             },
             ["status"] = new JsonObject
             {
