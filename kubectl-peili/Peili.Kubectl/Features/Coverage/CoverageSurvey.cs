@@ -53,6 +53,8 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         var daemonSets = await daemonSetReader.ReadAsync(scope.Namespace, cancellationToken);
         var isOperatorDown = await IsOperatorDownAsync(skipped, cancellationToken);
         var remaining = nodes.Where(node => !exclusions.Contains(node)).ToList();
+        var operators = remaining.Count < nodes.Count ? await installation.ReadOperatorPodsAsync(cancellationToken) : [];
+        var displacedOperator = DisplacedOperator.Find(operators, remaining);
         var groups = new NodeGroups(remaining, mirrors, statuses, agents.Select(agent => agent.Pod));
         var plan = new CoveragePlan(workloads, groups, ChecksSandbox);
         var newNodes = groups.All.Where(group => group.Pool is not null).DistinctBy(group => (group.Pool, group.Architecture))
@@ -64,6 +66,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
                 Agents = [.. agents.Select(agent => agent.Pod)],
                 DaemonSets = new NewNodeDaemonSets(group, nodes, daemonSets),
                 IsOperatorDown = isOperatorDown,
+                DisplacedOperator = displacedOperator,
             })
             .ToList();
         var questions = plan.ListQuestions().Concat(newNodes.SelectMany(node => node.ListQuestions(), (node, one) => (node.Pool, one)));

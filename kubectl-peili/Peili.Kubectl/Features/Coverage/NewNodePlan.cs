@@ -34,6 +34,9 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     public bool IsOperatorDown { get; init; }
 
+    /// <summary>Null unless the operator would have to start again.</summary>
+    public DisplacedOperator? DisplacedOperator { get; init; }
+
     private string AgentImage => mirror.Status?.AgentImage ?? "";
 
     /// <summary>True if the operator copies the agent's image to new nodes.</summary>
@@ -58,16 +61,25 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             questions.Add(DeliveryQuestion);
         }
 
-        // A node that cannot get an agent fails whatever its DaemonSets need.
-        return questions.Count == 0 ? [] : questions.Union(DaemonSets.ListQuestions());
+        if (questions.Count == 0)
+        {
+            // A node that cannot get an agent fails whatever else it needs.
+            return [];
+        }
+
+        if (DisplacedOperator is not null)
+        {
+            questions.Add(DisplacedOperator.QuestionFor(group));
+        }
+
+        return questions.Union(DaemonSets.ListQuestions());
     }
 
     /// <param name="answer">The pool's answer; null if it was not asked.</param>
     public NewNodeCoverage Evaluate(PoolAnswer? answer)
     {
-        var ofAgent = JudgeAgent(answer);
-        var ofDaemonSets = DaemonSets.Judge(answer);
-        var finding = ofDaemonSets.Verdict > ofAgent.Verdict ? ofDaemonSets : ofAgent;
+        CoverageFinding?[] findings = [JudgeAgent(answer), DisplacedOperator?.Judge(group, answer), DaemonSets.Judge(answer)];
+        var finding = findings.OfType<CoverageFinding>().MaxBy(found => found.Verdict)!;
         if (finding.Verdict <= CoverageVerdict.Unknown)
         {
             finding = FindIdleOperator() ?? finding;

@@ -148,6 +148,47 @@ public sealed class NewNodeCoverageTests : IClassFixture<Scene>, IAsyncLifetime
         warnings.Contains("spec.bootstrap.sandboxImage", StringComparison.Ordinal).ShouldBe(isWarned, warnings);
     }
 
+    [Theory]
+    [InlineData("first", "registry.test/peili-operator:1", "NoHolder", 1)]
+    [InlineData("first", "registry.test/peili-operator:1", "None", 0)]
+    [InlineData("first", "install.peili.invalid/peili-operator:1", "NoHolder", 0)]
+    [InlineData("worker", "registry.test/peili-operator:1", "NoHolder", 0)]
+    public async Task An_operator_that_is_lost_with_its_node_needs_its_image(string node, string image, string obstacle, int status)
+    {
+        var objects =
+            $$"""
+            apiVersion: v1
+            kind: List
+            items:
+            - {apiVersion: v1, kind: Node, metadata: {name: first} }
+            - apiVersion: v1
+              kind: Pod
+              metadata:
+                name: leader
+                namespace: peili-system
+                labels: {app.kubernetes.io/name: peili, app.kubernetes.io/component: operator}
+              spec: {nodeName: {{node}}, terminationGracePeriodSeconds: 0, containers: [{name: operator, image: "{{image}}"}]}
+            """;
+        await ApplyAsync(objects);
+        try
+        {
+            await SetStatusAsync(
+                "/api/v1/namespaces/peili-system/pods/leader",
+                """{"phase": "Running", "containerStatuses": [{"name": "operator", "state": {"running": {}}}]}""");
+            var copies = Complete(image) with { Obstacle = Enum.Parse<PullObstacle>(obstacle) };
+            var report = new CopiesReport(SandboxImage, [.. ReportOf(PullObstacle.None).Images, copies]);
+
+            var result = await RunAsync(_scene.KubeConfig, report, "--without-node", "first", "-o", "json");
+
+            result.ExitCode.ShouldBe(status, result.Output + result.Error);
+            result.Output.Contains($"a new one needs {image}", StringComparison.Ordinal).ShouldBe(status == 1, result.Output);
+        }
+        finally
+        {
+            await _scene.KubectlAsync(objects, "delete", "-f", "-");
+        }
+    }
+
     private static ImageCopies Complete(string image) => ImageCopies.Of(image, PullObstacle.None) with { Digest = Held };
 
     private static CopiesReport ReportOf(PullObstacle ofPlugin) => new(
