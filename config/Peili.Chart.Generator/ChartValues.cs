@@ -36,7 +36,10 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("imagePullSecrets", "Secrets in the release's namespace for pulling the operator's image, such as `[{name: login}]`.", Schemas.List, new JsonArray()),
         Own("logLevel", "Log level of the operator. Defaults to Information.", Schemas.OneOf("", "Debug", "Information", "Warning", "Error"), ""),
         Own("logFormat", "Log format of the operator. Defaults to logfmt.", Schemas.OneOf("", "logfmt", "json"), ""),
-        Own("startupTaint", "Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.", Schemas.Text("^(([-a-z0-9.]+/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"), ""),
+        Own("startupTaint",
+            "Key of one more startup taint that your nodes register with. The operator tolerates and removes it. "
+            + "First read the warning in docs/configure.md#startup-taint.",
+            Schemas.Text("^(([-a-z0-9.]+/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$"), ""),
         Own("writesPerSecond", "Maximum rate of the operator's writes to the API server. 0 selects the default of 20.",
             Schemas.Whole(0), 0),
         Own("leaderElection.leaseDuration", "Time until a standby replaces a silent leader. Defaults to 15s.", Schemas.Text(Duration), ""),

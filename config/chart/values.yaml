@@ -36,7 +36,8 @@ logLevel: ""
 # Log format of the operator. Defaults to logfmt.
 logFormat: ""
 
-# Key of one more startup taint that your nodes register with. The operator removes it when the agent is ready, and tolerates it.
+# Key of one more startup taint that your nodes register with. The operator tolerates and removes it. First read the warning in
+# docs/configure.md#startup-taint.
 startupTaint: ""
 
 # Maximum rate of the operator's writes to the API server. 0 selects the default of 20.
