@@ -31,7 +31,8 @@ internal sealed class OutageRules(
     /// <summary>Checks whether the nodes may resolve the image, for a pull that has a grant.</summary>
     public PullObstacle CheckResolution(ContentRequest request)
     {
-        var evidence = admission.InOutage(request, Access.Granted);
+        // An ImageSet leaves an image to its registry only on one node, and only during its own pull.
+        var evidence = admission.InOutage(request, Access.Granted) with { IsRegistryOnly = false };
         if (loaded.Contains(request) || resolution.NodesResolve(evidence))
         {
             return PullObstacle.None;

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
 using Peili.TestSupport.Files;
@@ -60,6 +61,17 @@ public sealed class CopiesEndpointTests(Nodes nodes)
         });
 
         await agent.WaitForCopiesAsync("ref=localhost:5001/team/app:1", expected);
+    }
+
+    [Fact]
+    public async Task The_first_pull_of_an_ImageSet_on_the_asked_node_is_no_policy()
+    {
+        await using var agent = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(), "a", [], options => options with { ResolveTags = TagResolution.WhenUpstreamDown });
+
+        agent.Services.GetRequiredService<RegistryOnlyImages>().Set([nodes.Image.Name]);
+
+        await agent.WaitForCopiesAsync($"ref={nodes.Image.Name}&arch=amd64", "None on a, only on a");
     }
 
     [Fact]
