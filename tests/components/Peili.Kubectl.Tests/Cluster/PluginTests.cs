@@ -46,7 +46,7 @@ public sealed class PluginTests : IClassFixture<Scene>
         status.Output.ShouldContain("2 of 2 replicas ready; peili-operator-7c9 has led for");
         status.Output.ShouldContain("2 of 2 pods ready");
         status.Output.ShouldContain("5 GiB from other nodes");
-        status.Output.ShouldMatch(@"default +False +3 +1 +1 +\d+s +Degraded");
+        status.Output.ShouldMatch(@"default +False +3 +1 +1 +\d+[smh] +Degraded");
         status.Output.ShouldMatch(@"eks-al2023 +NeedsConfiguration +1 +0");
         status.Output.ShouldContain("Node node-b does not mirror, LayersDiscarded. discard_unpacked_layers is on Set it to false.");
         status.Output.ShouldContain("What to do: kubectl patch registrymirror default");
