@@ -13,4 +13,7 @@ public sealed record LookupResult(LookupOutcome Outcome, IReadOnlyList<LookupCan
 
     /// <summary>True if the outcome is unsure because members did not respond in time.</summary>
     public bool HasTimedOut { get; init; }
+
+    /// <summary>True if there is no candidate, although a member that is avoided, dead or stopped has announced the key.</summary>
+    public bool IsHolderLeftOut { get; init; }
 }

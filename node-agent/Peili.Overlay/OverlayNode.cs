@@ -174,6 +174,9 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
     /// <summary>The names of the peers that failed and have not answered a probe since.</summary>
     public IReadOnlyList<string> GetAvoided() => Read(core => core.Avoided.Names());
 
+    /// <summary>The names of up to 16 members that live for others, but have failed this node's probes for about half a minute.</summary>
+    public IReadOnlyList<string> GetUnreachable() => Read(core => core.Unreachable.Names());
+
     /// <summary>Returns the measured round trip to a member, or to all members together if it has no sample yet.</summary>
     /// <param name="name">Its node name.</param>
     public RoundTripTime GetRoundTrip(string name) => Read(core => core.View.RoundTripOf(core.View.FindLive(name)));

@@ -39,6 +39,9 @@ internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, bool 
     /// <summary>True if two trackers, or the only one, are sure that nobody has the key.</summary>
     public bool IsAbsent => Sure > 0 && Sure >= Math.Min(2, Trackers.Count);
 
+    /// <inheritdoc cref="LookupResult.IsHolderLeftOut"/>
+    public bool IsHolderLeftOut { get; set; }
+
     /// <summary>Silent trackers were asked a second time.</summary>
     public bool IsRepeated { get; set; }
 

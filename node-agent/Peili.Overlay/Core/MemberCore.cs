@@ -57,6 +57,9 @@ internal sealed class MemberCore
         var fallback = new TcpFallback(choice, View, Pings, Messenger.Tunnel);
         detector = new FailureDetector(timers, choice, View, Members, dissemination, Pings, Tcp, fallback, health, Messenger, Counters);
         fallback.Probe = detector.ProbeOnce;
+        Unreachable = new UnreachableMembers(timers, View, Tcp);
+        Tcp.Ended = Unreachable.RecordTcpProbe;
+        detector.AnsweredDirectly = Unreachable.RecordDirectAnswer;
         Messenger.Tunnel.Receive = Accept;
         Messenger.Tunnel.RequestReceived = fallback.NoteRequest;
         Messenger.Tunnel.ReplyReceived = fallback.NoteReply;
@@ -112,6 +115,8 @@ internal sealed class MemberCore
     public TcpProbe Tcp { get; }
 
     public AvoidedMembers Avoided { get; }
+
+    public UnreachableMembers Unreachable { get; }
 
     public Joiner Joiner { get; }
 
@@ -363,6 +368,7 @@ internal sealed class MemberCore
         if (second % (int)Timing.DeadRetry.TotalSeconds == 0)
         {
             detector.TryDead();
+            Unreachable.Review();
         }
 
         if (second % PurgePeriod == 0)

@@ -142,6 +142,7 @@ internal sealed class Lookups(
             candidates.Add(found, holder, operation.IsThorough);
         }
 
+        operation.IsHolderLeftOut |= found.Count == 0 && tracker.KnowsOwner(operation.Key, view.Self);
         TakeAnswer(number, operation, place, found, found.Count > 0 || tracker.IsSureOf(operation.Key));
     }
 
@@ -212,6 +213,7 @@ internal sealed class Lookups(
         }
 
         var found = candidates.Read(reply.Holder, reply.Record, operation.IsThorough);
+        operation.IsHolderLeftOut |= reply.HolderLeftOut || found.Count < reply.Holder.Count;
         TakeAnswer(reply.Number, operation, place, found, reply.Certainty == Certainty.Sure);
         return true;
     }
@@ -291,7 +293,8 @@ internal sealed class Lookups(
 
         var isComplete = operation.DirectOpen.Count == 0 && (operation.IsAbsent || operation.Answered == (1 << operation.Asked) - 1);
         var result = operation.IsAbsent ? LookupResult.NotFound : LookupResult.Unsure;
-        End(operation.Number, operation, isComplete ? result : LookupResult.TimedOut);
+        result = isComplete ? result : LookupResult.TimedOut;
+        End(operation.Number, operation, operation.IsHolderLeftOut ? result with { IsHolderLeftOut = true } : result);
     }
 
     public void HandleDirectReply(int sender, AskReply reply)
@@ -305,6 +308,7 @@ internal sealed class Lookups(
         if (reply.Has)
         {
             candidates.Add(found, sender, operation.IsThorough);
+            operation.IsHolderLeftOut |= found.Count == 0;
         }
 
         if (found.Count > 0)

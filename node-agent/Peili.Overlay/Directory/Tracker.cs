@@ -130,6 +130,7 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         {
             Number = lookup.Number,
             Certainty = (holders.Length > 0 ? IsSureOf(key.Slot) : IsSureOf(key)) ? Certainty.Sure : Certainty.Unsure,
+            HolderLeftOut = holders.Length == 0 && KnowsOwner(key, sender),
         };
         foreach (var holder in holders)
         {
@@ -138,6 +139,21 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
 
         messenger.Send(sender, new Datagram { LookupReply = reply });
         return true;
+    }
+
+    /// <summary>Returns true if the current start of a member other than the asker has announced a key, whatever its state is.</summary>
+    public bool KnowsOwner(DirectoryKey key, int asker)
+    {
+        foreach (ref readonly var record in Slots.Find(key.Slot) is { } slot ? slot.Of(key) : default)
+        {
+            var owner = view.FindName(record.Owner);
+            if (record.IsLive && owner >= 0 && owner != asker && record.Epoch >= view[owner].Record.Epoch)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Adds a member to an answer of <paramref name="size"/> bytes so far. A datagram has room for two of the longest records.</summary>

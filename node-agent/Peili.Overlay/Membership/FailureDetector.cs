@@ -37,6 +37,9 @@ internal sealed class FailureDetector(
     /// <summary>True once any ping was answered, over UDP or through the tunnel.</summary>
     public bool HasReceivedAck { get; private set; }
 
+    /// <summary>Called with a member that has answered a probe itself.</summary>
+    public Action<int>? AnsweredDirectly { get; set; }
+
     /// <summary>Whether a probe is under way.</summary>
     public bool IsWaitingFor(uint number) => probes.ContainsKey(number);
 
@@ -182,6 +185,7 @@ internal sealed class FailureDetector(
         {
             view.AddRoundTrip(sender, timers.Now - probe.SentAt);
             target.Flags &= ~(MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked | MemberFlags.Tunneled);
+            AnsweredDirectly?.Invoke(sender);
             return;
         }
 

@@ -9,6 +9,9 @@ internal sealed class TcpProbe(MemberView view, MemberTable members, Messenger m
     /// <summary>Called with a member and the hash of its view. Without UDP, this is how missed updates are noticed.</summary>
     public Action<int, uint>? ViewReported { get; set; }
 
+    /// <summary>Called after each probe with the member, and whether it was reached.</summary>
+    public Action<int, bool>? Ended { get; set; }
+
     /// <summary>Asks a live member by its name; whoever is none is not reached.</summary>
     public void Reach(string name, TimeSpan timeout, Action<bool> ended)
     {
@@ -43,7 +46,13 @@ internal sealed class TcpProbe(MemberView view, MemberTable members, Messenger m
                 }
             }
 
-            ended(isKnown && reply?.Probe?.Session == session);
+            var isReached = isKnown && reply?.Probe?.Session == session;
+            if (isKnown)
+            {
+                Ended?.Invoke(member, isReached);
+            }
+
+            ended(isReached);
         });
     }
 }
