@@ -7,6 +7,7 @@ namespace Peili.Containerd;
 public sealed class ImageStoreSnapshot
 {
     private readonly Lazy<HashSet<string>> _registries;
+    private readonly Lazy<string[]> _imageRegistries;
 
     internal ImageStoreSnapshot(
         ShardedMap<string, Digest> targets, ShardedMap<Digest, Blob> blobs, ShardedMap<Digest, string[]> absentParts)
@@ -15,6 +16,7 @@ public sealed class ImageStoreSnapshot
         Blobs = blobs;
         AbsentParts = absentParts;
         _registries = new Lazy<HashSet<string>>(FindRegistries);
+        _imageRegistries = new Lazy<string[]>(FindImageRegistries);
     }
 
     /// <summary>A store without images and blobs.</summary>
@@ -25,6 +27,9 @@ public sealed class ImageStoreSnapshot
 
     /// <summary>Every image name, and what it stands for.</summary>
     public IReadOnlyDictionary<string, Digest> Targets => TargetMap;
+
+    /// <summary>The registries in the image names, with their ports, in lower case and in order.</summary>
+    public IReadOnlyList<string> ImageRegistries => _imageRegistries.Value;
 
     /// <summary>Every committed blob.</summary>
     public IReadOnlyCollection<Digest> Digests => Blobs.Keys;
@@ -81,6 +86,12 @@ public sealed class ImageStoreSnapshot
 
     /// <summary>Whether the other says the same in everything.</summary>
     internal bool IsSameAs(ImageStoreSnapshot other) => FindChangedImages(other).Count == 0 && FindChangedBlobs(other).Count == 0;
+
+    private string[] FindImageRegistries()
+    {
+        var hosts = Targets.Keys.Where(name => name.Contains('/', StringComparison.Ordinal)).Select(name => name.Split('/', 2)[0]);
+        return [.. hosts.Select(host => host.ToLowerInvariant()).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+    }
 
     private HashSet<string> FindRegistries()
     {

@@ -26,7 +26,7 @@ public sealed partial class FailureTable(TimeProvider time, ILogger<FailureTable
         }
     }
 
-    /// <summary>Adds or renews an entry. It keeps its text while the remedy stays, so a lasting fault is logged and written once.</summary>
+    /// <summary>Adds or renews an entry. It keeps its text while the fault stays the same, so that is logged and written once.</summary>
     public void Record(Failure failure, Exception? exception = null)
     {
         ArgumentNullException.ThrowIfNull(failure);
@@ -36,7 +36,7 @@ public sealed partial class FailureTable(TimeProvider time, ILogger<FailureTable
         {
             RemoveExpired();
             var earlier = _entries.GetValueOrDefault(key)?.Failure;
-            if (earlier?.Remedy == failure.Remedy)
+            if (earlier?.Remedy == failure.Remedy && IsSameCause(earlier.Cause, redacted.Cause))
             {
                 _entries[key] = new Entry(earlier with { Lifetime = failure.Lifetime }, time.GetTimestamp());
                 return;
@@ -105,6 +105,14 @@ public sealed partial class FailureTable(TimeProvider time, ILogger<FailureTable
 
         Clear(job, item);
         return true;
+    }
+
+    /// <summary>Words with digits differ from attempt to attempt: temporary names, times, ports.</summary>
+    private static bool IsSameCause(string one, string other)
+    {
+        return WordsOf(one).SequenceEqual(WordsOf(other), StringComparer.Ordinal);
+
+        static IEnumerable<string> WordsOf(string cause) => cause.Split(' ').Where(word => !word.Any(char.IsAsciiDigit));
     }
 
     private void RemoveExpired()

@@ -35,6 +35,11 @@ internal static class StatusAdvice
                 + (IsFromEverybody(overlay.Members) ? "; all nodes are affected, so check the firewall of this node first" : string.Empty);
         }
 
+        if (Names(overlay.Members, member => member.Condition == "Unreachable") is { } unreachable)
+        {
+            yield return $"open TCP and UDP {Port(overlay.Address)} between this node and {unreachable}: only other nodes get through";
+        }
+
         if (Names(overlay.Members, member => member is { State: not ("dead" or "left"), Condition: "Avoided" }) is { } avoided)
         {
             yield return $"see the agent's log on {avoided}: requests to it failed, so other nodes are preferred for a while";

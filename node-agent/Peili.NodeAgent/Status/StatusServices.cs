@@ -45,6 +45,7 @@ internal static class StatusServices
 
     private static void AddControl(IServiceCollection services)
     {
+        services.AddSingleton<IStatusSource, ByteReport>();
         services.AddSingleton<NodeStatus>();
         services.AddSingleton<NodeControl>();
         services.AddSingleton<ControlEndpoint>();

@@ -9,4 +9,8 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="Digest">The digest that the reference has there; null if it has none.</param>
 /// <param name="Lacks">The missing part of an image that it has: <c>layers</c>, or the platform of the node that asks.</param>
 internal sealed record HolderReport(
-    string Node, string Address, string Zone, bool Announced, bool? Holds, string? Digest = null, string? Lacks = null);
+    string Node, string Address, string Zone, bool Announced, bool? Holds, string? Digest = null, string? Lacks = null)
+{
+    /// <summary>True if it is on the node's disk, but a filter or the list of registries keeps it from other nodes.</summary>
+    public bool IsWithheld { get; init; }
+}

@@ -5,4 +5,8 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="Complete">Whether every live member was asked; otherwise those that the directory names.</param>
 /// <param name="Holders">This node first.</param>
 /// <param name="Trackers">The nodes that keep the directory's record of it, first the one that gives out the roles of a cold start; null from agents that do not say.</param>
-internal sealed record LocateReport(string Reference, bool Complete, IReadOnlyList<HolderReport> Holders, IReadOnlyList<string>? Trackers = null);
+internal sealed record LocateReport(string Reference, bool Complete, IReadOnlyList<HolderReport> Holders, IReadOnlyList<string>? Trackers = null)
+{
+    /// <summary>True if filters are set, and not every node has told what it withholds: in a large cluster, or in an upgrade.</summary>
+    public bool MayMissWithheld { get; init; }
+}

@@ -8,8 +8,18 @@ internal static class LocateTable
     /// <summary>The algorithm and twelve digits.</summary>
     private const int ShortDigest = 19;
 
+    private const string WithheldWarning =
+        "Nodes that filter it may have it on their disks without being listed. Check with crictl images on those nodes.";
+
     public static void Write(LocateReport report, TextReport page)
     {
+        if (report is { Holders.Count: 0, MayMissWithheld: true })
+        {
+            page.Paragraph($"no node offers {report.Reference}");
+            page.Paragraph(WithheldWarning);
+            return;
+        }
+
         if (report.Holders.Count == 0)
         {
             page.Paragraph($"no node holds {report.Reference}");
@@ -25,12 +35,18 @@ internal static class LocateTable
         page.Table(
         [
             ["NODE", "ADDRESS", "ZONE", "DIGEST", "HOLDS IT"],
-            .. report.Holders.Select(holder => (Cell[])[holder.Node, holder.Address, holder.Zone, DigestOf(holder, page), Holding(holder)]),
+            .. report.Holders.Select(holder =>
+                (Cell[])[holder.Node, holder.Address, holder.Zone, DigestOf(holder, page), Holding(holder, report)]),
         ]);
         if (report.Holders.All(holder => holder.Holds != true) && report.Holders.Any(holder => holder.Lacks == "layers"))
         {
             page.Paragraph("What to do: another pull fetches no layer that is already unpacked. On one of these nodes, run:");
             page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
+        }
+
+        if (report.MayMissWithheld)
+        {
+            page.Paragraph(WithheldWarning);
         }
 
         if (!report.Complete)
@@ -42,11 +58,13 @@ internal static class LocateTable
     private static string DigestOf(HolderReport holder, TextReport page) =>
         holder.Digest is not { } digest ? "-" : page.IsWide ? digest : string.Concat(digest.Take(ShortDigest));
 
-    private static Cell Holding(HolderReport holder) => holder switch
+    private static Cell Holding(HolderReport holder, LocateReport report) => holder switch
     {
+        { IsWithheld: true } => new Cell("yes, but filtered", Tint.Yellow),
         { Holds: true, Announced: true } => new Cell("yes", Tint.Green),
         { Holds: true } => new Cell("yes, not announced yet", Tint.Green),
         { Lacks: { } part } => new Cell($"no, lacks {part}", Tint.Yellow),
+        { Holds: false } when report.MayMissWithheld => "does not offer it",
         { Holds: false } => "no more",
         _ => new Cell("does not answer", Tint.Yellow),
     };

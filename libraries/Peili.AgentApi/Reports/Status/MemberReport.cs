@@ -7,5 +7,8 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="Version">Its program's version.</param>
 /// <param name="State">alive, suspect, dead or left.</param>
 /// <param name="Status">What it says of itself: warming, ready, returning or leaving.</param>
-/// <param name="Condition">UdpBlocked: it answers over TCP alone, a firewall stands between. Avoided: requests to it failed. Null when all is well.</param>
+/// <param name="Condition">
+/// UdpBlocked: it answers over TCP alone, a firewall stands between. Avoided: requests to it failed. Unreachable: it lives for other
+/// members, but keeps failing this one's probes. Null when all is well.
+/// </param>
 internal sealed record MemberReport(string Name, string Address, string Zone, string Version, string State, string Status, string? Condition);

@@ -8,7 +8,7 @@ internal sealed class RegistryPolicy(IEnumerable<string> registries, IEnumerable
 {
     private readonly MirrorPolicy _policy = new(registries, filters);
 
-    private bool IsUnrestricted => _policy.IsUnrestricted;
+    public bool IsUnrestricted => _policy.IsUnrestricted;
 
     /// <summary>Checks what a request says it wants. Null when it may be answered.</summary>
     public RegistryError? Check(ContentRequest request)

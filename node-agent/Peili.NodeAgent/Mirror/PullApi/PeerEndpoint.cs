@@ -14,6 +14,7 @@ internal sealed class PeerEndpoint(
     RequestCounters requests,
     LocalContent local,
     LocalTags localTags,
+    WithheldContent withheld,
     OldAgentGuard oldAgents,
     BlobSender sender,
     RelayServer relayServer,
@@ -44,6 +45,14 @@ internal sealed class PeerEndpoint(
 
         var refusal = request.Content.Path.Kind == ContentKind.Manifest ? await DescribeAsync(request, found) : null;
         return refusal ?? Answer.Of(await sender.SendAsync(request, found));
+    }
+
+    protected override void AddErrorHeaders(MirrorRequest request)
+    {
+        if (request.IsHead && withheld.Contains(request.Content))
+        {
+            request.Response.Headers[NameHeaders.Withheld] = "true";
+        }
     }
 
     /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>

@@ -20,6 +20,7 @@ internal static class PullApiServices
         services.AddSingleton<NamedPulls>();
         services.AddSingleton<AdoptedTags>();
         services.AddSingleton<LocalTags>();
+        services.AddSingleton<WithheldContent>();
         services.AddSingleton<TagSelection>();
         services.AddSingleton<ReferrerIndex>();
         services.AddSingleton<ListEndpoint>();

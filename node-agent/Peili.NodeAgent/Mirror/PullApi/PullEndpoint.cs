@@ -36,6 +36,11 @@ internal abstract partial class PullEndpoint(
             if (answer.Error is not null)
             {
                 Log(http.Request, answer.Error);
+                if (request is not null)
+                {
+                    AddErrorHeaders(request);
+                }
+
                 if (request is null || !TryReplaceError(request, answer))
                 {
                     await RegistryResponses.WriteErrorAsync(http, answer.Error);
@@ -68,6 +73,11 @@ internal abstract partial class PullEndpoint(
     protected virtual ContentRequest Name(RegistryPath path, string? registry) => new(path, registry);
 
     protected bool IsMirrored(ContentRequest content) => policy.Check(content) is null;
+
+    /// <summary>Called before the error for a well-formed request is written.</summary>
+    protected virtual void AddErrorHeaders(MirrorRequest request)
+    {
+    }
 
     /// <summary>Sets another response in place of an answer's error. Returns false to have the error written.</summary>
     protected virtual bool TryReplaceError(MirrorRequest request, Answer answer) => false;

@@ -48,6 +48,7 @@ internal sealed class NodeStatus(
     private const int MostPending = 31;
     private const int MostFetched = 8;
     private const int MostChildren = 16;
+    private const int MaxImageRegistries = 64;
 
     /// <summary>Of a digest's hexadecimal digits: enough for people, and to tell a cluster's blobs apart.</summary>
     private const int DigestDigits = 12;
@@ -73,8 +74,11 @@ internal sealed class NodeStatus(
         var cutOff = members.Where(member => member.IsCutOff);
         status.Overlay.UdpBlocked.AddRange(cutOff.Select(member => member.Name).Take(MostBlocked));
         status.Overlay.TcpOnly = (uint)members.Count(member => member is { IsLive: true, UdpBlocked: true, IsCutOff: false });
-        status.Bytes = new Bytes { FromPeers = transfers.PeerBytes, FromRelay = transfers.RelayBytes, ToPeers = transfers.UploadedBytes, FromLocal = transfers.LocalBytes };
-        status.Bytes.FromUpstream = transfers.Registries.Total(TransferSource.None);
+        if (watcher.Current?.ImageRegistries is { Count: <= MaxImageRegistries } imageRegistries)
+        {
+            status.ImageRegistries = new ImageRegistries { Hosts = { imageRegistries } };
+        }
+
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
         foreach (var feature in features)
@@ -126,6 +130,7 @@ internal sealed class NodeStatus(
             feature.AddEssentials(status);
         }
 
+        status.UnreachablePeers.AddRange(overlay.Node?.GetUnreachable() ?? []);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);
         if (credentials?.Current is { } current)
         {
@@ -143,7 +148,13 @@ internal sealed class NodeStatus(
         }
 
         status.Registries.AddRange((options.Registries.Count > 0 ? options.Registries : [HostsDirectory.Default]).Select(registry =>
-            new RegistryState { Host = registry, State = state.Step.ToString(), Message = state.Reason ?? string.Empty }));
+            new RegistryState
+            {
+                Host = registry,
+                State = state.Step.ToString(),
+                Message = state.Reason ?? string.Empty,
+                IsNamedByOthers = state.IsNamedByOthers,
+            }));
         if (hostStates.ProbedHosts is [_, ..] probed)
         {
             status.Check?.Findings.Add(ProbedHostsFinding.Of(probed));

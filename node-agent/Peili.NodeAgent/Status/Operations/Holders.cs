@@ -1,5 +1,6 @@
 using Peili.AgentApi.Reports.Status;
 using Peili.Containerd;
+using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
@@ -14,7 +15,9 @@ namespace Peili.NodeAgent.Status.Operations;
 /// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
 /// so that the answer is complete; in large ones those that the directory names.
 /// </summary>
-internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags)
+internal sealed class Holders(
+    AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags, RegistryPolicy policy,
+    WithheldContent withheld)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
@@ -33,6 +36,7 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         var announced = holders.Announced.Select(member => AskAsync(request, member, announced: true, cancellationToken));
         var others = holders.Others.Select(member => AskAsync(request, member, announced: false, cancellationToken));
         var answers = await Task.WhenAll(announced.Concat(others));
+        var hasOtherVersions = overlay.Others.Any(member => member.IsLive && member.Version != AgentVersion.Current);
         return new LocateReport(
             name,
             search.IsSmallCluster,
@@ -41,7 +45,10 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
                 .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
                     .OrderBy(holder => holder.Node, StringComparer.Ordinal),
             ],
-            node.GetTrackers(AnnouncedKeys.Of(request)));
+            node.GetTrackers(AnnouncedKeys.Of(request)))
+        {
+            MayMissWithheld = !policy.IsUnrestricted && (!search.IsSmallCluster || hasOtherVersions),
+        };
     }
 
     /// <summary>A node holds an image only with all layers for this node's platform. Agents before 0.3.0 do not report them.</summary>
@@ -56,6 +63,9 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks);
     }
 
+    private static HolderReport Withholding(string node, string address, string zone) =>
+        new(node, address, zone, Announced: false, Holds: true) { IsWithheld = true };
+
     private async Task<HolderReport[]> SelfAsync(ContentRequest request, CancellationToken cancellationToken)
     {
         if (watcher.Current is not { } snapshot
@@ -65,10 +75,16 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
             return [];
         }
 
+        var address = overlay.AdvertisedAddress!.ToString();
+        if (withheld.Contains(request))
+        {
+            return [Withholding(options.NodeName, address, overlay.Zone) with { Digest = digest.ToString() }];
+        }
+
         var version = request.Path.Kind == ContentKind.Manifest
             ? await tags.DescribeAsync(request.QualifiedName, digest, Platform.Node.Architecture, cancellationToken)
             : TagVersion.Parse(digest, header: null);
-        return [Holding(options.NodeName, overlay.AdvertisedAddress!.ToString(), overlay.Zone, announced: true, version)];
+        return [Holding(options.NodeName, address, overlay.Zone, announced: true, version)];
     }
 
     private async Task<HolderReport> AskAsync(
@@ -80,6 +96,11 @@ internal sealed class Holders(AgentOptions options, ClusterOverlay overlay, Peer
         if (answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest)
         {
             return Holding(member.Name, address, member.Zone, announced, TagVersion.Parse(digest, answer.TagVersion));
+        }
+
+        if (answer.IsWithheld)
+        {
+            return Withholding(member.Name, address, member.Zone);
         }
 
         return new HolderReport(member.Name, address, member.Zone, announced, answer.Outcome == PeerOutcome.Absent ? false : null);

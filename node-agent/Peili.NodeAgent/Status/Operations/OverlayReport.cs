@@ -11,6 +11,8 @@ internal sealed class OverlayReport(ClusterOverlay overlay, ClusterKeysFile keys
     public OverlayStatus Read()
     {
         var counters = overlay.Node?.Counters;
+        var unreachable = overlay.Node?.GetUnreachable() ?? [];
+        var members = others().OrderBy(member => member.Name, StringComparer.Ordinal);
         return new OverlayStatus(
             overlay.AdvertisedAddress?.ToString(),
             overlay.Zone,
@@ -23,11 +25,12 @@ internal sealed class OverlayReport(ClusterOverlay overlay, ClusterKeysFile keys
             counters is null ? 0 : counters.DatagramBytesSent + counters.BulkBytesSent,
             Enum.GetValues<DropReason>().Where(reason => counters?.Dropped(reason) > 0).ToDictionary(NameOf, reason => counters!.Dropped(reason)),
             refusals?.Counts.ToDictionary(refused => NameOf(refused.Key), refused => refused.Value) ?? [],
-            [.. others().OrderBy(member => member.Name, StringComparer.Ordinal).Select(ReportOf)]);
+            [.. members.Select(member => ReportOf(member, unreachable.Contains(member.Name)))]);
     }
 
-    private static MemberReport ReportOf(OverlayMember member) => new(
-        member.Name, member.Address.ToString(), member.Zone, member.Version, NameOf(member.State), NameOf(member.Status), ConditionOf(member));
+    private static MemberReport ReportOf(OverlayMember member, bool isUnreachable) => new(
+        member.Name, member.Address.ToString(), member.Zone, member.Version, NameOf(member.State), NameOf(member.Status),
+        isUnreachable ? "Unreachable" : ConditionOf(member));
 
     private static string? ConditionOf(OverlayMember member) => member switch
     {

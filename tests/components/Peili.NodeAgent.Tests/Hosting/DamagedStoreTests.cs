@@ -43,6 +43,27 @@ public sealed class DamagedStoreTests
     }
 
     [Fact]
+    public async Task The_remedy_for_a_shared_layer_names_the_images_that_still_have_it()
+    {
+        var variant = _image.CreateVariant("registry.test/team/app:2");
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await containerd.ImportAsync(_image);
+        await containerd.ImportAsync(variant);
+        await using var agent = await TestAgent.StartAsync(containerd, []);
+        File.Delete(PathOf(containerd, _image.Layers[0]));
+        agent.Services.GetRequiredService<DamagedBlobs>().Suspect(_image.Layers[0]);
+
+        (await CheckAsync(agent)).ShouldHaveSingleItem().Remedy.ShouldContain($"remove all of {_image.Name}, {variant.Name} from");
+
+        await containerd.CtrAsync("images", "rm", "--sync", _image.Name);
+        await Eventually.IsTrueAsync(
+            async () => (await CheckAsync(agent)).Single().Cause == $"this blob of {variant.Name} has no file", "only the other is named");
+
+        await containerd.CtrAsync("images", "rm", "--sync", variant.Name);
+        await Eventually.IsTrueAsync(async () => (await CheckAsync(agent)).Count == 0, "the entry clears");
+    }
+
+    [Fact]
     public async Task A_layer_that_containerd_has_deleted_is_not_reported()
     {
         await using var containerd = await ContainerdProcess.StartAsync();

@@ -27,6 +27,15 @@ public sealed class FailureTableTests
     }
 
     [Fact]
+    public void A_new_cause_replaces_the_first_although_their_remedy_is_the_same()
+    {
+        _table.Record(new Failure("job", "", "the file is damaged", "Check the disk."));
+        _table.Record(new Failure("job", "", "the file is gone", "Check the disk."));
+
+        _table.Read().ShouldHaveSingleItem().Cause.ShouldBe("the file is gone");
+    }
+
+    [Fact]
     public async Task A_full_disk_gets_its_remedy_and_a_success_clears_only_that_item()
     {
         var token = TestContext.Current.CancellationToken;

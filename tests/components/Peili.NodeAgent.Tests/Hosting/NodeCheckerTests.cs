@@ -3,11 +3,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.Hosting;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Node.Checks;
+using Peili.NodeAgent.Status.Control;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
 using Peili.TestSupport.Containerd;
@@ -74,6 +77,23 @@ public sealed class NodeCheckerTests : IDisposable
         await checker.CheckAsync(HostRoot.Own, TestContext.Current.CancellationToken);
         checker.Report.Verdict.ShouldNotBe(FlavorVerdict.Unknown);
         failures.Read().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task An_agent_that_inspects_reports_a_foreign_hosts_file_that_names_it()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        var file = Path.Combine(Directory.CreateDirectory(_files.PathOf("certs.d/docker.io")).FullName, "hosts.toml");
+        await using var agent = await StartAgentAsync(containerd);
+        var url = HostsTarget.AgentUrl(agent.Services.GetRequiredService<AgentOptions>().RegistryAddress);
+        await Eventually.IsTrueAsync(() => Read() is { State: "NotWritten", IsNamedByOthers: false }, "nothing names the agent");
+
+        await File.WriteAllTextAsync(file, $"[host.\"{url}\"]\ncapabilities = [\"pull\"]\n", TestContext.Current.CancellationToken);
+
+        await Eventually.IsTrueAsync(() => Read().IsNamedByOthers, "the file is found");
+        Read().Message.ShouldContain(file);
+
+        RegistryState Read() => agent.Services.GetRequiredService<NodeStatus>().ReadEssentials().Registries[0];
     }
 
     /// <summary>The agent only inspects the node, so that the test alone writes to certs.d.</summary>

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Peili.AgentApi.Reports.Status;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
@@ -37,6 +38,26 @@ public sealed class OverlayTests(Nodes nodes)
         await Eventually.IsTrueAsync(async () => (await second.ReadStatusAsync()).Overlay.Members is [{ State: "left" }], "the first has left");
         await SayAsync(0, ["1 left"], "status", "--ops-address", $"{second.Operations}");
         await SayAsync(1, ["no node holds"], "locate", "registry.test/team/app:1", "--ops-address", $"{second.Operations}");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Locate_finds_an_image_that_its_holder_filters(bool isByDigest)
+    {
+        var filter = new Regex(isByDigest ? $"@{nodes.Filtered.Target}" : "/secret/", RegexOptions.NonBacktracking);
+        await using var holder = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(), "holder", [], options => options with { Filters = [filter] });
+        await using var other = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "other", [holder.Peer]);
+        await other.WaitForHolderAsync(nodes.Image.Name);
+
+        foreach (var reference in new[] { nodes.Filtered.Name, $"registry.test/secret/app@{nodes.Filtered.Target}" })
+        {
+            await SayAsync(0, ["holder", "yes, but filtered"], "locate", reference, "--ops-address", $"{other.Operations}");
+            await SayAsync(0, ["holder", "yes, but filtered"], "locate", reference, "--ops-address", $"{holder.Operations}");
+        }
+
+        await SayAsync(1, ["no node holds"], "locate", "registry.test/secret/app:2", "--ops-address", $"{other.Operations}");
     }
 
     [Fact]

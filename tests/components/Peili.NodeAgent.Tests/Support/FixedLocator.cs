@@ -22,8 +22,8 @@ internal sealed class FixedLocator(params IEnumerable<Peer> peers) : IPeerLocato
 
     public bool IsAvoided(Peer peer) => _avoided.ContainsKey(peer);
 
-    public ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
-        new([.. peers.Where(peer => peer != Forgotten && (isThorough || !IsAvoided(peer)))]);
+    public ValueTask<HolderLookup> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken) =>
+        new(new HolderLookup([.. peers.Where(peer => peer != Forgotten && (isThorough || !IsAvoided(peer)))], IsConclusive: true));
 
     public bool Avoid(Peer peer) => _avoided.TryAdd(peer, true);
 

@@ -60,6 +60,14 @@ public sealed class TestImage
         return image;
     }
 
+    /// <summary>Creates another image that shares this one's first layer.</summary>
+    public TestImage CreateVariant(string name)
+    {
+        var image = new TestImage { Name = name };
+        image.Enter(image.AddManifest("amd64", layers: 2, layerSize: 1000, firstLayer: _blobs[Layers[0]]));
+        return image;
+    }
+
     public async Task WriteArchiveAsync(Stream stream)
     {
         await using var tar = new TarWriter(stream, leaveOpen: true);
@@ -78,13 +86,14 @@ public sealed class TestImage
         await tar.WriteEntryAsync(entry);
     }
 
-    private JsonObject AddManifest(string architecture, int layers, int layerSize)
+    private JsonObject AddManifest(string architecture, int layers, int layerSize, byte[]? firstLayer = null)
     {
         var layerEntries = new JsonArray();
         var diffIds = new JsonArray();
         for (var i = 0; i < layers; i++)
         {
-            var entry = Add(RandomNumberGenerator.GetBytes(layerSize), "application/vnd.oci.image.layer.v1.tar");
+            var bytes = i == 0 && firstLayer is not null ? firstLayer : RandomNumberGenerator.GetBytes(layerSize);
+            var entry = Add(bytes, "application/vnd.oci.image.layer.v1.tar");
             Digest.TryParse((string)entry["digest"]!, out var layer).ShouldBeTrue();
             Layers.Add(layer);
             diffIds.Add((string)entry["digest"]!);

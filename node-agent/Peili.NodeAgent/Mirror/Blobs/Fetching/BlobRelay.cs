@@ -209,7 +209,7 @@ internal sealed partial class BlobRelay(
         var hasStarted = request.Response.HasStarted;
         if (context.Session?.TryRecordFallback(context.Pull) != false)
         {
-            context.Pull.AddFallback(context.Reason);
+            context.Pull.AddFallback(context.RecordedReason);
         }
 
         if (context.Session is { } session && request.Range?.Last is null)
@@ -225,7 +225,7 @@ internal sealed partial class BlobRelay(
         }
 
         services.Statistics.Missed.Add(request.Content, offset, request.Range?.Last + 1);
-        LogClosedShort(request.Content.Digest, offset, context.Reason);
+        LogClosedShort(request.Content.Digest, offset, context.RecordedReason);
         return TransferOutcome.ClosedShort;
     }
 

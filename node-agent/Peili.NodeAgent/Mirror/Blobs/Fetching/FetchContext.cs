@@ -42,6 +42,12 @@ internal class FetchContext(FetchServices services, ContentRequest content, Pull
     /// <summary>The reason why no node continues, once the fetch has given up.</summary>
     public UpstreamReason Reason { get; set; }
 
+    /// <summary>What the last lookup has shown, for a fetch in which no peer has set a <see cref="Reason"/>. It decides nothing.</summary>
+    public UpstreamReason MissReason { get; set; } = UpstreamReason.SearchIncomplete;
+
+    /// <summary>The reason for the pull's record and the log.</summary>
+    public UpstreamReason RecordedReason => Reason == UpstreamReason.NotInCluster ? MissReason : Reason;
+
     /// <summary>The longest wait for another node's download without a byte. No containerd waits for a background fetch.</summary>
     public TimeSpan MaxSilence { get; } = pull.IsBackground ? TransferTiming.MaxSilence : services.Sessions.MaxSilence;
 

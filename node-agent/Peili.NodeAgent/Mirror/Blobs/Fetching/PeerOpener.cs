@@ -19,7 +19,7 @@ internal sealed partial class PeerOpener(
     /// <param name="isThorough">True if the pull fails unless a holder is found.</param>
     public async ValueTask<IReadOnlyList<Peer>> LocateAsync(
         ContentRequest content, CancellationToken cancellationToken, bool isThorough = false) =>
-        Rank(await locator.LocateAsync(content, isThorough, cancellationToken), content);
+        Rank((await locator.LocateAsync(content, isThorough, cancellationToken)).Holders, content);
 
     /// <summary>Orders holders: those that failed or were slow come last, and those that already send parts of it before them.</summary>
     public IReadOnlyList<Peer> Rank(IEnumerable<Peer> holders, ContentRequest content) => content.Digest is { } digest

@@ -219,7 +219,9 @@ internal sealed class SourceFinder(FetchContext context)
     {
         var upstream = context.State.Upstream;
         var isThorough = upstream == UpstreamCondition.Down && (!context.IsPolled || range is not null);
-        var found = await _services.Opener.LocateAsync(context.Content, context.Aborted, isThorough);
+        var lookup = await _services.Locator.LocateAsync(context.Content, isThorough, context.Aborted);
+        var found = _services.Opener.Rank(lookup.Holders, context.Content);
+        context.MissReason = ExplainMiss(lookup, hasCorruptHolder: found.Count < lookup.Holders.Count);
         if (upstream == UpstreamCondition.Down)
         {
             // A tracker that has just returned from a partition can have outdated records.
@@ -253,6 +255,21 @@ internal sealed class SourceFinder(FetchContext context)
         }
 
         return (opening, !mayRetry || _attempts == MaxAttempts);
+    }
+
+    private static UpstreamReason ExplainMiss(HolderLookup lookup, bool hasCorruptHolder)
+    {
+        if (hasCorruptHolder)
+        {
+            return UpstreamReason.CorruptCopy;
+        }
+
+        if (lookup.HasFailedHolder)
+        {
+            return UpstreamReason.PeerFailed;
+        }
+
+        return lookup.IsConclusive ? UpstreamReason.NotInCluster : UpstreamReason.SearchIncomplete;
     }
 
     private bool HasFailed(Peer peer) => context.Content.Digest is { } digest && _services.Health.HasFailed(peer, digest);

@@ -9,8 +9,8 @@ internal enum UpstreamReason
     /// </remarks>
     NotInCluster,
 
-    /// <summary>The nodes that had the blob failed or did not respond.</summary>
-    /// <remarks>The agent's log line <c>Avoiding peer</c> names them. Check their load, and TCP 29951.</remarks>
+    /// <summary>The nodes that had the blob have failed, did not respond, or have just stopped.</summary>
+    /// <remarks>Check their agents, their load, and TCP 29951. The log line <c>Avoiding peer</c> names those that run.</remarks>
     PeerFailed,
 
     /// <summary>Slow or failed nodes had delayed the pull so much that the registry was likely to be faster.</summary>
@@ -34,4 +34,8 @@ internal enum UpstreamReason
     /// <summary>Another node had sent corrupt data for the blob.</summary>
     /// <remarks><see href="alerts.md#peiliwrongbytes">Find the sender</see>, and check its disk and memory.</remarks>
     CorruptCopy,
+
+    /// <summary>No holder was found, but too few agents answered in time to be sure. This is normal while agents start.</summary>
+    /// <remarks>If it lasts, see <see href="alerts.md#peilislowlookups">slow lookups</see>.</remarks>
+    SearchIncomplete,
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.Containerd;
 using Peili.Hosting;
+using Peili.Terminal;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
@@ -11,7 +12,7 @@ internal sealed class DamagedBlobs(ImageStoreWatcher watcher, ContainerdClient c
     /// <summary>The job under which all trouble with stored blobs is reported. Its items are digests, and each is checked here.</summary>
     public const string JobName = "content store";
 
-    private const string Remedy = "Check the node's disk. Then remove the image from the node (crictl rmi), and pull it again.";
+    private const int MaxNamedImages = 10;
     private const int BlockSize = 64 * 1024;
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(10);
@@ -121,7 +122,21 @@ internal sealed class DamagedBlobs(ImageStoreWatcher watcher, ContainerdClient c
 
     private Failure Describe(Digest digest, string fault)
     {
-        var image = watcher.Current?.ImagesOf(digest).Order(StringComparer.Ordinal).FirstOrDefault();
-        return new Failure(JobName, digest.ToString(), $"this blob of {image ?? "an unknown image"} {fault}", Remedy);
+        var images = FindImages(watcher.Current ?? ImageStoreSnapshot.Empty, digest);
+        var names = images.Count == 0 ? "an unknown image" : NameList.Join(images, MaxNamedImages);
+
+        // containerd keeps the damaged blob, and fetches no other, as long as any image has it.
+        var remedy = images.Count > 1
+            ? $"Check the node's disk. Then remove all of {names} from the node (crictl rmi), before you pull any of them again."
+            : $"Check the node's disk. Then remove {names} from the node (crictl rmi), and pull it again.";
+        return new Failure(JobName, digest.ToString(), $"this blob of {names} {fault}", remedy);
+    }
+
+    /// <summary>Returns one name for each image with a blob. CRI names an image by its tag, by its digest and by its ID.</summary>
+    private static List<string> FindImages(ImageStoreSnapshot snapshot, Digest digest)
+    {
+        var tagsFirst = snapshot.ImagesOf(digest)
+            .OrderBy(name => name.Contains("sha256:", StringComparison.Ordinal)).ThenBy(name => name, StringComparer.Ordinal);
+        return [.. tagsFirst.DistinctBy(name => snapshot.Targets.GetValueOrDefault(name))];
     }
 }

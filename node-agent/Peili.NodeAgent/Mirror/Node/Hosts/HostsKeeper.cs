@@ -23,9 +23,6 @@ internal sealed class HostsKeeper(
     /// <summary>The maximum time that the first write waits for containerd's version, which determines the form of the files.</summary>
     private static readonly TimeSpan VersionTimeout = TimeSpan.FromSeconds(15);
 
-    private static readonly HostsState s_inspected = new(
-        HostsStep.NotWritten, "The agent only inspects the node. To mirror, set spec.mode of the RegistryMirror to Mirror.");
-
     private readonly long _started = time.GetTimestamp();
     private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -307,7 +304,7 @@ internal sealed class HostsKeeper(
                     Restore();
                 }
 
-                return options.Inspect ? s_inspected : _platform.State;
+                return options.Inspect ? InspectedHosts.Read(HostRoot.Own, options, _release) : _platform.State;
             }
 
             if (IsWaitingForVersion || _isSuspended || _isWithdrawn)
@@ -362,7 +359,8 @@ internal sealed class HostsKeeper(
             // A mount can become writable without a change of any file.
             _settled = readOnly is null ? host : null;
             var link = edits.Link is null ? [] : new[] { $"link {edits.Link.Location}" };
-            return s_inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link], Obstacle = readOnly };
+            var inspected = InspectedHosts.Read(host, options, release);
+            return inspected with { Pending = [.. edits.Files.Select(edit => $"write {edit.Path}"), .. link], Obstacle = readOnly };
         }
 
         if (readOnly is not null && ReadOnlyHosts.PreventsAll(edits))

@@ -10,6 +10,9 @@ internal sealed record HostsState(HostsStep Step, string? Reason)
     /// <summary>The changes that <c>--inspect</c> leaves undone.</summary>
     public IReadOnlyList<string> Pending { get; init; } = [];
 
+    /// <summary>True if the agent only inspects, but the platform or <c>configure</c> has put it into a hosts file.</summary>
+    public bool IsNamedByOthers { get; init; }
+
     /// <summary>Whether containerd reads the files only through a link, which a probe has to confirm.</summary>
     public bool IsLinked { get; init; }
 

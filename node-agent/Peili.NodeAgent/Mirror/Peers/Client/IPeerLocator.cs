@@ -6,11 +6,11 @@ namespace Peili.NodeAgent.Mirror.Peers.Client;
 /// <summary>Finds the peers that hold a content.</summary>
 internal interface IPeerLocator
 {
-    /// <summary>Finds holders, best first. It has its own timeout, and returns an empty list for a miss.</summary>
+    /// <summary>Finds holders, best first. It has its own timeout, and returns none for a miss.</summary>
     /// <param name="request">The content.</param>
     /// <param name="isThorough">True if the pull may fail unless a holder is found.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
-    ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken);
+    ValueTask<HolderLookup> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken);
 
     /// <summary>Stops offering a peer until it answers a probe. Returns false if it is unknown or already avoided.</summary>
     bool Avoid(Peer peer);

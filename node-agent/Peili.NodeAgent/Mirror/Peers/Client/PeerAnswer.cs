@@ -39,6 +39,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>True if the peer has a manifest from the repository of the request; null if it does not say.</summary>
     public bool? HasName { get; private init; }
 
+    /// <inheritdoc cref="NameHeaders.Withheld"/>
+    public bool IsWithheld { get; private init; }
+
     /// <summary>The nodes that the bytes come through, from their origin down to the peer; none when the peer holds the whole content.</summary>
     public IReadOnlyList<string> Path { get; private init; } = [];
 
@@ -73,7 +76,7 @@ internal sealed class PeerAnswer : IDisposable
             200 when (range ?? new ByteRange(0, null)).First == 0 && response.Content.Headers.ContentLength is { } length => Found(peer, response, length, 0),
             206 when response.Content.Headers.ContentRange is { Unit: "bytes", From: { } from, Length: { } total }
                 && range?.Of(total)?.Offset == from => Found(peer, response, total, from),
-            404 => Of(peer, PeerOutcome.Absent),
+            404 => new PeerAnswer(peer, PeerOutcome.Absent, null) { IsWithheld = response.Headers.Contains(NameHeaders.Withheld) },
             503 when response.Headers.Contains(RelayHeaders.Instead) =>
                 new PeerAnswer(peer, PeerOutcome.Refused, null)
                 {

@@ -26,11 +26,11 @@ internal sealed class OverlayLocator(
         "Duration of lookups of the nodes that hold a digest, by outcome.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.02, 0.05, 0.1] });
 
-    public async ValueTask<IReadOnlyList<Peer>> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken)
+    public async ValueTask<HolderLookup> LocateAsync(ContentRequest request, bool isThorough, CancellationToken cancellationToken)
     {
         if (overlay.Node is not { } node || cancellationToken.IsCancellationRequested)
         {
-            return [];
+            return HolderLookup.Inconclusive;
         }
 
         try
@@ -45,11 +45,14 @@ internal sealed class OverlayLocator(
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);
-            return [.. result.Candidates.Select(Peer.Of)];
+            return new HolderLookup([.. result.Candidates.Select(Peer.Of)], IsConclusive: result.Outcome != LookupOutcome.Unsure)
+            {
+                HasFailedHolder = result.IsHolderLeftOut,
+            };
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            return [];
+            return HolderLookup.Inconclusive;
         }
     }
 
