@@ -59,7 +59,7 @@ spec:
         summary: 'Somebody else writes certs.d on {{ $labels.node }}'
         runbook_url: docs/reference/alerts.md#peilihostsrewritten
     - alert: PeiliNodeNeedsConfiguration
-      expr: 'max by (flavor) (peili_operator_nodes{verdict="needs_configuration"}) > 0'
+      expr: 'sum by (flavor) (max by (flavor, ready) (peili_operator_nodes{verdict="needs_configuration"})) > 0'
       for: 30m
       labels:
         severity: warning
@@ -67,7 +67,7 @@ spec:
         summary: '{{ $value }} nodes of flavor {{ $labels.flavor }} cannot pull from peers yet'
         runbook_url: docs/reference/alerts.md#peilinodeneedsconfiguration
     - alert: PeiliNodesNotReady
-      expr: 'max by (flavor) (peili_operator_nodes{ready="false",verdict="compatible"}) > 0'
+      expr: 'sum by (flavor) (max by (flavor, verdict) (peili_operator_nodes{ready="false",verdict=~"compatible|unknown"})) > 0'
       for: 15m
       labels:
         severity: warning
@@ -163,7 +163,7 @@ spec:
         summary: 'The certificate of the agent on {{ $labels.node }} expires within two weeks'
         runbook_url: docs/reference/alerts.md#peilicertificateexpires
     - alert: PeiliNothingSaved
-      expr: 'sum(rate(peili_agent_pulled_bytes_total{source=~"peer|relay"}[1d])) == 0 and sum(rate(peili_agent_pulled_bytes_total{source="none"}[1d])) > 1048576'
+      expr: 'sum(rate(peili_operator_image_bytes_total{source=~"peer|relay"}[1d])) == 0 and sum(rate(peili_operator_image_bytes_total{source="none"}[1d])) > 1048576'
       for: 1d
       labels:
         severity: info

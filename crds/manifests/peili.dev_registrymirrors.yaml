@@ -1116,7 +1116,8 @@ spec:
                   maxUnavailable:
                     description: >-
                       Maximum number of nodes of a flavor without a running agent during an update: a number between 1 and 9999, or a percentage
-                      between 1% and 100%. Defaults to 10%.
+                      between 1% and 100%. Defaults to 10%. A change to the mode Inspect replaces all agents at once, unless upstreamFallback
+                      is false.
                     anyOf:
                     - type: integer
                     - type: string
@@ -1408,6 +1409,46 @@ spec:
               outages:
                 description: >-
                   Upstream registries that are down, the one with the most nodes first. At most 32.
+                type: array
+                maxItems: 32
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - host
+                items:
+                  description: "An upstream registry that is down for at least one node."
+                  type: object
+                  required:
+                  - host
+                  properties:
+                    host:
+                      description: "Registry as in image names, such as docker.io."
+                      type: string
+                      minLength: 1
+                      maxLength: 260
+                    nodes:
+                      description: >-
+                        Number of nodes for which the registry is down. A node finds out when it pulls from the registry.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    since:
+                      description: "Time at which the first of these nodes found the registry down."
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    reason:
+                      description: >-
+                        Cause that most of these nodes report, in CamelCase, such as RateLimited.
+                      type: string
+                      maxLength: 64
+                    message:
+                      description: "Name of one node with this cause, and its error."
+                      type: string
+                      maxLength: 1024
+              outagesWithoutImages:
+                description: >-
+                  Registries that fail, but from which no node has an image, as when a pod has a mistyped name. They raise no alert. At most 32.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: map

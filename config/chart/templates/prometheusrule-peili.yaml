@@ -69,7 +69,7 @@ spec:
         runbook_url: "docs/reference/alerts.md#peilihostsrewritten"
     - alert: PeiliNodeNeedsConfiguration
       expr: >-
-        max by (flavor) (peili_operator_nodes{verdict="needs_configuration"}) > 0
+        sum by (flavor) (max by (flavor, ready) (peili_operator_nodes{verdict="needs_configuration"})) > 0
       for: "30m"
       labels:
         severity: warning
@@ -79,7 +79,7 @@ spec:
         runbook_url: "docs/reference/alerts.md#peilinodeneedsconfiguration"
     - alert: PeiliNodesNotReady
       expr: >-
-        max by (flavor) (peili_operator_nodes{ready="false",verdict="compatible"}) > 0
+        sum by (flavor) (max by (flavor, verdict) (peili_operator_nodes{ready="false",verdict=~"compatible|unknown"})) > 0
       for: "15m"
       labels:
         severity: warning
@@ -185,7 +185,7 @@ spec:
         runbook_url: "docs/reference/alerts.md#peilicertificateexpires"
     - alert: PeiliNothingSaved
       expr: >-
-        sum(rate(peili_agent_pulled_bytes_total{source=~"peer|relay"}[1d])) == 0 and sum(rate(peili_agent_pulled_bytes_total{source="none"}[1d]))
+        sum(rate(peili_operator_image_bytes_total{source=~"peer|relay"}[1d])) == 0 and sum(rate(peili_operator_image_bytes_total{source="none"}[1d]))
         > 1048576
       for: "1d"
       labels:

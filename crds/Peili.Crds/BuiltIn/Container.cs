@@ -8,4 +8,7 @@ internal sealed record Container
     public string? Image { get; init; }
 
     public string? ImagePullPolicy { get; init; }
+
+    /// <summary>The operator's cache keeps only those that it reads.</summary>
+    public IReadOnlyList<string>? Args { get; init; }
 }

@@ -39,6 +39,14 @@ public sealed record LoadedImageStatus
     [Length(253)]
     public IReadOnlyList<string> Nodes { get; init => field = Bounded.List(value, LoadedImageSpec.MaxCopies); } = [];
 
+    /// <summary>Nodes that had a copy, and whose agents do not respond. While no copy is left, all that had one last. At most 16.</summary>
+    [Items(LoadedImageSpec.MaxCopies)]
+    [Length(253)]
+    public IReadOnlyList<string> AbsentNodes { get; init => field = Bounded.List(value, LoadedImageSpec.MaxCopies); } = [];
+
+    /// <summary>True if the image is lost, and the Nodes of all absentNodes are deleted. No copy can come back then.</summary>
+    public bool HoldersDeleted { get; init; }
+
     /// <summary>Node whose agent accepts the upload.</summary>
     [Length(253)]
     public string UploadNode { get; init => field = Bounded.Text(value, 253); } = "";

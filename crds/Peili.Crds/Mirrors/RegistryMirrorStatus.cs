@@ -43,6 +43,12 @@ public sealed record RegistryMirrorStatus
     [Items(32, Keys = ["host"])]
     public IReadOnlyList<RegistryOutage> Outages { get; init => field = Bounded.List(value, 32); } = [];
 
+    /// <summary>
+    /// Registries that fail, but from which no node has an image, as when a pod has a mistyped name. They raise no alert. At most 32.
+    /// </summary>
+    [Items(32, Keys = ["host"])]
+    public IReadOnlyList<RegistryOutage> OutagesWithoutImages { get; init => field = Bounded.List(value, 32); } = [];
+
     /// <summary>Pod Security of the operator's namespace.</summary>
     public PodSecurityStatus? PodSecurity { get; init; }
 }

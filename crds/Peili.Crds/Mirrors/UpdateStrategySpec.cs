@@ -10,6 +10,7 @@ public sealed record UpdateStrategySpec
 
     /// <summary>
     /// Maximum number of nodes of a flavor without a running agent during an update: a number between 1 and 9999, or a percentage between 1% and 100%. Defaults to 10%.
+    /// A change to the mode Inspect replaces all agents at once, unless upstreamFallback is false.
     /// </summary>
     [IntOrString]
     [Range(1, 9999)]

@@ -3,9 +3,7 @@ using Peili.Crds.Schema;
 
 namespace Peili.Crds;
 
-/// <summary>
-/// Bytes since the agent started, rounded, as strings of digits. They are updated with other changes of the status, at least once an hour. Use the metrics for current values.
-/// </summary>
+/// <summary>Bytes since the agent started, rounded, as strings of digits.</summary>
 public sealed record ByteCounters
 {
     private const JsonNumberHandling AsString = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.WriteAsString;

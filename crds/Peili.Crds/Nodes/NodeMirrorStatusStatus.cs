@@ -71,7 +71,9 @@ public sealed record NodeMirrorStatusStatus
     /// </summary>
     public GrantsStatus? Grants { get; init; }
 
-    /// <summary>Bytes since the agent started, rounded. They are updated with other changes of the status, at least once an hour. Use the metrics for current values.</summary>
+    /// <summary>
+    /// Bytes since the agent started, rounded. They lag by ten seconds, or by a second for each node of the cluster, up to an hour.
+    /// </summary>
     public ByteCounters? Bytes { get; init; }
 
     /// <summary>Bytes of the layers that the agent keeps although containerd would discard them, rounded, as a string of digits.</summary>

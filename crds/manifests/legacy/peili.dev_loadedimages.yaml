@@ -321,6 +321,19 @@ spec:
                 items:
                   type: string
                   maxLength: 253
+              absentNodes:
+                description: >-
+                  Nodes that had a copy, and whose agents do not respond. While no copy is left, all that had one last. At most 16.
+                type: array
+                maxItems: 16
+                x-kubernetes-list-type: atomic
+                items:
+                  type: string
+                  maxLength: 253
+              holdersDeleted:
+                description: >-
+                  True if the image is lost, and the Nodes of all absentNodes are deleted. No copy can come back then.
+                type: boolean
               uploadNode:
                 description: "Node whose agent accepts the upload."
                 type: string

@@ -352,8 +352,7 @@ spec:
                     maximum: 9007199254740991
               bytes:
                 description: >-
-                  Bytes since the agent started, rounded. They are updated with other changes of the status, at least once an hour. Use the metrics
-                  for current values.
+                  Bytes since the agent started, rounded. They lag by ten seconds, or by a second for each node of the cluster, up to an hour.
                 type: object
                 properties:
                   fromPeers:

@@ -5,6 +5,7 @@ using Peili.Delivery;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Kubernetes.Watching;
+using Peili.Operator.Cluster.Manifests;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
 
@@ -30,7 +31,7 @@ internal sealed class ClusterCache
         Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), TrimNode));
         Statuses = Add(new Informer<NodeMirrorStatus>(client, CrdKinds.NodeMirrorStatus, Of(new ListOptions()), Trim));
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
-        Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), Trim));
+        Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), pod => Trim(AgentFlags.DropOthers(pod))));
         OperatorPods = Add(new Informer<Pod>(client, Kinds.Pod, Of(replicas), Trim));
         Secrets = Add(new Informer<Secret>(client, Kinds.Secret, Of(new ListOptions { Namespace = options.Namespace }), Trim));
         ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), TrimConfigMap));

@@ -49,6 +49,9 @@ internal static class ClusterServices
         services.AddSingleton<AgentAddresses>();
         services.AddSingleton<AgentReports>();
         services.AddSingleton<RunningAgents>();
+        services.AddSingleton<UsedRegistries>();
+        services.AddSingleton<ClusterBytes>();
+        services.AddAlias<IMetricsSource, ClusterBytes>();
         services.AddSingleton<AgentPoller>();
     }
 }

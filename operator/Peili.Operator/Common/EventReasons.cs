@@ -57,7 +57,7 @@ internal static class EventReasons
     public const string DrainTimedOut = nameof(DrainTimedOut);
 
     /// <summary>On a LoadedImage: for 30 seconds, no node whose agent responds has had a copy.</summary>
-    /// <remarks>Bring its nodes back, or load it again.</remarks>
+    /// <remarks>Bring its nodes back, or load it again. If nothing needs it, run <c>kubectl peili unload IMAGE</c>.</remarks>
     public const string ImageLost = nameof(ImageLost);
 
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>

@@ -154,6 +154,10 @@ internal static class MirrorReasons
     /// <summary><c>UpstreamAvailable</c> is true: no node reports an outage of a registry.</summary>
     public const string NoOutage = nameof(NoOutage);
 
+    /// <summary><c>UpstreamAvailable</c> is unknown: none of the agents responds to the operator.</summary>
+    /// <remarks>If it lasts, run <c>kubectl peili status</c>.</remarks>
+    public const string NoAgentResponds = nameof(NoAgentResponds);
+
     /// <summary>
     /// <c>UpstreamAvailable</c> is false: a registry is down for at least one node. Images that no node holds cannot be pulled.
     /// </summary>

@@ -41,6 +41,12 @@ internal static class NodeReasons
     /// <summary><c>PeersReachable</c> is true: other agents respond to this one.</summary>
     public const string Connected = nameof(Connected);
 
+    /// <summary>
+    /// <c>PeersReachable</c> is true, but for half a minute the agent has not reached some agents that others reach. The node stays ready.
+    /// </summary>
+    /// <remarks>Open TCP and UDP 29951 between all nodes. Sites that cannot reach each other are not supported.</remarks>
+    public const string SomePeersUnreachable = nameof(SomePeersUnreachable);
+
     /// <summary><c>PeersReachable</c> is true: the cluster has no other agent.</summary>
     public const string Alone = nameof(Alone);
 

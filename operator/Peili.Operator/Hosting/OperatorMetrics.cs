@@ -5,6 +5,7 @@ using OpenTelemetry.Metrics;
 using Peili.Crds;
 using Peili.Hosting;
 using Peili.Operator.Cluster;
+using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Controllers;
 using Peili.Operator.Common;
 
@@ -26,12 +27,15 @@ internal sealed class OperatorMetrics : IDisposable
     public OperatorMetrics(
         OperatorMeter meter,
         ClusterCache cache,
+        AgentAddresses addresses,
         IEnumerable<ControllerQueue> queues,
         LeaderState leadership,
         IEnumerable<IMetricsSource> features,
         IServiceProvider services)
     {
         Add(meter.Meter, cache, queues, leadership);
+        meter.Meter.CreateObservableGauge(
+            "peili.operator.agents", () => CountAgents(cache, addresses), "{agent}", "Nodes with an agent, by whether it is ready.");
         foreach (var feature in features)
         {
             feature.AddInstruments(meter.Meter);
@@ -76,6 +80,24 @@ internal sealed class OperatorMetrics : IDisposable
         .GroupBy(node => (node.Status!.Flavor, node.Status.Verdict, Ready: ReadinessOf(node.Status.Conditions)))
         .Select(nodes => new Measurement<long>(
             nodes.Count(), new("flavor", nodes.Key.Flavor), new("verdict", LabelOf(nodes.Key.Verdict)), new("ready", nodes.Key.Ready)));
+
+    /// <summary>Counts by the nodes, because an agent that crashes, or has no pod, cannot count itself.</summary>
+    private static Measurement<long>[] CountAgents(ClusterCache cache, AgentAddresses addresses)
+    {
+        if (!cache.HasSynced)
+        {
+            return [];
+        }
+
+        var nodes = cache.Nodes.Items.Values.Where(addresses.HasAgent).ToList();
+        var ready = nodes.Count(node => cache.AgentPodOn(node.Name) is { IsReady: true }
+            && cache.Statuses.Items.GetValueOrDefault(node.Key)?.Status?.Agent is { Ready: true });
+        return
+        [
+            new Measurement<long>(ready, new KeyValuePair<string, object?>("ready", "true")),
+            new Measurement<long>(nodes.Count - ready, new KeyValuePair<string, object?>("ready", "false")),
+        ];
+    }
 
     private static IEnumerable<Measurement<long>> CountMirrors(ClusterCache cache) => s_truths.Select(ready => new Measurement<long>(
         cache.Mirrors.Items.Values.Count(mirror => IsReady(mirror.Status?.Conditions ?? []) == ready), new KeyValuePair<string, object?>("ready", ready)));

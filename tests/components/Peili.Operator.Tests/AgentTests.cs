@@ -62,7 +62,7 @@ public sealed class AgentTests(SharedControlPlane shared)
     }
 
     [Fact]
-    public async Task Byte_counters_alone_are_written_once_an_hour_and_rounded()
+    public async Task Byte_counters_alone_are_written_after_a_pause_and_rounded()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         var a = await scene.AddNodeAsync("a");
@@ -70,23 +70,23 @@ public sealed class AgentTests(SharedControlPlane shared)
         await scene.NodeIsReadyAsync("a");
         await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers == 1000, "they are there");
 
-        // Something else changes, so that the agent is asked: its counters alone are no reason to write.
-        a.FromPeers = 1_234_567;
+        scene.Time.Stop();
+        scene.Time.Leap(TimeSpan.FromSeconds(10));
+        a.Change(each => each.FromPeers = 2000);
+        await Eventually.IsTrueAsync(async () => await FromPeersAsync() == 2000, "they follow without another change");
+
+        // The pause after that write does not end while the clock stands still.
         var asked = a.Asked;
-        a.Change(_ => { });
+        a.Change(each => each.FromPeers = 1_234_567);
         await Eventually.IsTrueAsync(() => a.Asked > asked, "the agent is asked");
         await scene.AdvanceAsync(seconds: 2);
-        (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers.ShouldBe(1000);
+        (await FromPeersAsync()).ShouldBe(2000);
 
-        scene.Time.Leap(TimeSpan.FromMinutes(59));
-        asked = a.Asked;
-        await Eventually.IsTrueAsync(() => a.Asked > asked, "the agent is asked again");
-        await scene.AdvanceAsync(seconds: 2);
-        (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers.ShouldBe(1000);
+        scene.Time.Resume();
+        await Eventually.IsTrueAsync(async () => await FromPeersAsync() == 1_230_000, "they are written after the pause");
+        (await scene.StatusAsync("a"))!.Status!.Bytes!.FromUpstream.ShouldBe(7_650_000);
 
-        scene.Time.Leap(TimeSpan.FromMinutes(2));
-        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers == 1_200_000, "an hour later they are written");
-        (await scene.StatusAsync("a"))!.Status!.Bytes!.FromUpstream.ShouldBe(7_600_000);
+        async Task<long> FromPeersAsync() => (await scene.StatusAsync("a"))!.Status!.Bytes!.FromPeers;
     }
 
     [Fact]

@@ -68,4 +68,35 @@ public sealed class OutageTests(SharedControlPlane shared)
         async Task<int> CountAsync(Func<NodeMirrorStatusStatus, bool> matches) =>
             (await Task.WhenAll(nodes.Select(scene.StatusAsync))).Count(node => node?.Status is { } status && matches(status));
     }
+
+    [Fact]
+    public async Task A_failing_registry_is_an_outage_unless_every_node_is_known_to_have_no_image_from_it()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var empty = await scene.AddNodeAsync("empty");
+        var other = await scene.AddNodeAsync("other");
+        await scene.ApplyAsync("default");
+        await scene.MirrorsAsync();
+        empty.Change(each => each.Differs = reply =>
+        {
+            reply.ImageRegistries = new ImageRegistries();
+            reply.Upstreams.Add(new UpstreamRegistry { Host = "Reg.test", Down = true, Reason = "Unreachable" });
+        });
+
+        // An older agent does not tell what it has.
+        await scene.ConditionAsync("UpstreamAvailable", "False");
+
+        other.Change(each => each.Differs = reply => reply.ImageRegistries = new ImageRegistries { Hosts = { "docker.io" } });
+        await scene.ConditionAsync("UpstreamAvailable", "True");
+        (await scene.MirrorAsync())!.Status!.OutagesWithoutImages.ShouldHaveSingleItem().Host.ShouldBe("Reg.test");
+
+        other.Change(each => each.Differs = reply => reply.ImageRegistries = new ImageRegistries { Hosts = { "reg.test" } });
+        await scene.ConditionAsync("UpstreamAvailable", "False");
+        (await scene.MirrorAsync())!.Status!.OutagesWithoutImages.ShouldBeEmpty();
+
+        empty.IsUp = false;
+        other.IsUp = false;
+        scene.Time.Leap(TimeSpan.FromMinutes(1));
+        await scene.ConditionAsync("UpstreamAvailable", "Unknown", reason: "NoAgentResponds");
+    }
 }

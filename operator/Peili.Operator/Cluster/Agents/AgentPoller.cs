@@ -1,7 +1,6 @@
 using System.Net;
 using Peili.AgentApi;
 using Peili.Kubernetes.Models;
-using Peili.Operator.Common;
 using Polly;
 using Polly.Retry;
 
@@ -11,7 +10,8 @@ namespace Peili.Operator.Cluster.Agents;
 /// Keeps <see cref="AgentReports"/>: reads the member table from one agent, and asks those whose status version changed, who failed, and who were not asked for long.
 /// </summary>
 internal sealed partial class AgentPoller(
-    ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, OperatorMeter meter, TimeProvider time, ILogger<AgentPoller> logger)
+    ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, ClusterBytes counters, TimeProvider time,
+    ILogger<AgentPoller> logger)
 {
     /// <summary>In clusters up to this size whoever sees another number of members is asked at once.</summary>
     public const int SmallCluster = 100;
@@ -109,7 +109,8 @@ internal sealed partial class AgentPoller(
 
             if (report is { IsReachable: true, Reply.Bytes: { } bytes })
             {
-                meter.CountBytes(before?.Reply?.Bytes, bytes);
+                counters.Add(before?.Reply?.Bytes, bytes);
+                bytes.Counted.Clear();
             }
 
             reports.Set(node, report);
@@ -120,7 +121,12 @@ internal sealed partial class AgentPoller(
     {
         var before = reports.Of(node);
         var member = reports.Members.GetValueOrDefault(node);
-        var request = new StatusRequest { WantsInventory = WantsInventories, KnownInventory = before?.Inventory?.Version ?? 0 };
+        var request = new StatusRequest
+        {
+            WantsInventory = WantsInventories,
+            KnownInventory = before?.Inventory?.Version ?? 0,
+            CountsBytes = true,
+        };
         var report = new AgentReport
         {
             Sequence = Interlocked.Increment(ref _queries),

@@ -21,7 +21,7 @@ internal sealed class AgentReports
     /// <summary>Raised when an agent was asked for the first time, and when it begins or ceases to answer.</summary>
     public Action<string>? ReachabilityChanged { get; set; }
 
-    /// <summary>Raised when a node's outages of upstream registries have changed.</summary>
+    /// <summary>Raised when a node's outages of upstream registries, or the registries of its images, have changed.</summary>
     public Action? OutagesChanged { get; set; }
 
     /// <summary>Raised when a node's sandbox image or its copies of the images for new nodes have changed.</summary>
@@ -51,7 +51,8 @@ internal sealed class AgentReports
         }
 
         // The first report replaces what the node's stored status has.
-        if (before is null || !before.Outages.SequenceEqual(report.Outages))
+        if (before is null || !before.Outages.SequenceEqual(report.Outages)
+            || !Equals(before.Reply?.ImageRegistries, report.Reply?.ImageRegistries))
         {
             OutagesChanged?.Invoke();
         }

@@ -46,6 +46,10 @@ internal static class ImageSetReasons
     /// <summary><c>Degraded</c> is false: no pull fails, and no copy is overdue.</summary>
     public const string AsExpected = nameof(AsExpected);
 
+    /// <summary><c>Degraded</c> is false, but a listed image has no copy for an architecture of the selected nodes.</summary>
+    /// <remarks>If pods need it there, use one set for each architecture. Otherwise narrow <c>spec.nodeSelector</c>.</remarks>
+    public const string PlatformWithoutCopy = nameof(PlatformWithoutCopy);
+
     /// <summary>The operator may not read workloads.</summary>
     /// <remarks>Grant it the <see href="../images.md#images-of-workloads">optional role</see>.</remarks>
     public const string WorkloadsForbidden = nameof(WorkloadsForbidden);

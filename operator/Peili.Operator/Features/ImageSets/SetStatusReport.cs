@@ -69,13 +69,25 @@ internal static class SetStatusReport
                 seen.Set,
                 seen.Now,
                 ReadyOf(seen, ready, problem),
-                (problem ?? WarningOf(seen)) is var (reason, message)
-                    ? (Degraded, "True", reason, message)
-                    : (Degraded, "False", "AsExpected", "No pull fails."),
+                DegradedOf(seen, problem),
                 images.Length == 0 && seen.Set.Spec.Workloads is null
                     ? (Stalled, "True", "NoImages", NoImages)
                     : (Stalled, "False", "Accepted", "The spec is valid.")),
         };
+    }
+
+    private static (string Type, string Status, string Reason, string Message) DegradedOf(
+        SetObservation seen, (string Reason, string Message)? problem)
+    {
+        var gaps = UncoveredPlatforms.Describe(seen);
+        if ((problem ?? WarningOf(seen)) is var (reason, message))
+        {
+            return (Degraded, "True", reason, gaps is null ? message : $"{message} {gaps}");
+        }
+
+        return gaps is null
+            ? (Degraded, "False", ImageSetReasons.AsExpected, "No pull fails.")
+            : (Degraded, "False", ImageSetReasons.PlatformWithoutCopy, gaps);
     }
 
     /// <summary>The first failure, followed by the images that the set's credentials cannot pull; null if all is well.</summary>

@@ -16,6 +16,7 @@ internal sealed class LoadPlanner(
     AgentReports reports,
     AgentAddresses addresses,
     LoadRequests requests,
+    AbsentHolders absentHolders,
     TimeProvider time)
 {
     private const string OperatorSelector = "app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
@@ -59,6 +60,7 @@ internal sealed class LoadPlanner(
     {
         var uploadError = planned.UploadNode is { } node ? requests.ErrorOf(node.Name) : null;
         var wanted = LoadStatusReport.Of(planned, uploadError, _mirrors.Values, stored, time.GetUtcNow());
+        wanted = absentHolders.AddTo(wanted, stored, planned);
         return LoadStatusReport.AreSame(stored, wanted) ? null : wanted;
     }
 

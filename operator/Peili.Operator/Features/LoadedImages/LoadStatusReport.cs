@@ -51,6 +51,7 @@ internal static class LoadStatusReport
     public static bool AreSame(LoadedImageStatus? stored, LoadedImageStatus wanted) => stored is not null
         && stored.ObservedGeneration == wanted.ObservedGeneration && stored.Copies == wanted.Copies
         && stored.UploadNode == wanted.UploadNode && stored.Nodes.SequenceEqual(wanted.Nodes, StringComparer.Ordinal)
+        && stored.HoldersDeleted == wanted.HoldersDeleted && stored.AbsentNodes.SequenceEqual(wanted.AbsentNodes, StringComparer.Ordinal)
         && stored.Conditions.SequenceEqual(wanted.Conditions);
 
     /// <summary>Returns true if a status calls this generation of an image lost.</summary>

@@ -128,7 +128,8 @@ internal sealed class LoadedImageController(
         var generation = image.Metadata.Generation;
         if (LoadStatusReport.SaysLost(status, generation) && !LoadStatusReport.SaysLost(image.Status, generation))
         {
-            var message = $"{image.Spec.Image} is lost: no node whose agent responds has it. Bring its nodes back, or load it again.";
+            var message = $"{image.Spec.Image} is lost: no node whose agent responds has it. "
+                + "Bring its nodes back, load it again, or unload it if nothing needs it.";
             events.Record(CrdKinds.LoadedImage, image, isWarning: true, EventReasons.ImageLost, "Store", message);
         }
     }

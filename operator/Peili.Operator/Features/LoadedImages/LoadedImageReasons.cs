@@ -43,7 +43,7 @@ internal static class LoadedImageReasons
     public const string CopyFailed = nameof(CopyFailed);
 
     /// <summary><c>Ready</c> is false: no node whose agent responds has the image. After 30 seconds it is called lost.</summary>
-    /// <remarks>Bring its nodes back, or load it again.</remarks>
+    /// <remarks>Bring its nodes back, or load it again. If nothing needs it, run <c>kubectl peili unload IMAGE</c>.</remarks>
     public const string NoCopy = nameof(NoCopy);
 
     /// <summary><c>Ready</c> is false: the first upload is not complete.</summary>

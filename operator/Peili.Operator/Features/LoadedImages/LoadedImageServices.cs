@@ -13,6 +13,7 @@ internal static class LoadedImageServices
         services.AddSingleton<LoadRequests>();
         services.AddSingleton<AbandonedUploads>();
         services.AddSingleton<LoadInputs>();
+        services.AddSingleton<AbsentHolders>();
         services.AddSingleton<LoadPlanner>();
         services.AddSingleton<IMetricsSource, LoadedImageMetrics>();
         services.AddController<LoadedImageController, LoadedImageWatches>("loadedimage", workers: 1);

@@ -14,7 +14,7 @@ internal static class Shortfalls
         var spec = planned.Image.Spec;
         if (ready.Status == "False")
         {
-            yield return new Shortfall(ready.Reason, ready.Message, RemedyFor(ready.Reason));
+            yield return new Shortfall(ready.Reason, ready.Message, RemedyFor(ready.Reason, spec.Image));
             yield break;
         }
 
@@ -54,15 +54,15 @@ internal static class Shortfalls
             var isSingleNode = spec.Copies == LoadedImageSpec.DefaultCopies && mirrors.Sum(mirror => mirror.Count) == 1;
             yield return isSingleNode
                 ? new Shortfall(LoadedImageReasons.SingleNode, "The only node has the only copy", "Keep the archive, or add a node")
-                : new Shortfall(ready.Reason, ready.Message, RemedyFor(ready.Reason));
+                : new Shortfall(ready.Reason, ready.Message, RemedyFor(ready.Reason, spec.Image));
         }
     }
 
-    private static string RemedyFor(string reason) => reason switch
+    private static string RemedyFor(string reason, string image) => reason switch
     {
         LoadedImageReasons.FewerCopies => "Add or uncordon nodes of its platform, or load it again with fewer --copies",
         LoadedImageReasons.CopyFailed => "Repair that node, add another one, or load the image again with fewer --copies",
-        LoadedImageReasons.NoCopy => "Bring its nodes back, or load it again",
+        LoadedImageReasons.NoCopy => $"Bring its nodes back, or load it again. If nothing needs it: kubectl peili unload {image}",
         LoadedImageReasons.NameNotAllowed => "Add the prefix to a RegistryMirror in the mode Mirror, or unload the image",
         LoadedImageReasons.NameReserved => "Unload it, and load it under another name with --as",
         LoadedImageReasons.OverBudget => "Choose images to unload from kubectl peili images",

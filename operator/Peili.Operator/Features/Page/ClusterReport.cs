@@ -1,6 +1,7 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
+using Peili.Operator.Common;
 using Peili.Operator.Mirror.Nodes;
 
 namespace Peili.Operator.Features.Page;
@@ -39,7 +40,10 @@ internal static class ClusterReport
     private static NodeReport NodeOf(string name, NodeMirrorStatusStatus status, Dictionary<string, string> zones)
     {
         var ready = status.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.Ready);
-        return new NodeReport(name, zones.GetValueOrDefault(name, ""), status.Flavor, status.Verdict, ready?.Status ?? "Unknown", ready?.Reason ?? "");
+        return new NodeReport(name, zones.GetValueOrDefault(name, ""), status.Flavor, status.Verdict, ready?.Status ?? "Unknown", ready?.Reason ?? "")
+        {
+            LacksPeers = status.Conditions.Any(condition => condition.Reason == NodeReasons.SomePeersUnreachable),
+        };
     }
 
     private static RolloutReport RolloutOf(DaemonSet set) => new(

@@ -9,4 +9,8 @@ namespace Peili.Operator.Features.Page;
 /// <param name="Verdict">What it is to mirroring.</param>
 /// <param name="Ready">Whether it mirrors: True, False or Unknown.</param>
 /// <param name="Reason">Why, in one word.</param>
-internal sealed record NodeReport(string Name, string Zone, string Flavor, Verdict Verdict, string Ready, string Reason);
+internal sealed record NodeReport(string Name, string Zone, string Flavor, Verdict Verdict, string Ready, string Reason)
+{
+    /// <summary>True if its agent cannot reach some of the other agents.</summary>
+    public bool LacksPeers { get; init; }
+}

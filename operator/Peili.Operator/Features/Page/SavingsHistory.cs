@@ -18,10 +18,10 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
     /// <summary>How things stand.</summary>
     public SavingsReport Read()
     {
+        var nodes = Counters().Values;
         lock (_lock)
         {
             // A partial sum of upstream's bytes would overstate the savings.
-            var nodes = _counters.Values;
             return new SavingsReport(
                 nodes.Sum(node => node.FromPeers),
                 nodes.Sum(node => node.FromLocal),
@@ -60,7 +60,6 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
         lock (_lock)
         {
             _buckets.Clear();
-            _counters = Counters();
             Put(new SavingsBucket(Now(), 0, 0));
         }
 

@@ -92,6 +92,12 @@ internal static class NodeConditions
             NodeReasons.UdpBlocked,
             $"UDP packets to {string.Join(", ", blocked)} are lost, and TCP cannot replace them, so no image is shared with these nodes. "
             + "Open the peer port for UDP."),
+
+        // It stays true: one closed node must not make all others unready.
+        { IsReachable: true, Reply: { Overlay.Alive: > 1, UnreachablePeers: { Count: > 0 } unreachable } } => True(
+            PeersReachable,
+            NodeReasons.SomePeersUnreachable,
+            $"The agent cannot reach {Names.Of(unreachable)}, although other agents do. It gets no images from there."),
         { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } overlay } =>
             True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond, {overlay.TcpOnly} of them only over TCP."),
         { IsReachable: true, Reply.Overlay: { Alive: > 1 } overlay } => True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond."),

@@ -112,6 +112,7 @@ internal static class NodeStatusReport
         State = registry.State switch
         {
             NodeConditions.Mirrored => Crds.RegistryState.Mirrored,
+            _ when registry.IsNamedByOthers => Crds.RegistryState.Mirrored,
             "Pending" => Crds.RegistryState.Unknown,
             _ => Crds.RegistryState.NotMirrored,
         },
@@ -150,11 +151,11 @@ internal static class NodeStatusReport
 
     private static string Cut(string text, int length) => text.Length <= length ? text : text[..length];
 
-    /// <summary>To two digits: enough for a person, and seldom another.</summary>
+    /// <summary>To three digits, so that a sum over nodes is off by less than one percent.</summary>
     private static long Rounded(long bytes)
     {
         var scale = 1L;
-        for (var rest = bytes; rest >= 100; rest /= 10)
+        for (var rest = bytes; rest >= 1000; rest /= 10)
         {
             scale *= 10;
         }

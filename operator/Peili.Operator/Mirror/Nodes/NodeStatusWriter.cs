@@ -13,8 +13,10 @@ namespace Peili.Operator.Mirror.Nodes;
 internal sealed class NodeStatusWriter(
     ClusterCache cache, ClusterWriter writer, AgentReports reports, AgentAddresses addresses, OperatorOptions options, TimeProvider time)
 {
-    /// <summary>Byte counters are metrics. They are written with other changes, and alone this often, for those who read them here.</summary>
+    /// <summary>Counters are metrics. They are written with other changes, and alone this often, for those who read them here.</summary>
     private static readonly TimeSpan s_counterPeriod = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan s_minBytePeriod = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_overlayPeriod = TimeSpan.FromMinutes(1);
 
@@ -24,6 +26,10 @@ internal sealed class NodeStatusWriter(
     private readonly WritePacer _upstreams = new(UpstreamInterval);
     private readonly ConcurrentDictionary<string, DateTimeOffset> _countersWritten = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, (string Over, NodeMirrorStatusStatus Status)> _written = new(StringComparer.Ordinal);
+
+    /// <summary><c>kubectl peili status</c> adds up the byte counters. They cost the whole cluster one write a second at most.</summary>
+    private TimeSpan BytePeriod =>
+        TimeSpan.FromSeconds(Math.Clamp(reports.Count, s_minBytePeriod.TotalSeconds, s_counterPeriod.TotalSeconds));
 
     /// <summary>Writes the status of a node that belongs to a RegistryMirror.</summary>
     /// <returns>The time after which a postponed write is due; null if none is.</returns>
@@ -68,7 +74,7 @@ internal sealed class NodeStatusWriter(
         else if (UpstreamsOf(before).SequenceEqual(UpstreamsOf(status)))
         {
             _upstreams.Expire(node.Name, now);
-            return null;
+            return before.Bytes == status.Bytes ? null : _countersWritten.GetOrAdd(node.Name, now) + BytePeriod - now;
         }
         else if (_upstreams.TryAcquire(node.Name, now) is { } wait)
         {
@@ -108,6 +114,7 @@ internal sealed class NodeStatusWriter(
             || (isSmall && before.Overlay?.Alive != status.Overlay?.Alive)
             || (isSmall && age >= s_overlayPeriod && (before.Overlay != status.Overlay || before.KeptLayerBytes != status.KeptLayerBytes))
             || (isSmall && age >= s_overlayPeriod && !Same(before, before with { Grants = status.Grants }))
+            || (age >= BytePeriod && before.Bytes != status.Bytes)
             || age >= s_counterPeriod;
     }
 

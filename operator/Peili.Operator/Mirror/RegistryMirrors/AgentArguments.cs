@@ -125,7 +125,7 @@ internal static class AgentArguments
 
         if (spec.Mode == MirrorMode.Inspect)
         {
-            yield return "--inspect";
+            yield return AgentFlags.Inspect;
         }
 
         if (spec.ExistingHosts == ExistingHosts.Replace)
@@ -135,7 +135,7 @@ internal static class AgentArguments
 
         if (spec.UpstreamFallback == false)
         {
-            yield return "--no-upstream";
+            yield return AgentFlags.NoUpstream;
         }
     }
 

@@ -119,6 +119,7 @@ internal sealed class MirrorAgents(
                 DownNodes.Exempt(rendered, pass, pool.Name, status.DesiredNumberScheduled, time.GetUtcNow());
             }
 
+            OffSwitch.Apply(rendered, pass.Mirror.Spec, pass.AgentPods.Where(pod => pod.Metadata.Labels![Node.FlavorLabel] == pool.Name));
             var set = await ApplyDaemonSetAsync(rendered, token);
             pass.Applied[set.Key] = _templates.Track(set);
         }

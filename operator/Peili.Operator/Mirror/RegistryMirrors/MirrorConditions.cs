@@ -23,7 +23,9 @@ internal static class MirrorConditions
         IReadOnlyList<Condition> conditions = seen.Mirror.Status?.Conditions ?? [];
         var degraded = DegradedOf(seen, now);
         var (progressing, conflicted, security) = (ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
-        var upstream = RegistryOutages.ConditionOf(seen.Outages);
+        var upstream = seen is { AreAgentsSilent: true, Outages.Count: 0 }
+            ? Make(UpstreamAvailable, "Unknown", MirrorReasons.NoAgentResponds, "No agent responds, so an outage would go unnoticed.")
+            : RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
         degraded = AddSettingsWithoutEffect(degraded, seen.Mirror.Spec);
         if (seen.Loss is { } loss)

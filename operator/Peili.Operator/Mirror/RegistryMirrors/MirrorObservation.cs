@@ -61,6 +61,12 @@ internal sealed record MirrorObservation(
     /// <summary>Upstream registries that are down for some of its nodes.</summary>
     public IReadOnlyList<RegistryOutage> Outages { get; init; } = [];
 
+    /// <summary>Those that are left out of <see cref="Outages"/>, because no node has an image from there.</summary>
+    public IReadOnlyList<RegistryOutage> OutagesWithoutImages { get; init; } = [];
+
+    /// <summary>True if its agents were asked, and none responds.</summary>
+    public bool AreAgentsSilent { get; init; }
+
     /// <summary>Whether something is refused that all nodes need.</summary>
     public bool IsRefused => Refused.Any(refusal => !refusal.IsOfNodes);
 }

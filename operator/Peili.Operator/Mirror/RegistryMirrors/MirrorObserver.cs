@@ -15,6 +15,7 @@ internal sealed class MirrorObserver(
     ClusterCache cache,
     NodeAssignments assignments,
     AgentReports reports,
+    UsedRegistries usedRegistries,
     MirrorAgents agents,
     MissingPods missingPods,
     IEnumerable<IAgentImageSource> imageSources,
@@ -63,6 +64,9 @@ internal sealed class MirrorObserver(
         var ownNamespace = cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace));
         var tainted = pass.Nodes.Select(node => (node.Node.Name, Why: taint.WhyItStays(node.Node) ?? ""))
             .Where(node => node.Why.Length > 0);
+        var isUsed = RegistryOutages.Of(pass.Nodes.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Status)))
+            .ToLookup(outage => usedRegistries.MayContain(outage.Host));
+        var asked = pass.Nodes.Select(node => reports.Of(node.Node.Name)).OfType<AgentReport>().ToList();
         return new MirrorObservation(
             pass.Mirror,
             MirrorState.Errors(pass.Mirror),
@@ -84,7 +88,9 @@ internal sealed class MirrorObserver(
             Refused = [.. refusals.Of(pass.Name), .. refusedPods],
             Failures = [.. failures.Of(pass.Name), .. jobs.Read().Select(failure => $"its job {failure.Message}")],
             IsStuck = pass.Error is not (null or ApiException { IsRefused: true }),
-            Outages = RegistryOutages.Of(pass.Nodes.Select(node => (node.Node.Name, reports.Of(node.Node.Name), node.Status))),
+            Outages = [.. isUsed[true]],
+            OutagesWithoutImages = [.. isUsed[false]],
+            AreAgentsSilent = asked.Count > 0 && !asked.Exists(report => report.IsReachable),
             UntaintedNode = registrations.FindUntainted(pass.Mirror),
             Tainted = [.. tainted.OrderBy(node => node.Name, StringComparer.Ordinal)],
         };

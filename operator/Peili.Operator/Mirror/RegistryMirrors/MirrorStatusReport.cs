@@ -35,6 +35,7 @@ internal static class MirrorStatusReport
                     .Select(group => FlavorOf(group.Key.Name, group.Key.Verdict, [.. group])),
             ],
             Outages = seen.Outages,
+            OutagesWithoutImages = seen.OutagesWithoutImages,
             PodSecurity = new PodSecurityStatus { Namespace = seen.Namespace, Enforce = seen.Enforce, Satisfied = seen.Enforce == PodSecurity.Privileged },
         };
     }

@@ -49,6 +49,25 @@ public sealed class NodeConditionsTests
     }
 
     [Fact]
+    public void A_node_that_cannot_reach_some_peers_names_them_and_stays_ready()
+    {
+        var seen = Seen(Report(reply => reply.UnreachablePeers.Add("node-7")));
+
+        Reasons(seen).ShouldMatch("Ready=True/Mirroring .*PeersReachable=True/SomePeersUnreachable");
+        Conditions(seen).Single(condition => condition.Type == "PeersReachable").Message.ShouldContain("cannot reach node-7");
+    }
+
+    [Theory]
+    [InlineData(true, Crds.RegistryState.Mirrored)]
+    [InlineData(false, Crds.RegistryState.NotMirrored)]
+    public void An_inspected_node_shows_whether_containerd_still_asks_the_agent(bool isNamed, Crds.RegistryState expected)
+    {
+        var report = Report(reply => reply.Registries[0] = new() { Host = "_default", State = "NotWritten", IsNamedByOthers = isNamed });
+
+        NodeStatusReport.Of(Seen(report), null, s_now).Registries.ShouldHaveSingleItem().State.ShouldBe(expected);
+    }
+
+    [Fact]
     public void A_firewall_for_UDP_is_named()
     {
         var seen = Seen(Report(reply => reply.Overlay.UdpBlocked.Add("node-7")));

@@ -20,6 +20,7 @@ internal static class FullStatus
             new FlavorStatus { Name = "eks-al2023", Nodes = 2, Verdict = Verdict.Compatible, Reason = "a", Message = "m", Remedy = "r" },
         ],
         Outages = [new RegistryOutage { Host = "docker.io", Nodes = 2, Since = s_time, Reason = "RateLimited", Message = "m" }],
+        OutagesWithoutImages = [new RegistryOutage { Host = "dokcer.io", Nodes = 1, Since = s_time, Reason = "Timeout", Message = "m" }],
         PodSecurity = new PodSecurityStatus { Namespace = "peili-system", Enforce = "privileged", Satisfied = true },
     };
 

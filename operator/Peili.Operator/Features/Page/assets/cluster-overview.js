@@ -7,14 +7,20 @@ import { drawVerdict } from './verdict.js';
 export function showOverview({ summary, nodes, savings }) {
   render(byId('verdict'), verdictOf(summary, nodes), drawVerdict);
   const ready = nodes.filter((node) => node.ready === 'True').length;
-  const trouble = nodes.filter((node) => stateOf(node).trouble).length;
   const facts = [
-    ['Nodes mirroring', `${number(ready)} of ${number(nodes.length)}`, trouble ? `${number(trouble)} with problems` : 'no problems'],
+    ['Nodes mirroring', `${number(ready)} of ${number(nodes.length)}`, summaryOf(nodes)],
     ['RegistryMirrors', number(summary.mirrors.length), ''],
     ['From other nodes', savings ? bytes(savings.fromPeers) : '…', savings ? shareOfPulled(savings.fromPeers, savings) : ''],
     ['Operator', summary.version.split('+')[0], summary.replica.split('_')[0]],
   ];
   render(byId('facts'), facts, () => drawFacts(facts, 'four'));
+}
+
+function summaryOf(nodes) {
+  const trouble = nodes.filter((node) => stateOf(node).trouble).length;
+  if (trouble) return `${number(trouble)} with problems`;
+  const unknown = nodes.filter((node) => stateOf(node).name === 'unknown').length;
+  return unknown ? `${number(unknown)} unknown` : 'no problems';
 }
 
 function verdictOf({ isSynced, mirrors }, nodes) {
@@ -26,6 +32,10 @@ function verdictOf({ isSynced, mirrors }, nodes) {
   if (wrong.length) return { level: 'warn', title: `Degraded: ${wrong[0].reason}`, text: wrong[0].message, link: '#mirrors', linkText: 'Go to the RegistryMirrors' };
   const waiting = conditions(mirrors, 'Ready', 'False');
   if (waiting.length) return { level: 'warn', title: 'Not all nodes mirror yet', text: waiting[0].message };
+  const unseen = mirrors.find((mirror) => mirror.conditions.length === 0);
+  if (unseen) return { level: 'warn', title: 'Not checked yet', text: `The operator has not reconciled RegistryMirror ${unseen.name}.` };
+  const partly = nodes.find((node) => node.lacksPeers);
+  if (partly) return { level: 'warn', title: 'Some nodes cannot reach each other', text: `See the conditions of ${partly.name}.` };
   const inspecting = conditions(mirrors, 'Ready', 'True').filter((condition) => condition.reason === 'Inspecting');
   if (inspecting.length === mirrors.length) return { level: 'good', title: 'Inspecting', text: inspecting[0].message };
   return { level: 'good', title: 'Working', text: 'Nodes pull from each other, and fall back to upstream.' };

@@ -45,6 +45,26 @@ public sealed class SetPlannerTests
         ShouldConverge(cluster);
     }
 
+    [Theory]
+    [InlineData(1, "PlatformWithoutCopy")]
+    [InlineData(3, "AsExpected")]
+    public void An_architecture_without_a_copy_is_named_and_gets_none_beyond_the_wanted_ones(int copies, string reason)
+    {
+        var cluster = new ModelCluster([.. Nodes(2), .. Nodes(2, "arm64")], copies);
+
+        cluster.Run(s_settle);
+
+        var degraded = cluster.Condition("Degraded");
+        cluster.Status.Images[0].Nodes.ShouldBe(copies);
+        cluster.Condition("Ready").Reason.ShouldBe("Complete");
+        $"{degraded.Status} {degraded.Reason}".ShouldBe($"False {reason}");
+        if (copies == 1)
+        {
+            var lacking = cluster.Nodes.Single(node => node.CanRun).Node.Architecture == "amd64" ? "arm64" : "amd64";
+            degraded.Message.ShouldStartWith($"No linux/{lacking} node has a copy of {ModelCluster.Tag}.");
+        }
+    }
+
     [Fact]
     public void Each_platform_has_its_own_canary()
     {

@@ -4,6 +4,7 @@ using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Features.LoadedImages;
 using Peili.Operator.Simulation;
 using Peili.Operator.Tests.Support;
 using Peili.TestSupport;
@@ -136,6 +137,29 @@ public sealed class LoadedImageControllerTests(SharedControlPlane shared)
         var degraded = (await StatusAsync(scene, image))!.Find(LoadedImageStatus.Degraded)!;
         degraded.Status.ShouldBe("True");
         degraded.Message.ShouldStartWith("The image is lost");
+        degraded.Message.ShouldEndWith($"kubectl peili unload {image.Spec.Image}");
+    }
+
+    [Fact]
+    public async Task Lost_image_can_return_until_the_Node_of_its_holder_is_deleted()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var image = ImageOf("gone");
+        var keeper = await StoreAsync(scene, image);
+        keeper.IsUp = false;
+        scene.Time.Leap(TimeSpan.FromMinutes(1));
+        await Eventually.IsTrueAsync(async () => await StatusAsync(scene, image) is { Copies: 0 }, "the copy does not count");
+        await scene.AdvanceAsync(seconds: 32);
+        await Eventually.IsTrueAsync(async () => LoadStatusReport.SaysLost(await StatusAsync(scene, image), 1), "it is lost");
+        (await StatusAsync(scene, image))!.HoldersDeleted.ShouldBeFalse();
+
+        // The next leader has only the status.
+        await scene.StopOperatorAsync();
+        await scene.StartOperatorAsync();
+        await scene.KubectlAsync("delete", "node", keeper.Node);
+
+        await Eventually.IsTrueAsync(
+            async () => await StatusAsync(scene, image) is { HoldersDeleted: true, AbsentNodes: ["keeper"] }, "no copy can return");
     }
 
     private static LoadedImage ImageOf(string repository)
