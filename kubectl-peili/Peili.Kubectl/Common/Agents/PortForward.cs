@@ -119,7 +119,9 @@ internal sealed class PortForward : IAsyncDisposable
             }
 
             await _process.WaitForExitAsync(bound.Token);
-            throw new AgentException($"kubectl port-forward to pod {pod} ended: {(Errors.Length > 0 ? Errors : $"exit status {_process.ExitCode}")}");
+            var cause = Errors.Length > 0 ? Errors : $"exit status {_process.ExitCode}";
+            var advice = MissingPermission.Advise(cause) is { } permission ? $". {permission}" : "";
+            throw new AgentException($"kubectl port-forward to pod {pod} ended: {cause}{advice}");
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {

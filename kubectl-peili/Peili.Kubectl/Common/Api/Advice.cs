@@ -21,8 +21,7 @@ internal static class Advice
     {
         null => $"{exception.Message}. Check that the cluster is running (kubectl cluster-info) and that --context is correct",
         HttpStatusCode.Unauthorized => $"{exception.Message}: the API server rejected the credentials. Log in again, or select another --context",
-        HttpStatusCode.Forbidden =>
-            $"{exception.Message}. Ask for this permission; the ClusterRole peili-viewer has most of those for reading",
+        HttpStatusCode.Forbidden when MissingPermission.Advise(exception.Message) is { } advice => $"{exception.Message}. {advice}",
         _ => exception.Message,
     };
 }

@@ -5,6 +5,9 @@ internal enum AgentHealth
 {
     Serving,
 
+    /// <summary>It serves, but cannot reach some of the other agents.</summary>
+    PartlyConnected,
+
     /// <summary>It is starting, or the operator cannot reach it.</summary>
     Unconfirmed,
 

@@ -33,6 +33,11 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     public static CoverageFinding OfUnconfirmedAgents(NodeGroup group) => new(
         CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, whose agent is not ready or not reachable", Retry);
 
+    /// <summary>For nodes that cannot reach some others. The agent that has counted the copies may reach more.</summary>
+    public static CoverageFinding OfPartlyConnected(NodeGroup group) => new(
+        CoverageVerdict.Unknown, $"it may run on {group.Nodes[0].Name}, which cannot reach some other nodes",
+        "Open the peer port between the nodes that kubectl peili status names.");
+
     /// <summary>For a sandbox image that lacks a platform. It belongs to no workload.</summary>
     public static CoverageFinding OfForeignSandbox(string platform) => new(
         CoverageVerdict.Incomplete, $"it is not built for {platform}",
@@ -46,6 +51,11 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)
     {
         var finding = OfObstacle(copies, mirror, nodes.Platform);
+        if (finding.Verdict == CoverageVerdict.Safe && OfLeavingHolders(copies, nodes) is { } leaving)
+        {
+            return leaving;
+        }
+
         if (!ImageReference.TryParse(copies.Image, out var name) || !LoadedImageNames.NeedsLoading(name))
         {
             var isDiscarded = copies.Obstacle == PullObstacle.MissingBlobs && nodes.FullDisks.Count > 0;
@@ -79,6 +89,20 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         return "Keep the image with an ImageSet, and check spec.keepLayers. "
             + $"While the registry is up, run this on a {platform} node that has the image, with --user for a private one:\n"
             + $"    ctr --namespace k8s.io content fetch {image}";
+    }
+
+    /// <summary>Such copies still serve, so they never make a verdict worse than OneCopy. Returns null if two others stay.</summary>
+    private static CoverageFinding? OfLeavingHolders(ImageCopies copies, NodeGroup nodes)
+    {
+        var leaving = copies.Copies.Select(copy => copy.Node).Where(nodes.LeavingNodes.Contains).ToList();
+        if (leaving.Count == 0 || copies.Copies.Count - leaving.Count >= 2)
+        {
+            return null;
+        }
+
+        return new CoverageFinding(
+            CoverageVerdict.OneCopy, $"it depends on nodes that are cordoned or being removed: {NameList.Join(leaving, maxNames: 3)}",
+            "Uncordon them, or keep two copies elsewhere with an ImageSet. Loaded images are copied by themselves.");
     }
 
     private static CoverageFinding WithFullDisks(CoverageFinding finding, IReadOnlyList<string> nodes, string mirror)

@@ -17,7 +17,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         "The operator has no leader. The nodes' states may be outdated, and lost copies are not replaced. See kubectl peili status.";
 
     private const string LeavingNodes =
-        "Copies count although their nodes are cordoned or being removed. To leave them out, use --without-node";
+        "Copies on nodes that are cordoned or being removed make no image Safe. To see what goes with them, use --without-node";
 
     public IReadOnlyList<string> WithoutNodes { get; init; } = [];
 

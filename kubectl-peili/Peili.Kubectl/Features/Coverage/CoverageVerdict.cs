@@ -6,7 +6,7 @@ internal enum CoverageVerdict
     /// <summary>It starts, and every part is on two nodes or more.</summary>
     Safe,
 
-    /// <summary>It starts, but a part is on only one node.</summary>
+    /// <summary>It starts, but a part is on only one node, or on fewer than two that stay.</summary>
     OneCopy,
 
     /// <summary>The agents could not determine it.</summary>

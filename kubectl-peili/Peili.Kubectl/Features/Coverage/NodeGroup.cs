@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Peili.Crds.BuiltIn;
 
 namespace Peili.Kubectl.Features.Coverage;
@@ -17,6 +18,9 @@ internal sealed record NodeGroup(string OperatingSystem, string Architecture, Ag
 
     /// <summary>The nodes of this architecture, in any group, whose disks are too full to keep layers.</summary>
     public IReadOnlyList<string> FullDisks { get; init; } = [];
+
+    /// <summary>The nodes, in any group, that are cordoned or being removed.</summary>
+    public IReadOnlySet<string> LeavingNodes { get; init; } = ReadOnlySet<string>.Empty;
 
     public string Platform => $"{OperatingSystem}/{Architecture}";
 }

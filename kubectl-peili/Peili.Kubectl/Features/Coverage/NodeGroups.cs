@@ -1,6 +1,7 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Workloads;
+using Peili.Kubectl.Status.Nodes;
 
 namespace Peili.Kubectl.Features.Coverage;
 
@@ -19,6 +20,7 @@ internal sealed class NodeGroups
         var states = statuses.ToDictionary(status => status.Metadata.Name ?? "", status => status.Status, StringComparer.Ordinal);
         var fullDisks = nodes.Where(node => HasFullDisk(states.GetValueOrDefault(node.Name)))
             .ToLookup(node => node.Architecture, node => node.Name, StringComparer.Ordinal);
+        var leaving = nodes.Where(node => node.IsLeaving).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         All =
         [
             .. from node in nodes
@@ -34,6 +36,7 @@ internal sealed class NodeGroups
                {
                    Health = alike.Key.health,
                    IsInspected = alike.Key.isInspected,
+                   LeavingNodes = leaving,
                    FullDisks = [.. fullDisks[alike.Key.Architecture].Order(StringComparer.Ordinal)],
                },
         ];
@@ -83,7 +86,7 @@ internal sealed class NodeGroups
 
         if (live.Exists(pod => pod.IsReady))
         {
-            return reachable?.Status == "False" ? AgentHealth.Unconfirmed : AgentHealth.Serving;
+            return reachable?.Status == "False" ? AgentHealth.Unconfirmed : HealthOfRunning(status);
         }
 
         if (live.Exists(pod => pod.Trouble is not null))
@@ -91,8 +94,13 @@ internal sealed class NodeGroups
             return AgentHealth.Failing;
         }
 
-        return live.Count > 0 && reachable?.Reason == "Answers" ? AgentHealth.Serving : AgentHealth.Unconfirmed;
+        return live.Count > 0 && reachable?.Reason == "Answers" ? HealthOfRunning(status) : AgentHealth.Unconfirmed;
     }
+
+    private static AgentHealth HealthOfRunning(NodeMirrorStatusStatus? status) =>
+        status?.Conditions.Any(condition => condition.Reason == NodeRow.SomePeersUnreachable) == true
+            ? AgentHealth.PartlyConnected
+            : AgentHealth.Serving;
 
     private static bool HasFullDisk(NodeMirrorStatusStatus? status) =>
         status?.Conditions.Any(condition => condition is { Type: "LayersKept", Status: "False" }) == true;

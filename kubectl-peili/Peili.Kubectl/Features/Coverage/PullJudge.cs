@@ -27,9 +27,17 @@ internal static class PullJudge
                 "Run the command as a user who may create pods in the namespace, or repair what the API server names.");
         }
 
-        return nodes.Health == AgentHealth.Unconfirmed && ofImage.Verdict < CoverageVerdict.Unknown
-            ? CoverageFinding.OfUnconfirmedAgents(nodes)
-            : ofImage;
+        if (ofImage.Verdict >= CoverageVerdict.Unknown)
+        {
+            return ofImage;
+        }
+
+        return nodes.Health switch
+        {
+            AgentHealth.Unconfirmed => CoverageFinding.OfUnconfirmedAgents(nodes),
+            AgentHealth.PartlyConnected => CoverageFinding.OfPartlyConnected(nodes),
+            _ => ofImage,
+        };
     }
 
     private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentPool pool, NodeGroup nodes, ImageCopies? copies)

@@ -47,6 +47,11 @@ internal static class ImageSetProblems
             yield return new(false, $"{name} is incomplete: {ready.Message}", describe);
         }
 
+        if (conditions.FirstOrDefault(condition => condition.Reason == "PlatformWithoutCopy") is { } uncovered)
+        {
+            yield return new(false, $"{name}, {uncovered.Reason}: {uncovered.Message}", describe);
+        }
+
         var awaited = (set.Status?.Images ?? []).Where(image => image.Reason == "AwaitingPod").Select(image => image.Name);
         foreach (var note in NameList.Note($"{name} makes no copies of these images, because no pod has run them", awaited))
         {

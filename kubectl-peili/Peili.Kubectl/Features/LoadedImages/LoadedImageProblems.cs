@@ -3,6 +3,7 @@ using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Overview;
 using Peili.Kubernetes.Rest;
+using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages;
 
@@ -19,9 +20,32 @@ internal static class LoadedImageProblems
             return new FeatureStatus([]);
         }
 
-        var down = inputs.Mirrors.SelectMany(mirror => mirror.Status?.Outages ?? []).Select(outage => outage.Host).ToList();
-        var supply = await ImageSupply.ReadAsync(inputs.Installation, loaded, down.Count > 0, cancellationToken);
-        return new FeatureStatus([.. Find(loaded), .. supply.FindMissing(inputs.ImageSets, down)]) { ReplacesRegistry = supply.Replaces };
+        var statuses = inputs.Mirrors.Select(mirror => mirror.Status).OfType<RegistryMirrorStatus>().ToList();
+        var down = statuses.SelectMany(status => status.Outages.Concat(status.OutagesWithoutImages)).Select(outage => outage.Host).ToList();
+        var hasOutages = statuses.Exists(status => status.Outages.Count > 0);
+        var supply = await ImageSupply.ReadAsync(inputs.Installation, loaded, hasOutages, cancellationToken);
+        return new FeatureStatus([.. Find(loaded, inputs.Mirrors), .. supply.FindMissing(inputs.ImageSets, down)])
+        {
+            ReplacesRegistry = supply.Replaces,
+        };
+    }
+
+    /// <summary>Also reports the mode Inspect. If it holds everywhere, it is the one cause of whatever the images say.</summary>
+    public static IEnumerable<Problem> Find(IReadOnlyList<LoadedImage> images, IReadOnlyList<RegistryMirror> mirrors)
+    {
+        var inspected = mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Inspect).Select(mirror => mirror.Key.Name).ToList();
+        if (images.Count == 0 || inspected.Count == 0)
+        {
+            return Find(images);
+        }
+
+        var isEverywhere = inspected.Count == mirrors.Count;
+        var problem = new Problem(
+            isEverywhere,
+            $"Loaded images are neither served nor guarded against drains on the nodes of RegistryMirror {NameList.Join(inspected)}, "
+            + "because its mode is Inspect. The pinned copies stay.",
+            "Set spec.mode to Mirror before pods need these images on other nodes, and before you remove a node.");
+        return isEverywhere ? [problem] : Find(images).Prepend(problem);
     }
 
     /// <summary>Lists the problems. One cause, such as a lost node, affects hundreds of images, so a few stand for each reason.</summary>

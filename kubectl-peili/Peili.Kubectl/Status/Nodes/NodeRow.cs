@@ -7,6 +7,9 @@ namespace Peili.Kubectl.Status.Nodes;
 /// <summary>What a NodeMirrorStatus says, in words.</summary>
 internal static class NodeRow
 {
+    /// <summary>The reason of PeersReachable for a node that stays ready, but cannot reach some of the others.</summary>
+    public const string SomePeersUnreachable = nameof(SomePeersUnreachable);
+
     private const string Ready = "Ready";
 
     /// <summary>Whether the node mirrors.</summary>
@@ -17,6 +20,14 @@ internal static class NodeRow
 
     /// <summary>Why it does, or does not; null before the operator has looked.</summary>
     public static Condition? ReadyOf(NodeMirrorStatus node) => node.Status?.Conditions.FirstOrDefault(condition => condition.Type == Ready);
+
+    /// <summary>Returns true if the agent does not respond, so that the status has only its last report.</summary>
+    public static bool IsAgentSilent(NodeMirrorStatus node) =>
+        node.Status?.Conditions.Any(condition => condition is { Type: "AgentReachable", Status: "False" }) == true;
+
+    /// <summary>Returns the condition that names the peers which the node cannot reach; null if there are none.</summary>
+    public static Condition? FindUnreachablePeers(NodeMirrorStatus node) =>
+        node.Status?.Conditions.FirstOrDefault(condition => condition.Reason == SomePeersUnreachable);
 
     /// <summary>Returns true if the node is healthy, and only the mode Inspect keeps it from mirroring.</summary>
     public static bool IsInspected(NodeMirrorStatus node) =>

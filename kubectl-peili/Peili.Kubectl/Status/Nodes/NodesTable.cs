@@ -36,14 +36,15 @@ internal static class NodesTable
         var status = node.Status ?? s_unseen;
         var ready = NodeRow.ReadyOf(node);
         var isInspected = NodeRow.IsInspected(node);
+        var telling = NodeRow.IsReady(node) ? NodeRow.FindUnreachablePeers(node) ?? ready : ready;
         return
         [
             node.Metadata.Name ?? "",
             NodeRow.FlavorOf(status.Flavor, isWide),
             NodeRow.VerdictOf(status.Verdict),
             isInspected ? "-" : NodeRow.StatusOf(ready),
-            isInspected ? "Inspecting" : ready?.Reason ?? "NotSeenYet",
-            status.Overlay is { } overlay ? Number(Math.Max(0, overlay.Alive - 1)) : "-",
+            isInspected ? "Inspecting" : telling?.Reason ?? "NotSeenYet",
+            status.Overlay is { } overlay && !NodeRow.IsAgentSilent(node) ? Number(Math.Max(0, overlay.Alive - 1)) : "-",
             status.Bytes is { } bytes ? ByteCount.Format(bytes.FromPeers) : "-",
             .. isWide
                 ? new Cell[]
@@ -57,7 +58,7 @@ internal static class NodesTable
                     status.Bytes is { } given ? ByteCount.Format(given.ToPeers) : "-",
                     status.Overlay is { } store ? Number(store.Images) : "-",
                     Age.Of(ready?.LastTransitionTime, now),
-                    (ready?.Message ?? "").Split('\n')[0],
+                    (telling?.Message ?? "").Split('\n')[0],
                 }
                 : [],
         ];

@@ -12,6 +12,8 @@ internal static class OverviewTable
 {
     public static void Write(TextReport report, InstallationOverview overview, DateTimeOffset now)
     {
+        // Without a leader, the statuses have only what was true when the last one ended.
+        var isOutdated = ProblemFinder.LacksLeader(overview.Operator, overview.Unread, now);
         report.Facts(
         [
             ("cluster", $"{overview.Server}, namespace {overview.Namespace}"),
@@ -27,7 +29,7 @@ internal static class OverviewTable
             report.Table(
             [
                 ["MIRROR", "READY", "NODES", "COMPATIBLE", "NEEDS CONFIG", "AGE", "CONDITIONS", .. report.IsWide ? new Cell[] { "UNSUPPORTED", "UNKNOWN", "MESSAGE" } : []],
-                .. overview.Mirrors.Select(mirror => Row(mirror, report.IsWide, now)),
+                .. overview.Mirrors.Select(mirror => Row(mirror, report.IsWide, isOutdated, now)),
             ]);
         }
 
@@ -39,7 +41,8 @@ internal static class OverviewTable
                 ["IMAGE SET", "READY", "IMAGES", "SIZE", "NODES", "COMPLETE", "PULLING", "FAILED", "AGE"],
                 .. overview.ImageSets.Select(set => new Cell[]
                 {
-                    set.Name, NodeRow.StatusOf(set.Condition("Ready")), Number(set.Images), set.Size.Length > 0 ? set.Size : "-", Number(set.Nodes.Wanted), Number(set.Nodes.Ready),
+                    set.Name, NodeRow.StatusOf(isOutdated ? null : set.Condition("Ready")),
+                    Number(set.Images), set.Size.Length > 0 ? set.Size : "-", Number(set.Nodes.Wanted), Number(set.Nodes.Ready),
                     Number(set.Nodes.Pulling), new(Number(set.Nodes.Failed), set.Nodes.Failed > 0 ? Tint.Yellow : Tint.None), Age.Of(set.Created, now),
                 }),
             ]);
@@ -54,7 +57,7 @@ internal static class OverviewTable
                 .. overview.Nodes.Select(group => new Cell[]
                 {
                     NodeRow.FlavorOf(group.Flavor, report.IsWide), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
-                    new(Number(group.Mirroring), group.Mirroring == group.Nodes ? Tint.Green : Tint.Yellow),
+                    isOutdated ? new Cell("unknown", Tint.Yellow) : MirroringOf(group),
                 }),
             ]);
         }
@@ -67,9 +70,10 @@ internal static class OverviewTable
         }
     }
 
-    private static Cell[] Row(MirrorOverview mirror, bool isWide, DateTimeOffset now)
+    private static Cell[] Row(MirrorOverview mirror, bool isWide, bool isOutdated, DateTimeOffset now)
     {
-        var (nodes, ready) = (mirror.Nodes, mirror.Condition("Ready"));
+        var nodes = mirror.Nodes;
+        var ready = isOutdated ? null : mirror.Condition("Ready");
         return
         [
             mirror.Name, NodeRow.StatusOf(ready), Number(nodes.Selected), Number(nodes.Compatible), Number(nodes.NeedsConfiguration), Age.Of(mirror.Created, now),
@@ -77,6 +81,9 @@ internal static class OverviewTable
             .. isWide ? new Cell[] { Number(nodes.Unsupported), Number(nodes.Unknown), ready?.Message.ReplaceLineEndings(" ") ?? "" } : [],
         ];
     }
+
+    private static Cell MirroringOf(NodesOverview group) =>
+        new(Number(group.Mirroring), group.Mirroring == group.Nodes ? Tint.Green : Tint.Yellow);
 
     public static void WriteProblems(TextReport report, IReadOnlyList<Problem> problems, bool isPartial = false)
     {

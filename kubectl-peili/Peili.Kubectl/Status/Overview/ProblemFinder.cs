@@ -23,8 +23,9 @@ internal static class ProblemFinder
         var ofNodes = new NodeProblems(inNamespace, mirrors, new AgentStartup(mirrors, agentPods, now));
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, now),
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
-            .. OfOutages(mirrors, features, now), .. features.SelectMany(feature => feature.Problems),
-            .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]),
+            .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. features.SelectMany(feature => feature.Problems),
+            .. OffSwitchProblems.Find(mirrors, nodes),
+            .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. UnreachablePeers.Find(mirrors, nodes),
             .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
             .. GrantProblems.Find(mirrors, nodes),
             .. UnusedSettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
@@ -143,6 +144,15 @@ internal static class ProblemFinder
                 + $"of RegistryMirror {mirror.Metadata.Name}, "
                 + $"for {Age.Of(outage.Since, now)} ({outage.Reason}). {outage.Message.ReplaceLineEndings(" ")}",
                 $"{RemedyOf(outage)} To see which workloads can still start, run: kubectl peili coverage -A");
+
+    private static IEnumerable<Problem> OfOutagesWithoutImages(IReadOnlyList<RegistryMirror> mirrors)
+    {
+        var outages = mirrors.SelectMany(mirror => mirror.Status?.OutagesWithoutImages ?? []);
+        return NameList.Note("Pulls have failed from registries of which no node has an image", outages.Select(Describe))
+            .Select(note => new Problem(false, note, "Check the image names of the pods that do not start. The note ends by itself."));
+
+        static string Describe(RegistryOutage outage) => $"{outage.Host} ({outage.Reason})";
+    }
 
     private static string RemedyOf(RegistryOutage outage) => outage.Reason switch
     {

@@ -8,8 +8,8 @@ using Peili.Terminal;
 namespace Peili.Kubectl.Features.LoadedImages.Room;
 
 /// <summary>
-/// Admits loads, and unloads former digests if room is short. No search for their users is complete, so none goes sooner. The plugin
-/// does this, because the operator may not read workloads. Thread-safe.
+/// Admits loads, and unloads former digests if room is short. No search for their users is certain, so only <see cref="LostFormers"/>
+/// go sooner. The plugin does this, because the operator may not read workloads. Thread-safe.
 /// </summary>
 internal sealed class LoadRoom(Installation installation, AgentLinks links, LoadOptions options, Action<string> writeLine) : IDisposable
 {
@@ -32,6 +32,8 @@ internal sealed class LoadRoom(Installation installation, AgentLinks links, Load
             var existing = await LoadedImages.ListAsync(installation, cancellationToken);
             var disks = await ReadDisksAsync(images, existing, cancellationToken);
             var plan = new RoomPlan(limits, images, existing, disks);
+            var lost = LostFormers.FindCandidates(images, existing);
+            plan.Add(await LostFormers.ChooseAsync(installation.Client, lost, writeLine, cancellationToken));
             await ChooseAsync(plan, cancellationToken);
             await limits.AdmitAsync(installation, images, plan.ListStaying(), writeLine, cancellationToken);
             foreach (var image in images)
@@ -152,10 +154,14 @@ internal sealed class LoadRoom(Installation installation, AgentLinks links, Load
             }
 
             bool IsUnchanged(LoadedImage current) =>
-                FormerDigests.IsFormer(current) && OldImages.LastLoadOf(current) == OldImages.LastLoadOf(removal.Image);
+                FormerDigests.IsFormer(current) && OldImages.LastLoadOf(current) == OldImages.LastLoadOf(removal.Image)
+                && (removal.Place is not null || LostFormers.CannotReturn(current));
         }
     }
 
-    private void Report(Removal removal) => writeLine(
-        $"{removal.Image.Spec.Image}: unloaded to make room {removal.Place}; its tag was {FormerDigests.TagOf(removal.Image)}");
+    private void Report(Removal removal)
+    {
+        var why = removal.Place is null ? "because it was lost with its nodes" : $"to make room {removal.Place}";
+        writeLine($"{removal.Image.Spec.Image}: unloaded {why}; its tag was {FormerDigests.TagOf(removal.Image)}");
+    }
 }

@@ -22,6 +22,9 @@ internal sealed class RoomPlan(
 
     private IEnumerable<LoadedImage> Removed => _removals.Select(removal => removal.Image);
 
+    /// <summary>Adds removals that do not depend on the room. Call it before <see cref="Choose"/>.</summary>
+    public void Add(IEnumerable<Removal> removals) => _removals.AddRange(removals);
+
     /// <summary>Returns the names that count against the limits beside the load.</summary>
     public List<LoadedImage> ListStaying() => ListStaying(without: []);
 

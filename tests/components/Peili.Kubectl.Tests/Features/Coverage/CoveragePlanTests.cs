@@ -164,6 +164,37 @@ public sealed class CoveragePlanTests
         text.ToString().ShouldContain($"web@sha256:{new string('a', digits)} ");
     }
 
+    [Theory]
+    [InlineData("a b", "Safe")]
+    [InlineData("a b cordoned", "Safe")]
+    [InlineData("a cordoned", "OneCopy")]
+    [InlineData("cordoned removed", "OneCopy")]
+    public void Holders_that_are_leaving_lower_Safe_to_OneCopy_and_no_further(string holders, string expected)
+    {
+        Node[] nodes =
+        [
+            NodeOf("a", "amd64", "default", Dedicated("a")),
+            NodeOf("cordoned", "amd64", "default", Dedicated("a")) with { Spec = new NodeSpec { Unschedulable = true } },
+            NodeOf("removed", "amd64", "default", new Taint { Key = "karpenter.sh/disrupted", Effect = "NoSchedule" }),
+        ];
+        var group = new NodeGroups(nodes, [new RegistryMirror { Metadata = new() { Name = "default" } }], [], nodes.Select(AgentOf)).All[0];
+        ImageCopy[] held = [.. holders.Split(' ').Select(node => new ImageCopy(node, Zone: ""))];
+        var copies = ImageCopies.Of("web:1", PullObstacle.None) with { Copies = held };
+
+        CoverageFinding.Of(copies, "default", group).Verdict.ToString().ShouldBe(expected);
+    }
+
+    [Fact]
+    public void A_node_that_cannot_reach_some_peers_makes_the_verdict_unknown()
+    {
+        var node = NodeOf("partly", "amd64", "default", Dedicated("a")) with { Spec = null };
+
+        var image = Evaluate(s_web, [node]).Workloads.ShouldHaveSingleItem().Images.ShouldHaveSingleItem();
+
+        image.Verdict.ShouldBe(CoverageVerdict.Unknown);
+        image.Reason.ShouldNotBeNull().ShouldContain("partly, which cannot reach");
+    }
+
     private static CoverageReport Evaluate(Placement placement, string kind, Node[] nodes) =>
         Evaluate(s_web with { Kind = kind, Placement = placement }, nodes);
 
@@ -184,8 +215,13 @@ public sealed class CoveragePlanTests
             Metadata = new ObjectMeta { Name = "no-udp" },
             Status = new() { Conditions = [new Condition { Type = "PeersReachable", Status = "False", Reason = "UdpBlocked" }] },
         };
+        var partly = new NodeMirrorStatus
+        {
+            Metadata = new ObjectMeta { Name = "partly" },
+            Status = new() { Conditions = [new Condition { Type = "PeersReachable", Status = "True", Reason = "SomePeersUnreachable" }] },
+        };
         NodeMirrorStatus[] statuses =
-            [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning), cutOff, withoutUdp];
+            [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning), cutOff, withoutUdp, partly];
         var agents = nodes.Where(node => node.Name != "without-agent").Select(AgentOf);
         var plan = new CoveragePlan([workload], new NodeGroups(nodes, mirrors, statuses, agents), hasSandbox: false);
         return plan.Evaluate(plan.ListQuestions().Distinct().GroupBy(entry => entry.Pool, entry => entry.Question)

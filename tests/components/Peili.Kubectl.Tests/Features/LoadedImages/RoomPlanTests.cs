@@ -56,6 +56,24 @@ public sealed class RoomPlanTests
         (await ChooseAsync("1Gi", room, loadMegabytes)).ShouldBe(expected);
     }
 
+    [Fact]
+    public async Task Only_builds_of_the_loaded_tag_whose_nodes_are_deleted_can_go_as_lost()
+    {
+        var layout = new TestLayout();
+        using var archive = await layout.Add(layout.Image("next"), Tag).OpenAsync();
+        var otherTag = new Dictionary<string, string> { [LoadedImage.FormerTagAnnotation] = $"{Tag}-other" };
+        var ofOtherTag = Former(3) with { Metadata = Former(3).Metadata with { Annotations = otherTag } };
+        var reloaded = Former(4) with { Spec = Former(4).Spec with { Content = ImageSelection.ContentOf(archive.Images[0]) } };
+        LoadedImage[] existing =
+            [Lost(Former(1)), Former(2), Lost(ofOtherTag), Lost(reloaded), Lost(Build(5, Tag)), Lost(Build(6, $"{Tag}-stable"))];
+
+        var candidates = LostFormers.FindCandidates(archive.Images, existing);
+
+        candidates.Select(removal => $"{removal.Image.Spec.Image[^1]} {removal.IsDisplaced}").ShouldBe(["1 False", "5 True"]);
+
+        static LoadedImage Lost(LoadedImage image) => image with { Status = new() { HoldersDeleted = true } };
+    }
+
     /// <summary>Returns the numbers of the builds that go.</summary>
     private static async Task<string> ChooseAsync(
         string maxSize, DiskRoom? room = null, int loadMegabytes = 0, IEnumerable<LoadedImage>? others = null)

@@ -1,0 +1,50 @@
+using Peili.Crds;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Status.Nodes;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Status.Overview;
+
+/// <summary>Names the nodes whose containerd may still ask the agent, although the mode of their RegistryMirror is Inspect.</summary>
+internal static class OffSwitchProblems
+{
+    private const string Recipe = "docs/incidents.md#switch-peili-off";
+
+    public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> nodes)
+    {
+        var inspected = mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Inspect).Select(mirror => mirror.Key.Name).ToHashSet();
+        var left = nodes.Where(node => node.Status is { } status && inspected.Contains(status.Mirror) && NamesAgent(status))
+            .OrderBy(node => node.Key.Name, StringComparer.Ordinal).ToList();
+        var silent = left.FindAll(NodeRow.IsAgentSilent);
+        var named = left.FindAll(node => !NodeRow.IsAgentSilent(node) && HasOnlyInspected(node));
+        var unswitched = left.Except(silent).Except(named).ToList();
+        if (unswitched.Count > 0)
+        {
+            yield return Problem.Waiting(true, $"The mode is Inspect, but pulls still go through the agents of {NamesOf(unswitched)}.");
+        }
+
+        if (silent.Count > 0)
+        {
+            yield return new Problem(
+                false,
+                $"The mode is Inspect, but no agent has confirmed that pulls bypass it on {NamesOf(silent)}.",
+                $"If these agents do not come back, see {Recipe}");
+        }
+
+        foreach (var same in named.GroupBy(node => NodeRow.Explain(node).Split('\n')[0], StringComparer.Ordinal))
+        {
+            yield return new Problem(
+                false,
+                $"Pulls still go through the agents of {NamesOf(same)}, because the platform or peili-agent configure has named them. "
+                + same.Key,
+                $"Remove that mirror from the platform's settings, or run peili-agent cleanup on the node. See {Recipe}");
+        }
+    }
+
+    private static bool NamesAgent(NodeMirrorStatusStatus status) =>
+        status.Registries.Any(registry => registry.State == RegistryState.Mirrored);
+
+    private static bool HasOnlyInspected(NodeMirrorStatus node) => NodeRow.ReadyOf(node)?.Reason == "HostsNotWritten";
+
+    private static string NamesOf(IEnumerable<NodeMirrorStatus> nodes) => NameList.Join([.. nodes.Select(node => node.Key.Name)]);
+}

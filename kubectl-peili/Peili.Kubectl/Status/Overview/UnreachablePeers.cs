@@ -1,0 +1,34 @@
+using Peili.Crds;
+using Peili.Kubectl.Common;
+using Peili.Kubectl.Status.Nodes;
+using Peili.Terminal;
+
+namespace Peili.Kubectl.Status.Overview;
+
+/// <summary>Names the nodes that mirror, but cannot reach some of the others.</summary>
+internal static class UnreachablePeers
+{
+    private const int MaxGroups = 5;
+    private const int MaxNames = 5;
+
+    public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> nodes)
+    {
+        // A closed node is alone with its message, and the most telling, so the smallest groups come first.
+        var groups = nodes.Where(node => NodeRow.FindUnreachablePeers(node) is not null)
+            .GroupBy(node => NodeRow.FindUnreachablePeers(node)!.Message, node => node.Key.Name, StringComparer.Ordinal)
+            .OrderBy(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal).ToList();
+        var ports = string.Join(", ", mirrors.Select(mirror => mirror.Spec.Ports.Peer).Distinct());
+        var remedy = $"Open TCP and UDP {ports} between all nodes. Sites that cannot reach each other are not supported: "
+            + "select the nodes of one site by spec.nodeSelector.";
+        foreach (var group in groups.Take(MaxGroups))
+        {
+            yield return new Problem(true, $"On {NameList.Join([.. group.Order(StringComparer.Ordinal)], MaxNames)}: {group.Key}", remedy);
+        }
+
+        var others = groups.Skip(MaxGroups).Sum(group => group.Count());
+        if (others > 0)
+        {
+            yield return new Problem(true, $"{others} more nodes cannot reach some peers; kubectl peili nodes lists them.", remedy);
+        }
+    }
+}
