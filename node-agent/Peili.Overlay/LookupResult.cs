@@ -16,4 +16,7 @@ public sealed record LookupResult(LookupOutcome Outcome, IReadOnlyList<LookupCan
 
     /// <summary>True if there is no candidate, although a member that is avoided, dead or stopped has announced the key.</summary>
     public bool IsHolderLeftOut { get; init; }
+
+    /// <summary>True if every other live member was asked directly and has answered, as in a small cluster with unsure trackers.</summary>
+    public bool IsExhaustive { get; init; }
 }

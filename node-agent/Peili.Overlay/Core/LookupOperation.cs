@@ -53,6 +53,9 @@ internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, bool 
     /// <summary>True once a tracker other than this member has responded.</summary>
     public bool HasResponse { get; set; }
 
+    /// <summary>True if there are other live members, and all were asked directly.</summary>
+    public bool HasAskedAll { get; set; }
+
     /// <summary>Members asked directly that have not answered.</summary>
     public HashSet<int> DirectOpen { get; set; } = [];
 }

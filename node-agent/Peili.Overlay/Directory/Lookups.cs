@@ -259,6 +259,7 @@ internal sealed class Lookups(
         }
 
         counters.LookupsAskedDirectly++;
+        operation.HasAskedAll = operation.DirectOpen.Count >= view.LiveCount - 1;
         AwaitDirect(operation);
     }
 
@@ -294,7 +295,8 @@ internal sealed class Lookups(
         var isComplete = operation.DirectOpen.Count == 0 && (operation.IsAbsent || operation.Answered == (1 << operation.Asked) - 1);
         var result = operation.IsAbsent ? LookupResult.NotFound : LookupResult.Unsure;
         result = isComplete ? result : LookupResult.TimedOut;
-        End(operation.Number, operation, operation.IsHolderLeftOut ? result with { IsHolderLeftOut = true } : result);
+        var isExhaustive = operation.HasAskedAll && operation.DirectOpen.Count == 0;
+        End(operation.Number, operation, result with { IsHolderLeftOut = operation.IsHolderLeftOut, IsExhaustive = isExhaustive });
     }
 
     public void HandleDirectReply(int sender, AskReply reply)

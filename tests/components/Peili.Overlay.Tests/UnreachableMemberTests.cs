@@ -104,4 +104,25 @@ public sealed class UnreachableMemberTests
         keys.Select(key => asker.TimeLookup(simulation, key).Result).ToList().ShouldAllBe(result => result.IsHolderLeftOut);
         asker.TimeLookup(simulation, simulation.NewKey()).Result.IsHolderLeftOut.ShouldBeFalse();
     }
+
+    [Fact]
+    public void A_lookup_in_a_new_cluster_is_exhaustive_only_if_all_members_answer()
+    {
+        using var simulation = new Simulation.Simulation(seed: 1);
+        for (var count = 0; count < 3; count++)
+        {
+            var node = simulation.Add();
+            node.Seeds = [simulation.Nodes[0].Address];
+            node.Start();
+        }
+
+        var asker = simulation.Nodes[1];
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+        var ofAll = asker.TimeLookup(simulation, simulation.NewKey()).Result;
+        simulation.Nodes[2].Crash();
+        var ofSome = asker.TimeLookup(simulation, simulation.NewKey()).Result;
+
+        (ofAll.Outcome, ofAll.IsExhaustive).ShouldBe((LookupOutcome.Unsure, true));
+        (ofSome.Outcome, ofSome.IsExhaustive).ShouldBe((LookupOutcome.Unsure, false));
+    }
 }

@@ -11,6 +11,10 @@ public sealed class FailedHolderTests(Cluster2_1 nodes) : ClusterTest(nodes), IC
     {
         string[] rule = ["INPUT", "--protocol=tcp", "--dport=29951", "--jump=REJECT", "--reject-with=tcp-reset"];
         await PrepareAsync();
+        var nowhere = await SmallImageAsync();
+        await PullAsync(Nodes.Second, nowhere.ByTag);
+        (await ReadReasonsAsync(Nodes.Second, nowhere)).ShouldBe(["NotInCluster"], "also while the agents are new");
+
         PushedImage[] images = [await SmallImageAsync(), await SmallImageAsync()];
         foreach (var image in images)
         {

@@ -45,10 +45,8 @@ internal sealed class OverlayLocator(
                 time,
                 cancellationToken);
             _seconds.Record(time.GetElapsedTime(start).TotalSeconds, OutcomeLabels[(int)result.Outcome]);
-            return new HolderLookup([.. result.Candidates.Select(Peer.Of)], IsConclusive: result.Outcome != LookupOutcome.Unsure)
-            {
-                HasFailedHolder = result.IsHolderLeftOut,
-            };
+            var isConclusive = result.Outcome != LookupOutcome.Unsure || result.IsExhaustive;
+            return new HolderLookup([.. result.Candidates.Select(Peer.Of)], isConclusive) { HasFailedHolder = result.IsHolderLeftOut };
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
