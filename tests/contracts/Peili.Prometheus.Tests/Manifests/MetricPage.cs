@@ -16,7 +16,7 @@ internal sealed partial record MetricPage(string Name, string Type, IReadOnlyLis
     public static IReadOnlyDictionary<string, MetricPage> BySample { get; } = Read();
 
     /// <summary>Labels whose values the page does not list, for they are as many as a cluster has.</summary>
-    private static IReadOnlyList<string> OpenLabels { get; } = ["registry", "version", "code", "method", "flavor", "controller"];
+    private static IReadOnlyList<string> OpenLabels { get; } = ["registry", "version", "code", "method", "flavor", "controller", "le"];
 
     public bool Has(string label) => Labels.Contains(label) || ScrapeLabels.Contains(label) || (label == "le" && Type == "histogram");
 

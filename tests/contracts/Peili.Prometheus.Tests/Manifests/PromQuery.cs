@@ -15,7 +15,7 @@ internal static partial class PromQuery
 
     private static readonly HashSet<string> s_words = new(StringComparer.Ordinal)
     {
-        "rate", "increase", "histogram_quantile", "absent", "time", "vector", "label_values", "or", "and", "unless",
+        "rate", "increase", "histogram_quantile", "absent", "clamp_min", "time", "vector", "label_values", "or", "and", "unless",
     };
 
     /// <summary>Checks a query against the page.</summary>
