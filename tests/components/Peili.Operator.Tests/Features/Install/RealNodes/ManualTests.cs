@@ -6,12 +6,15 @@ using Peili.Operator.Tests.RealNodes;
 
 namespace Peili.Operator.Tests.Features.Install.RealNodes;
 
-/// <summary>A reader follows the README and the pages on installing, configuring and upgrading, first with the plugin, then with Helm.</summary>
+/// <summary>
+/// A reader follows the README and the pages on installing, incidents, configuring and upgrading, first with the plugin, then with Helm.
+/// </summary>
 public sealed class ManualTests
 {
     private const string Readme = "README.md";
     private const string Install = "docs/install.md";
     private const string Configure = "docs/configure.md";
+    private const string Incidents = "docs/incidents.md";
     private const string Upgrade = "docs/upgrade.md";
 
     [Fact]
@@ -21,7 +24,7 @@ public sealed class ManualTests
         Assert.SkipWhen(Helm.Three.WhyNot is not null, Helm.Three.WhyNot ?? "");
         await using var cluster = await RealCluster.StartAsync(nodes: 2, importsImages: false);
         var hosts = cluster.ReadHosts();
-        using var reader = new ManualReader(cluster, Checkout.Package!, Readme, Install, Configure, Upgrade);
+        using var reader = new ManualReader(cluster, Checkout.Package!, Readme, Install, Incidents, Configure, Upgrade);
         reader.Names["registry.example"] = UpstreamRegistry.Host;
         reader.Names["redis:7"] = await PublishAppAsync(cluster);
 
@@ -29,6 +32,8 @@ public sealed class ManualTests
         reader.Names[" --watch"] = "";
 
         await InstallWithPluginAsync(cluster, reader);
+        await StopLeakedImageAsync(cluster, reader);
+        await SwitchOffAndOnAsync(cluster, reader);
         await ConfigureAsync(cluster, reader);
         await reader.RunAsync(Install, "kubectl peili uninstall");
         cluster.ReadHosts().ShouldBe(hosts);
@@ -64,6 +69,46 @@ public sealed class ManualTests
 
         (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch("FROM PEERS[^$]*team/app");
         (await reader.RunAsync(Upgrade, "kubectl describe")).ShouldContain("Progressing");
+    }
+
+    private static async Task StopLeakedImageAsync(RealCluster cluster, ManualReader reader)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var leaked = await cluster.Machines.PublishAsync(new ImageRecipe { Seed = 2 }, "team/leaked", "1", cancellation);
+        var holder = cluster.Nodes[0];
+        reader.Names["sha256:DIGEST"] = leaked.Image.Root.Digest;
+        await cluster.PullAsync(0, leaked.ByTag);
+        await cluster.WaitAnnouncedAsync(1, leaked);
+
+        (await reader.RunAsync(Incidents, "--output wide")).ShouldMatch($"{holder.Name} .*{leaked.Image.Root.Digest}");
+        await reader.RunAsync(Incidents, "filters");
+        await cluster.Machines.Upstream.StopAsync();
+        foreach (var reference in new[] { leaked.ByTag, leaked.ByDigest })
+        {
+            (await cluster.Nodes[1].Containerd.PullAsync(reference, cancellationToken: cancellation)).Succeeded.ShouldBeFalse(reference);
+        }
+
+        await cluster.Machines.Upstream.StartAsync(cancellation);
+        (await reader.RunAsync(Incidents, "exit status")).ShouldMatch($"{holder.Name} .*yes, but filtered");
+
+        await holder.Containerd.RemoveImageAsync(leaked.ByTag, cancellation);
+        await RealCluster.IsTrueAsync(
+            async () => (await reader.RunAsync(Incidents, "exit status")).Contains("exit status 1", StringComparison.Ordinal),
+            "no copy is left");
+    }
+
+    private static async Task SwitchOffAndOnAsync(RealCluster cluster, ManualReader reader)
+    {
+        await reader.RunAsync(Incidents, "\"Inspect\"");
+
+        // The reader watches the status meanwhile.
+        await cluster.WaitUntilReadyAsync();
+        await RealCluster.IsTrueAsync(async () => (await cluster.PluginAsync("status")).ExitCode == 0, "no node is left");
+        (await reader.RunAsync(Incidents, "status --watch")).ShouldContain("The agents only report");
+        cluster.ReadHosts().ShouldAllBe(file => !file.Contains("127.0.0.1:29950", StringComparison.Ordinal));
+
+        await reader.RunAsync(Incidents, "\"Mirror\"");
+        await AssertMirroringAsync(cluster);
     }
 
     private static async Task ConfigureAsync(RealCluster cluster, ManualReader reader)
