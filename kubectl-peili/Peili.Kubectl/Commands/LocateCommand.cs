@@ -17,7 +17,8 @@ internal static class LocateCommand
     {
         var command = new HelpfulCommand(
             "locate",
-            "List the nodes that hold an image or a digest. Queries a ready agent through kubectl port-forward. Exit status 1 if no node does.",
+            "List the nodes that hold an image or a digest. Queries a ready agent through kubectl port-forward. "
+            + "Exit status 1 if no node does, and 3 if none was found, but some could not be asked.",
             "kubectl peili locate registry.example/team/app:1")
         {
             s_image,
@@ -32,12 +33,56 @@ internal static class LocateCommand
         using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         progress.Say("looking for a ready agent");
         var question = $"/locate?ref={Uri.EscapeDataString(parsed.GetRequiredValue(s_image))}";
-        var (json, answer) = await AgentDirectory.AskAnyAsync(
+        var agents = await AgentDirectory.ReadAsync(installation, cancellationToken);
+        var (json, report) = await AskAnyAsync(agents);
+        var unasked = FindUnasked(agents, report);
+
+        // An agent that is cut off from most others knows little.
+        if (unasked.Count(agent => agent.Pod.IsReady) > report.Asked?.Count)
+        {
+            (json, report) = await AskAnyAsync(unasked);
+            unasked = FindUnasked(agents, report);
+        }
+
+        List<string> names = [.. unasked.Select(agent => agent.Node).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        return new Answer(json, page => Write(page, report, names), ExitStatusOf(report, names));
+
+        Task<(byte[] Json, LocateReport Report)> AskAnyAsync(IEnumerable<Agent> candidates) => AgentDirectory.AskAnyAsync(
             installation,
-            await AgentDirectory.ReadAsync(installation, cancellationToken),
+            candidates,
             progress,
             connection => connection.GetAsync(question, AgentStatusJson.Default.LocateReport, cancellationToken),
             cancellationToken);
-        return new Answer(json, page => LocateTable.Write(answer, page), answer.Holders.Any(holder => holder.Holds == true) ? ExitStatus.Success : ExitStatus.Wrong);
+    }
+
+    /// <summary>Returns the agents that the one which has answered does not know, or takes for dead.</summary>
+    private static List<Agent> FindUnasked(IReadOnlyList<Agent> agents, LocateReport report) =>
+        report.Asked is { } asked ? [.. agents.Where(agent => agent.Node.Length > 0 && !asked.Contains(agent.Node))] : [];
+
+    private static int ExitStatusOf(LocateReport report, List<string> unasked)
+    {
+        if (report.Holders.Any(holder => holder.Holds == true))
+        {
+            return ExitStatus.Success;
+        }
+
+        return unasked.Count > 0 || report.Holders.Any(holder => holder.Holds is null) ? ExitStatus.CouldNotTell : ExitStatus.Wrong;
+    }
+
+    private static void Write(TextReport page, LocateReport report, List<string> unasked)
+    {
+        if (report.Holders.Count == 0 && unasked.Count > 0)
+        {
+            page.Paragraph($"no node that was asked offers {report.Reference}");
+        }
+        else
+        {
+            LocateTable.Write(report, page);
+        }
+
+        if (unasked.Count > 0)
+        {
+            page.Paragraph($"These nodes could not be asked, and may have it: {NameList.Join(unasked)}. See kubectl peili status.");
+        }
     }
 }

@@ -9,4 +9,7 @@ internal sealed record LocateReport(string Reference, bool Complete, IReadOnlyLi
 {
     /// <summary>True if filters are set, and not every node has told what it withholds: in a large cluster, or in an upgrade.</summary>
     public bool MayMissWithheld { get; init; }
+
+    /// <summary>The nodes that were asked, with this one; null unless <see cref="Complete"/>, and from agents before 0.8.0.</summary>
+    public IReadOnlyList<string>? Asked { get; init; }
 }

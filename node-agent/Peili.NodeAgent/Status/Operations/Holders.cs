@@ -48,6 +48,7 @@ internal sealed class Holders(
             node.GetTrackers(AnnouncedKeys.Of(request)))
         {
             MayMissWithheld = !policy.IsUnrestricted && (!search.IsSmallCluster || hasOtherVersions),
+            Asked = search.IsSmallCluster ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
         };
     }
 

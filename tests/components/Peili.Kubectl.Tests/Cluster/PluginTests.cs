@@ -110,6 +110,18 @@ public sealed class PluginTests : IClassFixture<Scene>
     }
 
     [Fact]
+    public async Task Locate_does_not_rule_out_a_node_that_was_not_asked()
+    {
+        using var agent = new AgentStandIn(s_located with { Holders = [], Asked = ["node-a"] }).Forwarding();
+
+        var located = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "locate", "redis:7");
+
+        located.ExitCode.ShouldBe(3, located.Error);
+        located.Output.ShouldContain("could not be asked, and may have it: node-b");
+        located.Output.ShouldNotContain("no node holds");
+    }
+
+    [Fact]
     public async Task Locate_says_why_no_agent_could_be_asked()
     {
         using var agent = new AgentStandIn(s_located).Forwarding("agent-a", "agent-b");
