@@ -12,18 +12,33 @@ internal static class OffSwitchProblems
 
     public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> nodes)
     {
-        var inspected = mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Inspect).Select(mirror => mirror.Key.Name).ToHashSet();
-        var left = nodes.Where(node => node.Status is { } status && inspected.Contains(status.Mirror) && NamesAgent(status))
-            .OrderBy(node => node.Key.Name, StringComparer.Ordinal).ToList();
+        var byMirror = nodes.Where(node => node.Status is { } status && NamesAgent(status))
+            .OrderBy(node => node.Key.Name, StringComparer.Ordinal).ToLookup(node => node.Status!.Mirror, StringComparer.Ordinal);
+        return mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Inspect)
+            .SelectMany(mirror => Describe(mirror, [.. byMirror[mirror.Key.Name]]));
+    }
+
+    private static IEnumerable<Problem> Describe(RegistryMirror mirror, List<NodeMirrorStatus> left)
+    {
         var silent = left.FindAll(NodeRow.IsAgentSilent);
         var named = left.FindAll(node => !NodeRow.IsAgentSilent(node) && HasOnlyInspected(node));
         var unswitched = left.Except(silent).Except(named).ToList();
         if (unswitched.Count > 0)
         {
-            yield return Problem.Waiting(true, $"The mode is Inspect, but pulls still go through the agents of {NamesOf(unswitched)}.");
+            var what = $"The mode is Inspect, but pulls still go through the agents of {NamesOf(unswitched)}.";
+            yield return mirror.Status?.Conditions.Any(condition => condition.Reason == "RolloutStopped") == true
+                ? new Problem(true, what, $"Waiting does not help: repair the agent that has stopped the rollout. See {Recipe}")
+                : Problem.Waiting(true, what);
         }
 
-        if (silent.Count > 0)
+        if (silent.Count > 0 && mirror.Spec.UpstreamFallback == false)
+        {
+            yield return new Problem(
+                true,
+                $"The mode is Inspect, but without upstreamFallback no pull may work on {NamesOf(silent)}, where no agent responds.",
+                $"Repair these agents, or run peili-agent cleanup on the nodes. See {Recipe}");
+        }
+        else if (silent.Count > 0)
         {
             yield return new Problem(
                 false,

@@ -21,9 +21,9 @@ internal sealed class LoadAdmission(IReadOnlyList<LoadedImagesSpec> limits, IEnu
             return new(LoadedImageReasons.NameReserved, $"{image.Repository} is reserved for Peili's own images or the sandbox image");
         }
 
-        return limits.Any(image.IsAllowedBy)
-            ? null
-            : new(LoadedImageReasons.NameNotAllowed, $"No RegistryMirror has a prefix of {image.Repository} in spec.loadedImages.prefixes");
+        return limits.Any(image.IsAllowedBy) ? null : new(
+            LoadedImageReasons.NameNotAllowed,
+            $"No RegistryMirror is in the mode Mirror and has a prefix of {image.Repository} in spec.loadedImages.prefixes");
     }
 
     /// <summary>Checks an image with an allowed name against the lowest budget among its RegistryMirrors.</summary>

@@ -63,7 +63,7 @@ internal static class Shortfalls
         LoadedImageReasons.FewerCopies => "Add or uncordon nodes of its platform, or load it again with fewer --copies",
         LoadedImageReasons.CopyFailed => "Repair that node, add another one, or load the image again with fewer --copies",
         LoadedImageReasons.NoCopy => $"Bring its nodes back, or load it again. If nothing needs it: kubectl peili unload {image}",
-        LoadedImageReasons.NameNotAllowed => "Add the prefix to a RegistryMirror in the mode Mirror, or unload the image",
+        LoadedImageReasons.NameNotAllowed => "Set spec.mode to Mirror, or add the prefix. If nothing needs the image, unload it",
         LoadedImageReasons.NameReserved => "Unload it, and load it under another name with --as",
         LoadedImageReasons.OverBudget => "Choose images to unload from kubectl peili images",
         _ => "Delete the LoadedImage, and use kubectl peili load",

@@ -19,6 +19,8 @@ public sealed class IncidentProblemsTests
         Status = new() { Conditions = [new() { Type = "Ready", Status = "True", Reason = "Mirroring" }] },
     };
 
+    private static readonly Condition s_silent = new() { Type = "AgentReachable", Status = "False", Reason = "Unreachable" };
+
     private static readonly RegistryMirror s_inspecting = s_mirror with { Spec = new() { Mode = MirrorMode.Inspect } };
 
     [Fact]
@@ -55,7 +57,7 @@ public sealed class IncidentProblemsTests
         [
             NodeWith("free", RegistryState.NotMirrored, inspected),
             NodeWith("late", RegistryState.Mirrored, new Condition { Type = "Ready", Status = "True", Reason = "Mirroring" }),
-            NodeWith("crashed", RegistryState.Mirrored, new Condition { Type = "AgentReachable", Status = "False", Reason = "Unreachable" }),
+            NodeWith("crashed", RegistryState.Mirrored, s_silent),
             NodeWith("talos", RegistryState.Mirrored, inspected),
         ];
 
@@ -66,6 +68,23 @@ public sealed class IncidentProblemsTests
         problems[1].What.ShouldEndWith("bypass it on crashed.");
         problems[2].What.ShouldMatch("agents of talos, because .* A file names it.$");
         OffSwitchProblems.Find([s_mirror], nodes).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_switch_that_a_crashing_agent_has_stopped_does_not_advise_to_wait()
+    {
+        var stopped = s_inspecting with
+        {
+            Spec = s_inspecting.Spec with { UpstreamFallback = false },
+            Status = new() { Conditions = [new() { Type = "Degraded", Status = "True", Reason = "RolloutStopped" }] },
+        };
+        NodeMirrorStatus[] nodes = [NodeWith("late", RegistryState.Mirrored), NodeWith("crashed", RegistryState.Mirrored, s_silent)];
+
+        var problems = OffSwitchProblems.Find([stopped], nodes).ToList();
+
+        problems.Select(problem => problem.IsWrong).ShouldBe([true, true]);
+        problems[0].Next.ShouldContain("repair the agent");
+        problems[1].What.ShouldContain("no pull may work on crashed");
     }
 
     [Fact]

@@ -28,7 +28,15 @@ public sealed class LostFormersTests : IClassFixture<Scene>
     public async Task Digest_that_a_workload_names_stays_and_the_warning_names_unload()
     {
         var name = s_used.Image.Spec.Image;
-        await _scene.KubectlAsync("", "create", "deployment", "shop", "-n=default", $"--image={name}");
+        var deployment = $$"""
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata: {name: shop, namespace: default}
+            spec:
+              selector: {matchLabels: {app: shop} }
+              template: {metadata: {labels: {app: shop} }, spec: {containers: [{name: a, image: "{{name}}"}]} }
+            """;
+        await _scene.KubectlAsync(deployment, "create", "--validate=false", "-f", "-");
         try
         {
             (await ChooseAsync(_scene.KubeConfig)).ShouldBe([s_unused]);
