@@ -9,7 +9,7 @@ public sealed class FailedHolderTests(Cluster2_1 nodes) : ClusterTest(nodes), IC
     [Fact]
     public async Task No_blob_of_a_holder_with_a_closed_port_is_recorded_as_absent()
     {
-        string[] rule = ["INPUT", "--protocol=tcp", "--dport=29951", "--jump=REJECT", "--reject-with=tcp-reset"];
+        string[] rule = ["INPUT", "--protocol", "tcp", "--dport", "29951", "--jump", "REJECT", "--reject-with", "tcp-reset"];
         await PrepareAsync();
         var nowhere = await SmallImageAsync();
         await PullAsync(Nodes.Second, nowhere.ByTag);
