@@ -20,11 +20,20 @@ bootstrap:
   edits: None
   text: 'Mirrors in the machine configuration can resolve tags, and the agent could not remove the address. Put the agent''s image
     into the image cache of Talos.'
+  kubeletImage: 'Put the images of kubelet, the sandbox and the agent into the image cache of Talos (talosctl image cache-create), or into
+    a registry that stays up.'
 verdict: Compatible
 why: 'The agent writes its hosts files again whenever Talos deletes them, and keeps the layers that containerd would discard. Where
   SELinux denies that, the machine configuration must name the agent.'
 registryAuth: none
 hostsAccess: read
+rewritesConfiguration: true
+tools:
+  listImages: 'talosctl image list'
+  removeImage: 'talosctl image remove, for each name with its digest in talosctl image list'
+  restoreHosts: 'Talos restores them at its next boot (talosctl reboot).'
+  withoutCtr: 'Talos has no command that fetches discarded layers. They return when a node that lacks the image pulls it while its agent
+    runs. For an image that no pod of a node uses, remove all its names there first (talosctl image list, talosctl image remove).'
 podSecurity: 'Enforces the level baseline. The namespace needs the level privileged.'
 steps:
 - finding: LayersDiscarded
@@ -38,13 +47,29 @@ steps:
           [plugins."io.containerd.cri.v1.images"]
             discard_unpacked_layers = false
 - finding: HostsDirectoryOwned
-  text: 'If the agent cannot write the hosts directory, add it as a mirror to the machine configuration, and run it with --registry-auth none.'
+  text: 'If the agent cannot write the hosts directory, add it as a mirror to the machine configuration (talosctl patch machineconfig). If
+    that already has mirrors for "*", make the agent the first of them (talosctl edit machineconfig).'
   snippet: |
     machine:
       registries:
         mirrors:
           "*":
             endpoints: ["http://127.0.0.1:29950"]
+- finding: DefaultHidden
+  text: 'An agent that can write the hosts directory adds itself within a minute. Otherwise list the agent as this registry''s first
+    endpoint in the machine configuration (talosctl edit machineconfig). If the registry has TLS settings, list the registry itself
+    too, as below: Talos applies them only to listed endpoints.'
+  snippet: |
+    machine:
+      registries:
+        mirrors:
+          registry.example:
+            endpoints: ["http://127.0.0.1:29950", "https://registry.example"]
+- finding: AgentBypassed
+  text: 'In the machine configuration, move the agent to the front of these endpoints (talosctl edit machineconfig; a patch appends).
+    Unless SELinux is enforcing, you can remove it there instead: it then adds itself in front.'
+- finding: HostsFileInvalid
+  text: 'Correct the settings of that registry in the machine configuration (talosctl edit machineconfig).'
 confidence: SourceRead
 sources:
 - https://github.com/siderolabs/talos

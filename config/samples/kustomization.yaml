@@ -4,7 +4,6 @@ kind: Kustomization
 resources:
 - registrymirror.yaml
 - registrymirror_k3s.yaml
-- registrymirror_talos.yaml
 - registrymirror_eks.yaml
 - registrymirror_air_gap.yaml
 - registrymirror_node_pools.yaml

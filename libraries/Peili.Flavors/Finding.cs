@@ -130,4 +130,7 @@ public enum Finding
 
     /// <summary>The hosts directory is on a read-only file system.</summary>
     HostsDirectoryReadOnly,
+
+    /// <summary>The platform's settings name the agent behind another mirror, or only for some registries. The verdict stays.</summary>
+    AgentBypassed,
 }

@@ -42,6 +42,15 @@ public sealed record Flavor
     /// <summary>True if the platform replaces the hosts files, so that its own settings must name the agent.</summary>
     public bool ManagesHosts => !RegistryAuth && Steps.Any(step => step.Finding == Finding.HostsDirectoryOwned);
 
+    /// <summary>
+    /// True if the platform also rewrites containerd's configuration for changes that it leaves to the next reboot. A file that is newer
+    /// than containerd then shows no fault.
+    /// </summary>
+    public bool RewritesConfiguration { get; init; }
+
+    /// <summary>How a person works on such a node.</summary>
+    public FlavorTools Tools { get; init; } = FlavorTools.Shell;
+
     /// <summary>What pod security asks for.</summary>
     public required string PodSecurity { get; init; }
 

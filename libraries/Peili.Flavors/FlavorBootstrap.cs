@@ -13,4 +13,7 @@ public sealed record FlavorBootstrap(BootstrapKind Edits, string Text)
 
     /// <summary>The registries.yaml from which the flavor generates hosts.toml files; null if it has none.</summary>
     public string? Registries { get; init; }
+
+    /// <summary>How a new node gets kubelet's image in an outage; null unless the platform pulls one, which no agent serves.</summary>
+    public string? KubeletImage { get; init; }
 }

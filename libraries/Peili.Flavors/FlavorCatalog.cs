@@ -7,7 +7,12 @@ public sealed class FlavorCatalog
 {
     private const string UnknownName = "unknown";
 
+    private static readonly Lazy<FlavorCatalog> s_builtIn = new(Load);
+
     private FlavorCatalog(IReadOnlyList<Flavor> flavors) => Flavors = flavors;
+
+    /// <summary>The result of <see cref="Load"/>, read at the first use.</summary>
+    public static FlavorCatalog BuiltIn => s_builtIn.Value;
 
     /// <summary>The flavors, highest priority first.</summary>
     public IReadOnlyList<Flavor> Flavors { get; }
@@ -50,6 +55,9 @@ public sealed class FlavorCatalog
     public Flavor Get(string name) => Flavors.FirstOrDefault(flavor => flavor.Name == name)
         ?? throw new FlavorException(
             $"\"{name}\" is not a flavor; valid names are {string.Join(", ", Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal))}");
+
+    /// <summary>The flavor of a label's value; <see cref="Unknown"/> without one, or for one that only another release knows.</summary>
+    public Flavor GetOrUnknown(string? name) => Flavors.FirstOrDefault(flavor => flavor.Name == name) ?? Unknown;
 
     /// <summary>The flavor of a node by its Node object.</summary>
     public Flavor Detect(NodeFacts node) => Flavors.FirstOrDefault(flavor => flavor.NodeRules.Any(rule => rule.Matches(node))) ?? Unknown;

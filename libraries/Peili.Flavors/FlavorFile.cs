@@ -60,6 +60,13 @@ public static class FlavorFile
                 "read" => true,
                 _ => throw fields.Wrong("hostsAccess", "must be read or write"),
             },
+            RewritesConfiguration = fields.Optional("rewritesConfiguration") switch
+            {
+                null or "false" => false,
+                "true" => true,
+                _ => throw fields.Wrong("rewritesConfiguration", "must be true or false"),
+            },
+            Tools = fields.Names.Contains("tools") ? ReadTools(fields.Mapping("tools")) : FlavorTools.Shell,
             PodSecurity = fields.Required("podSecurity"),
             StepTemplates = [.. fields.Mappings("steps").SelectMany(ReadSteps)],
             Confidence = fields.RequiredOneOf<FlavorConfidence>("confidence"),
@@ -126,11 +133,25 @@ public static class FlavorFile
             Path = ReadPath(fields, "path"),
             Unit = fields.Optional("unit"),
             Registries = ReadPath(fields, "registries"),
+            KubeletImage = fields.Optional("kubeletImage"),
         };
         fields.Done();
         return bootstrap is { Edits: BootstrapKind.K0s or BootstrapKind.K3s, Path: null } ? throw fields.Wrong("path", "must be set")
             : bootstrap is { Edits: BootstrapKind.K3s, Registries: null } ? throw fields.Wrong("registries", "must be set")
             : bootstrap;
+    }
+
+    private static FlavorTools ReadTools(FlavorFields fields)
+    {
+        var tools = new FlavorTools
+        {
+            ListImages = fields.Required("listImages"),
+            RemoveImage = fields.Required("removeImage"),
+            RestoreHosts = fields.Required("restoreHosts"),
+            WithoutCtr = fields.Required("withoutCtr"),
+        };
+        fields.Done();
+        return tools;
     }
 
     private static IEnumerable<FlavorStep> ReadSteps(FlavorFields fields)

@@ -37,7 +37,7 @@ internal sealed record Node : ApiObject
     public string? Mirror => Metadata.Labels?.GetValueOrDefault(MirrorLabel);
 
     /// <summary>The flavor that its agent was made for; null for none.</summary>
-    public string? Flavor => LacksResolvConf ? Pool![..^NoResolvConfSuffix.Length] : Pool;
+    public string? Flavor => FlavorOfPool(Pool);
 
     /// <summary>The value of <see cref="FlavorLabel"/>, which selects its DaemonSet; null for none.</summary>
     [JsonIgnore]
@@ -141,4 +141,8 @@ internal sealed record Node : ApiObject
     private IPAddress? AddressOf(string type) => (Status?.Addresses ?? []).Where(address => address.Type == type)
         .Select(address => IPAddress.TryParse(address.Address, out var parsed) ? parsed : null)
             .FirstOrDefault(address => address is not null);
+
+    /// <summary>Returns the flavor in a value of <see cref="FlavorLabel"/>.</summary>
+    public static string? FlavorOfPool(string? pool) =>
+        pool?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true ? pool[..^NoResolvConfSuffix.Length] : pool;
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Peili.AgentApi.Reports.Status;
+using Peili.Crds.BuiltIn;
+using Peili.Flavors;
 using Peili.Kubectl.Common.Agents;
 using Peili.Terminal;
 
@@ -45,7 +47,7 @@ internal static class LocateCommand
         }
 
         List<string> names = [.. unasked.Select(agent => agent.Node).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        return new Answer(json, page => Write(page, report, names), ExitStatusOf(report, names));
+        return new Answer(json, page => Write(page, report, names, ToolsOf(agents, report)), ExitStatusOf(report, names));
 
         Task<(byte[] Json, LocateReport Report)> AskAnyAsync(IEnumerable<Agent> candidates) => AgentDirectory.AskAnyAsync(
             installation,
@@ -59,6 +61,14 @@ internal static class LocateCommand
     private static List<Agent> FindUnasked(IReadOnlyList<Agent> agents, LocateReport report) =>
         report.Asked is { } asked ? [.. agents.Where(agent => agent.Node.Length > 0 && !asked.Contains(agent.Node))] : [];
 
+    /// <summary>Returns the tools of the holders, or else of all nodes. Among several flavors, one is likely to have a shell.</summary>
+    private static FlavorTools ToolsOf(IReadOnlyList<Agent> agents, LocateReport report)
+    {
+        var concerned = agents.Where(agent => report.Holders.Count == 0 || report.Holders.Any(holder => holder.Node == agent.Node));
+        var flavors = concerned.Select(agent => Node.FlavorOfPool(agent.Pod.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel)));
+        return flavors.Distinct().ToList() is [var only] ? FlavorCatalog.BuiltIn.GetOrUnknown(only).Tools : FlavorTools.Shell;
+    }
+
     private static int ExitStatusOf(LocateReport report, List<string> unasked)
     {
         if (report.Holders.Any(holder => holder.Holds == true))
@@ -69,7 +79,7 @@ internal static class LocateCommand
         return unasked.Count > 0 || report.Holders.Any(holder => holder.Holds is null) ? ExitStatus.CouldNotTell : ExitStatus.Wrong;
     }
 
-    private static void Write(TextReport page, LocateReport report, List<string> unasked)
+    private static void Write(TextReport page, LocateReport report, List<string> unasked, FlavorTools tools)
     {
         if (report.Holders.Count == 0 && unasked.Count > 0)
         {
@@ -77,7 +87,7 @@ internal static class LocateCommand
         }
         else
         {
-            LocateTable.Write(report, page);
+            LocateTable.Write(report, page, tools);
         }
 
         if (unasked.Count > 0)

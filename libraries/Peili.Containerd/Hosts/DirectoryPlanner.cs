@@ -14,6 +14,7 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
     private readonly List<HostsRemoval> _removals = [];
     private readonly List<string> _warnings = [];
     private readonly List<string> _skipped = [];
+    private readonly List<string> _unmetSettings = [];
     private bool _keepsFiles;
 
     private bool IsServing => settings.Author == HostsAuthor.Serve;
@@ -51,6 +52,7 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
         return new HostsEdits([], _edits, _warnings)
         {
             Skipped = _skipped,
+            UnmetSettings = [.. _unmetSettings.Distinct(StringComparer.Ordinal)],
             Records = _records,
             Removals = _removals,
             KeepsFiles = _keepsFiles,
@@ -107,7 +109,8 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
     {
         try
         {
-            return tree.Planner(settings, _warnings).FindAlias(registry);
+            var isOfPlatform = PlatformFile.Find(tree, tree.Existing(tree.FolderOf(registry)), settings) is not null;
+            return isOfPlatform ? null : tree.Planner(settings, _warnings).FindAlias(registry);
         }
         catch (Exception exception) when (IsFileFault(exception))
         {
@@ -134,12 +137,33 @@ internal sealed class DirectoryPlanner(HostsTree tree, HostsSettings settings, I
     private void PlanWanted(ExistingHosts existing)
     {
         var registry = HostsFile.RegistryOf(existing.Folder);
+        if (PlatformFile.Find(tree, existing, settings) is { } platform)
+        {
+            _unmetSettings.AddRange(platform.FindUnmetSettings(settings, registry));
+            PlanLeftToPlatform(existing);
+            return;
+        }
+
         var configured = IsServing ? FindRecord(existing)?.Configured : ConfiguredHosts.Of(settings, registry);
         PlanWrite(existing, settings, new HostsRecord(settings.Author, configured));
     }
 
+    private void PlanLeftToPlatform(ExistingHosts existing)
+    {
+        if (existing.Text is { } text && HostsFile.HasSection(text))
+        {
+            _removals.Add(tree.PlanRemoval(existing.Folder, dropped));
+        }
+    }
+
     private void PlanUnwanted(ExistingHosts existing)
     {
+        if (!existing.IsMade && PlatformFile.Find(tree, existing, settings) is not null)
+        {
+            PlanLeftToPlatform(existing);
+            return;
+        }
+
         var registry = HostsFile.RegistryOf(existing.Folder);
         var record = FindRecord(existing);
         if (record?.Configured is { } configured && (HasAgent || !configured.HasAgent))

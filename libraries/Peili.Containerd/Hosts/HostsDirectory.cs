@@ -266,15 +266,6 @@ public sealed class HostsDirectory
         }
     }
 
-    /// <summary>Returns true if a hosts.toml names the agent outside of the parts that an agent has written.</summary>
-    /// <exception cref="IOException">A file cannot be read.</exception>
-    public bool IsNamedByOthers(Uri agent)
-    {
-        ArgumentNullException.ThrowIfNull(agent);
-        return _root.FoldersIn(_hostPath).Select(folder => _root.At($"{_hostPath}/{folder}/{HostsFolder.FileName}")).Where(File.Exists)
-            .Any(file => HostsFile.Without(File.ReadAllText(file)).Contains(agent.Authority, StringComparison.Ordinal));
-    }
-
     /// <summary>Returns the files in which Peili's part has another secret than this one.</summary>
     public IReadOnlyList<string> FindFilesOfOtherAgents(string? secret) => ForeignSecrets.FindFiles(_tree, secret);
 

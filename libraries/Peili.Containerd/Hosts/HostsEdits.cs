@@ -9,6 +9,9 @@ public sealed record HostsEdits(IReadOnlyList<AuthorityFile> Authorities, IReadO
     /// <summary>The files that cannot be edited, each with its name and the reason. Their registries are pulled as before.</summary>
     public IReadOnlyList<string> Skipped { get; init; } = [];
 
+    /// <summary>The settings that the files of <see cref="HostsSettings.PlatformAgent"/> do not honor, each with its file.</summary>
+    public IReadOnlyList<string> UnmetSettings { get; init; } = [];
+
     /// <summary>The text of <c>_default/hosts.toml</c> after the edits; null if nothing of ours is in it.</summary>
     public string? DefaultText { get; init; }
 

@@ -20,6 +20,18 @@ public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHos
     /// <summary>True if the release skips the registry, because the file has no <c>server</c> key.</summary>
     public bool SkipsRegistry => Declared.Count > Hosts.Count;
 
+    /// <summary>Returns the position of the agent among <see cref="Hosts"/>; -1 if containerd does not ask it.</summary>
+    public int IndexOf(Uri agent)
+    {
+        var origin = agent.GetLeftPart(UriPartial.Authority);
+        return Hosts.Select(OriginOf).ToList().IndexOf(origin);
+
+        static string? OriginOf(RegistryHost host) =>
+            host.Url.Length > 0 && Uri.TryCreate(host.Endpoint(HostsDirectory.Default), UriKind.Absolute, out var url)
+                ? url.GetLeftPart(UriPartial.Authority)
+                : null;
+    }
+
     /// <summary>The reason why some builds of a release ignore a hosts.toml that others read, or crash on it; null if all builds agree.</summary>
     /// <param name="file">The file's name, for messages.</param>
     /// <param name="toml">Its content.</param>

@@ -38,6 +38,9 @@ public sealed record HostsSettings
     /// <summary>All directories that containerd reads; null if they are unknown.</summary>
     public IReadOnlyList<string>? ReadFolders { get; init; }
 
+    /// <summary>The agent's address, if the files in which the platform names it are to stay as they are; otherwise null.</summary>
+    public Uri? PlatformAgent { get; init; }
+
     /// <summary>The command that has these settings.</summary>
     public HostsAuthor Author { get; init; }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Peili.AgentApi.Reports.Status;
+using Peili.Flavors;
 using Peili.NodeAgent.Mirror.Node.Checks;
 using Peili.Terminal;
 
@@ -40,6 +41,7 @@ internal static class LocateCommand
             $"/locate?ref={Uri.EscapeDataString(parsed.GetRequiredValue(Reference))}",
             cancellationToken);
         var report = OperationsClient.Read(answer, AgentStatusJson.Default.LocateReport);
-        return new Answer(answer, page => LocateTable.Write(report, page), report.Holders.Any(holder => holder.Holds == true) ? 0 : ExitCodes.Failure);
+        var status = report.Holders.Any(holder => holder.Holds == true) ? 0 : ExitCodes.Failure;
+        return new Answer(answer, page => LocateTable.Write(report, page, FlavorTools.Shell), status);
     }
 }

@@ -31,7 +31,7 @@ internal static class NodeReasons
     public const string NotStarted = nameof(NotStarted);
 
     /// <summary><c>AgentReachable</c> is false: the agent responded earlier, and does not now.</summary>
-    /// <remarks>Check the node and the agent's pod. If other agents reach it, open TCP 29951 for the operator.</remarks>
+    /// <remarks>Check the node and the agent's pod. If both run, open TCP 29951 for the other nodes and the operator.</remarks>
     public const string Unreachable = nameof(Unreachable);
 
     /// <summary><c>LayersKept</c> is false: containerd discards layers, and the disk is too full to keep those in use.</summary>
@@ -42,7 +42,7 @@ internal static class NodeReasons
     public const string Connected = nameof(Connected);
 
     /// <summary>
-    /// <c>PeersReachable</c> is true, but for half a minute the agent has not reached some agents that others reach. The node stays ready.
+    /// <c>PeersReachable</c> is true, but for half a minute the agent has not reached some live agents over TCP. The node stays ready.
     /// </summary>
     /// <remarks>Open TCP and UDP 29951 between all nodes. Sites that cannot reach each other are not supported.</remarks>
     public const string SomePeersUnreachable = nameof(SomePeersUnreachable);

@@ -105,7 +105,8 @@ public sealed class AgentTests(SharedControlPlane shared)
         // Its peers see it again, so it is asked twice, for ten seconds each time.
         b.Change(agent => (agent.IsUp, agent.Hesitation) = (true, TimeSpan.FromMinutes(10)));
         await Eventually.IsTrueAsync(
-            async () => (await ReachableAsync(scene, "b"))!.Message.Contains("Other agents reach it: check for a firewall", StringComparison.Ordinal), "it shows how its peers see it");
+            async () => (await ReachableAsync(scene, "b"))!.Message.Contains("may be closed to them too", StringComparison.Ordinal),
+            "it shows how its peers see it");
 
         // From now on a call to it never times out, so news that waited for one would never arrive.
         scene.Time.LongestTimer = TimeSpan.FromSeconds(9);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
@@ -42,6 +43,23 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.Second, moved, Cancelled);
         await PullAsync(Nodes.Third, old.ByTag);
         await PullAsync(Nodes.Third, old.ByDigest);
+    }
+
+    [Fact]
+    public async Task The_first_pull_from_a_registry_fails_with_the_registrys_reason_where_the_agent_writes_the_files()
+    {
+        await PrepareAsync();
+        await Nodes.First.Agent.StopAsync(Cancelled);
+        await Nodes.First.Agent.StartAsync(Nodes.OptionsOf("--flavor", "talos"), Cancelled);
+        var address = Nodes.Cluster.Upstream.Machine.Address;
+        var (pem, key) = Nodes.Authority.Issue(identity: null, address: address);
+        using var untrusted = X509Certificate2.CreateFromPem(pem, key);
+        var port = Interlocked.Increment(ref s_lastPort);
+        await using var front = await RegistryFront.StartAsync(Nodes.Cluster, port, Cancelled, untrusted);
+
+        var pull = await Nodes.First.Containerd.PullAsync($"{address}:{port}/team/app:1", Patience, Cancelled);
+
+        pull.Error.ShouldNotBeNull().ShouldContain("certificate");
     }
 }
 

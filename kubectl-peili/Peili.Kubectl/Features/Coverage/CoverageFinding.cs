@@ -50,7 +50,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     /// <summary>For an agent's result.</summary>
     public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)
     {
-        var finding = OfObstacle(copies, mirror, nodes.Platform);
+        var finding = OfObstacle(copies, mirror, nodes);
         if (finding.Verdict == CoverageVerdict.Safe && OfLeavingHolders(copies, nodes) is { } leaving)
         {
             return leaving;
@@ -77,8 +77,14 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     /// Returns the remedy for discarded layers, with the command on a line of its own. A pull does not help: containerd fetches no
     /// layer that it has unpacked, and a new node may pull before its agent runs.
     /// </summary>
-    public static string FetchLayers(ImageCopies copies, string platform)
+    public static string FetchLayers(ImageCopies copies, NodeGroup nodes)
     {
+        const string keep = "Keep the image with an ImageSet, and check spec.keepLayers.";
+        if (nodes.Flavor.Tools.WithoutCtr is { } limit)
+        {
+            return $"{keep} {limit}";
+        }
+
         // ctr needs the registry in the name. The digest is the nodes', because the tag may have moved.
         var image = ImageReference.ParseOrNull(copies.Image);
         if (Digest.TryParse(copies.Digest, out var digest))
@@ -86,8 +92,8 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             image = image?.WithDigest(digest);
         }
 
-        return "Keep the image with an ImageSet, and check spec.keepLayers. "
-            + $"While the registry is up, run this on a {platform} node that has the image, with --user for a private one:\n"
+        return $"{keep} "
+            + $"While the registry is up, run this on a {nodes.Platform} node that has the image, with --user for a private one:\n"
             + $"    ctr --namespace k8s.io content fetch {image}";
     }
 
@@ -114,7 +120,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         };
     }
 
-    private static CoverageFinding OfObstacle(ImageCopies copies, string mirror, string platform) => copies.Obstacle switch
+    private static CoverageFinding OfObstacle(ImageCopies copies, string mirror, NodeGroup nodes) => copies.Obstacle switch
     {
         PullObstacle.None when copies.OnlyOn is null => new(CoverageVerdict.Safe),
         PullObstacle.None => new(CoverageVerdict.OneCopy, $"it depends on {copies.OnlyOn}{Silent(copies)}", KeepCopies),
@@ -136,13 +142,13 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             "Name the image by tag, or bring an image of that registry to every node with an ImageSet."),
         PullObstacle.NoHolder => new(CoverageVerdict.Incomplete, "no node has it", KeepCopies),
         PullObstacle.PlatformNotBuilt => new(
-            CoverageVerdict.Incomplete, $"it is not built for {platform}",
+            CoverageVerdict.Incomplete, $"it is not built for {nodes.Platform}",
             "Build the image for that platform, or restrict the workload with a node selector for kubernetes.io/arch."),
         PullObstacle.PlatformNotHeld => new(
-            CoverageVerdict.Incomplete, $"no node has it for {platform}",
+            CoverageVerdict.Incomplete, $"no node has it for {nodes.Platform}",
             "List the image in an ImageSet that selects nodes of that platform."),
         PullObstacle.MissingBlobs => new(
-            CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs", FetchLayers(copies, platform)),
+            CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs", FetchLayers(copies, nodes)),
         _ => new(CoverageVerdict.Unknown, $"it was not found, but not every possible holder was asked{Silent(copies)}", Retry),
     };
 

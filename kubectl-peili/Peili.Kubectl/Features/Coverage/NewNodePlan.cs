@@ -85,6 +85,13 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             finding = FindIdleOperator() ?? finding;
         }
 
+        // Nothing in the cluster shows whether the machine image has it.
+        if (finding.Verdict < CoverageVerdict.Unknown && group.Flavor.Bootstrap.KubeletImage is { } remedy)
+        {
+            var reason = $"{group.Flavor.Title} first pulls kubelet's image by itself, and no agent serves that pull";
+            finding = new CoverageFinding(CoverageVerdict.Unknown, reason, remedy);
+        }
+
         return new NewNodeCoverage(Pool.Mirror, Pool.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
     }
 
@@ -121,7 +128,9 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
     {
         if (!HasBootstrap)
         {
-            return NotServed("spec.bootstrap.address is not set, so it needs the agent's image from its machine image", Setup);
+            return NotServed(
+                "spec.bootstrap.address is not set, so it needs the agent's image from its machine image",
+                group.Flavor.Bootstrap.KubeletImage ?? Setup);
         }
 
         if (BootstrapImages.FindObstacle(_resolved.Spec, _resolved.AgentImage) is { } obstacle)
@@ -160,7 +169,8 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         if (needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true)
         {
             return NotServed(
-                "the operator copies the agent's image, but not the sandbox image", "Use --skip-sandbox if new nodes have it.");
+                "the operator copies the agent's image, but not the sandbox image",
+                $"{group.Flavor.Bootstrap.KubeletImage} Use --skip-sandbox if new nodes have it.".TrimStart());
         }
 
         if (agentImages.FirstOrDefault(use => !IsCopied(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)

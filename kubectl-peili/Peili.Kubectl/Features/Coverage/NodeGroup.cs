@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using Peili.Crds.BuiltIn;
+using Peili.Flavors;
 
 namespace Peili.Kubectl.Features.Coverage;
 
@@ -21,6 +22,9 @@ internal sealed record NodeGroup(string OperatingSystem, string Architecture, Ag
 
     /// <summary>The nodes, in any group, that are cordoned or being removed.</summary>
     public IReadOnlySet<string> LeavingNodes { get; init; } = ReadOnlySet<string>.Empty;
+
+    /// <summary>The flavor of their agents.</summary>
+    public Flavor Flavor => FlavorCatalog.BuiltIn.GetOrUnknown(Node.FlavorOfPool(Pool?.Flavor));
 
     public string Platform => $"{OperatingSystem}/{Architecture}";
 }

@@ -47,6 +47,6 @@ internal sealed class PullFailureDelivery(NodeGroup group, IReadOnlyList<Node> n
 
         return new(
             CoverageVerdict.Incomplete, $"no reachable {group.Architecture} node has all layers of {copies.Image}",
-            CoverageFinding.FetchLayers(copies, group.Platform));
+            CoverageFinding.FetchLayers(copies, group));
     }
 }

@@ -1,6 +1,7 @@
 using Peili.Delivery;
 using Peili.Delivery.Images;
 using Peili.Delivery.Pipes;
+using Peili.Flavors;
 using Peili.Kubernetes.Rest;
 
 namespace Peili.Kubectl.Features.Install;
@@ -23,7 +24,8 @@ internal static class ImageRemoval
             if (await TryRemoveAsync(client, target, token) is { } failure)
             {
                 isComplete = false;
-                steps.Report($"warning: {failure}. Remove the images of {OwnImages.Prefix} on {target.Node.Name} with crictl rmi");
+                var command = FlavorCatalog.BuiltIn.Detect(target.Node.Facts).Tools.RemoveImage;
+                steps.Report($"warning: {failure}. Remove the images of {OwnImages.Prefix} on {target.Node.Name} with {command}");
             }
 
             await client.PatchAsync(CoreKinds.Node, target.Node.Key, OwnImages.MarkNode(tag: null, socket: null), token);

@@ -13,8 +13,6 @@ internal static class RemediationOffer
         + "Some containerd releases lose running containers in a restart; the operator then stops and names them. "
         + "On the only control plane it leaves the restart to you.";
 
-    private static readonly Lazy<FlavorCatalog> s_flavors = new(FlavorCatalog.Load);
-
     /// <summary>Returns the advice; null if remediation cannot repair the node, or its RegistryMirror has it on already.</summary>
     public static string? For(NodeMirrorStatus node, IEnumerable<RegistryMirror> mirrors)
     {
@@ -42,5 +40,5 @@ internal static class RemediationOffer
 
     /// <summary>Returns true if remediation can repair one of the findings on a node of this flavor.</summary>
     public static bool CanRepair(string flavor, IEnumerable<NodeFinding> findings) =>
-        s_flavors.Value.Flavors.FirstOrDefault(one => one.Name == flavor) is { } known && findings.ToPlan().CanRemediate(known);
+        FlavorCatalog.BuiltIn.Flavors.FirstOrDefault(one => one.Name == flavor) is { } known && findings.ToPlan().CanRemediate(known);
 }

@@ -20,6 +20,11 @@ internal static class SideFindings
         from found in Group(nodes, nameof(Finding.HostsLeftOver), nameof(Finding.HostsDirectoryUnused))
         select new Problem(found.Reason == nameof(Finding.HostsLeftOver), $"On {found.Names}, {found.Message}.", found.Remedy);
 
+    /// <summary>Pulls that the platform's own settings lead past the agent.</summary>
+    public static IEnumerable<Problem> OfBypassedAgents(IEnumerable<NodeMirrorStatus> nodes) =>
+        from found in Group(nodes, nameof(Finding.AgentBypassed))
+        select new Problem(false, $"On {found.Names}, {found.Message}.", found.Remedy);
+
     private static IEnumerable<SharedFinding> Group(IEnumerable<NodeMirrorStatus> nodes, params string[] reasons) =>
         from node in nodes
         from finding in node.Status?.Findings ?? []

@@ -1,3 +1,4 @@
+using Peili.Flavors;
 using Peili.Terminal;
 
 namespace Peili.AgentApi.Reports.Status;
@@ -8,22 +9,22 @@ internal static class LocateTable
     /// <summary>The algorithm and twelve digits.</summary>
     private const int ShortDigest = 19;
 
-    private const string WithheldWarning =
-        "Nodes that filter it may have it on their disks without being listed. Check with crictl images on those nodes.";
-
-    public static void Write(LocateReport report, TextReport page)
+    public static void Write(LocateReport report, TextReport page, FlavorTools tools)
     {
+        var withheldWarning =
+            $"Nodes that filter it may have it on their disks without being listed. Check with {tools.ListImages} on those nodes.";
         if (report is { Holders.Count: 0, MayMissWithheld: true })
         {
             page.Paragraph($"no node offers {report.Reference}");
-            page.Paragraph(WithheldWarning);
+            page.Paragraph(withheldWarning);
             return;
         }
 
         if (report.Holders.Count == 0)
         {
             page.Paragraph($"no node holds {report.Reference}");
-            page.Paragraph("What to do: compare the name, including registry and tag, with the images of a node (crictl images). An image that no node has is pulled from its registry, and shared afterwards.");
+            page.Paragraph($"What to do: compare the name, including registry and tag, with the images of a node ({tools.ListImages}). "
+                + "An image that no node has is pulled from its registry, and shared afterwards.");
             return;
         }
 
@@ -40,13 +41,17 @@ internal static class LocateTable
         ]);
         if (report.Holders.All(holder => holder.Holds != true) && report.Holders.Any(holder => holder.Lacks == "layers"))
         {
-            page.Paragraph("What to do: another pull fetches no layer that is already unpacked. On one of these nodes, run:");
-            page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
+            var remedy = tools.WithoutCtr ?? "On one of these nodes, run:";
+            page.Paragraph($"What to do: another pull fetches no layer that is already unpacked. {remedy}");
+            if (tools.WithoutCtr is null)
+            {
+                page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
+            }
         }
 
         if (report.MayMissWithheld)
         {
-            page.Paragraph(WithheldWarning);
+            page.Paragraph(withheldWarning);
         }
 
         if (!report.Complete)

@@ -8,18 +8,25 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// Keeps the loopback listener to this node's containerd: a secret that only root can read (0600 under the state path and in hosts.toml)
 /// and containerd sends in a header. Other clients send it as the password of HTTP basic authentication.
 /// </summary>
-/// <param name="secret">The secret; null to let everybody in.</param>
-internal sealed class RegistryAccess(string? secret)
+/// <param name="secret">The secret; null if there is none.</param>
+/// <param name="isRequired">False to let everybody in. The secret then only permits asking a registry that the node does not know.</param>
+internal sealed class RegistryAccess(string? secret, bool isRequired)
 {
     /// <summary>The secret, for hosts.toml.</summary>
     public string? Secret => secret;
 
+    /// <summary>True if requests without the secret are refused.</summary>
+    public bool IsRequired => isRequired;
+
     private readonly byte[]? _secret = secret is null ? null : Encoding.ASCII.GetBytes(secret);
 
+    /// <summary>True if the request is served.</summary>
+    public bool Allows(HttpRequest request) => !isRequired || HasSecret(request);
+
     /// <summary>True when the request carries the secret. Takes the same time whatever it carries.</summary>
-    public bool Allows(HttpRequest request) =>
-        _secret is null
-        || (request.Headers.TryGetValue(RegistrySecretFile.HeaderName, out var header)
+    public bool HasSecret(HttpRequest request) =>
+        _secret is not null
+        && (request.Headers.TryGetValue(RegistrySecretFile.HeaderName, out var header)
             ? CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(header.ToString()), _secret)
             : CryptographicOperations.FixedTimeEquals(PasswordOf(request), _secret));
 
@@ -28,11 +35,12 @@ internal sealed class RegistryAccess(string? secret)
         !request.Headers.ContainsKey(RegistrySecretFile.HeaderName) && !request.Query.ContainsKey("ns") && request.Path.StartsWithSegments("/v2", StringComparison.Ordinal);
 
     /// <summary>
-    /// Whether containerd takes this listener for an image's registry. Only then it leaves <c>?ns=</c> out. It proves to be containerd by the header, or where there is no secret by its user agent;
-    /// a client with the password was given it.
+    /// Whether containerd takes this listener for an image's registry. Only then it leaves <c>?ns=</c> out. It proves to be containerd by
+    /// the header, or where no secret is required by its user agent; a client with the password was given it.
     /// </summary>
     public bool IsPodsOwnName(HttpRequest request) =>
-        string.IsNullOrEmpty(request.Query["ns"]) && (request.Headers.ContainsKey(RegistrySecretFile.HeaderName) || (_secret is null && IsContainerd(request)));
+        string.IsNullOrEmpty(request.Query["ns"])
+        && (request.Headers.ContainsKey(RegistrySecretFile.HeaderName) || (!isRequired && IsContainerd(request)));
 
     /// <summary>
     /// Whether a request for <c>/v2/</c> is a login to another registry, which hosts.toml sent here. Such a request has the secret's

@@ -1,4 +1,3 @@
-using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.PullApi.Lists;
@@ -10,10 +9,7 @@ internal static class PullApiServices
 {
     public static void AddPullApi(this IServiceCollection services, AgentOptions options)
     {
-        var demandsSecret = options.RegistryAuthentication == RegistryAuthentication.Header;
-        var writesHosts = options.HostsDirectory is not null;
-        var secret = demandsSecret ? RegistrySecretFile.ReadOrCreate(options.StatePath, replacesInvalid: writesHosts) : null;
-        services.AddSingleton(new RegistryAccess(secret));
+        services.AddRegistryAccess(options);
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<ContainerdAnswers>();
         services.AddSingleton<NameResolution>();

@@ -68,9 +68,10 @@ internal abstract partial class PullEndpoint(
     protected virtual RegistryError? Authorize(HttpContext http) => null;
 
     /// <summary>Returns the content that a path names.</summary>
+    /// <param name="request">The request.</param>
     /// <param name="path">The path.</param>
     /// <param name="registry">The valid name of a registry from the query; null if the query has none.</param>
-    protected virtual ContentRequest Name(RegistryPath path, string? registry) => new(path, registry);
+    protected virtual ContentRequest Name(HttpRequest request, RegistryPath path, string? registry) => new(path, registry);
 
     protected bool IsMirrored(ContentRequest content) => policy.Check(content) is null;
 
@@ -126,7 +127,7 @@ internal abstract partial class PullEndpoint(
             return false;
         }
 
-        content = Name(path, string.IsNullOrEmpty(registry) ? null : registry);
+        content = Name(http.Request, path, string.IsNullOrEmpty(registry) ? null : registry);
         error = null;
         return true;
     }

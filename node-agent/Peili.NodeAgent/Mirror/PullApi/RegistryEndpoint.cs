@@ -50,14 +50,14 @@ internal sealed class RegistryEndpoint(
     }
 
     /// <summary>containerd names the registry in the query, and other clients name it in the path.</summary>
-    protected override ContentRequest Name(RegistryPath path, string? registry)
+    protected override ContentRequest Name(HttpRequest request, RegistryPath path, string? registry)
     {
         if (registry is null && NamedRegistry.TrySplit(path.Repository, out var host, out var repository))
         {
             return new ContentRequest(path with { Repository = repository }, host);
         }
 
-        if (registry is not null && access.Secret is not null)
+        if (registry is not null && access.HasSecret(request))
         {
             known.Add(registry);
         }

@@ -134,7 +134,7 @@ internal static class ImageSetReasons
     public const string OtherDigest = nameof(OtherDigest);
 
     /// <summary>Nodes have the image without some of its layers, and no other node has these. Another pull would not fetch them.</summary>
-    /// <remarks>Run the <c>ctr</c> command in the message on one node.</remarks>
+    /// <remarks>Run the <c>ctr</c> command in the message on one node. For Talos, the message has another way.</remarks>
     public const string LayersMissing = nameof(LayersMissing);
 
     /// <summary>containerd discards the image's layers, and the agent may not keep them.</summary>

@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Flavors;
 using Peili.Oci;
 using Peili.Operator.Common;
 
@@ -18,9 +19,8 @@ internal static class MissingLayers
     {
         if (NodesIn(LayerState.NoSource) is [_, ..] lacking)
         {
-            // A pull would not help: containerd fetches no layer whose snapshot exists.
-            return (NoSource, $"Layers are missing on {Names.Of(lacking)}, and no other node delivers them. Run on one of these nodes: "
-                + $"ctr --namespace k8s.io content fetch {FullName(seen, image, lacking[0])} (add --user for a private registry).");
+            var remedy = RemedyFor(seen, image, lacking);
+            return (NoSource, $"Layers are missing on {Names.Of(lacking)}, and no other node delivers them. {remedy}");
         }
 
         return NodesIn(LayerState.NotKept) is [_, ..] full
@@ -30,6 +30,22 @@ internal static class MissingLayers
 
         string[] NodesIn(LayerState state) => [.. seen.NodesWithName(image).Where(node => seen.LayersOf(node, image) == state)
             .Select(node => node.Name).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>A pull would not help: containerd fetches no layer whose snapshot exists.</summary>
+    private static string RemedyFor(SetObservation seen, int image, string[] lacking)
+    {
+        string[] withCtr = [.. lacking.Where(node => ToolsOf(node).WithoutCtr is null)];
+        if (withCtr.Length == 0)
+        {
+            return ToolsOf(lacking[0]).WithoutCtr!;
+        }
+
+        var where = withCtr.Length == lacking.Length ? "one of these nodes" : withCtr[0];
+        return $"Run on {where}: ctr --namespace k8s.io content fetch {FullName(seen, image, withCtr[0])} "
+            + "(add --user for a private registry).";
+
+        FlavorTools ToolsOf(string node) => FlavorCatalog.BuiltIn.GetOrUnknown(seen.FindNode(node)?.Flavor).Tools;
     }
 
     /// <summary>ctr needs the registry in the name. The digest is the node's, because the tag may have moved.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Flavors;
 using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
@@ -94,6 +95,5 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
         isWarning: true,
         "NotReleased",
         "Release",
-        $"{why}, so the hosts files of containerd were not restored. "
-        + "When the node is up again, run there: peili-agent cleanup --keep-configured");
+        $"{why}, so the hosts files of containerd were not restored. {FlavorCatalog.BuiltIn.Detect(node.Facts).Tools.RestoreHosts}");
 }

@@ -68,10 +68,12 @@ internal static class NodeConditions
         return False(AgentReachable, hasAnswered ? Lost : "NotStarted", message);
     }
 
+    /// <summary>A firewall that passes replies keeps a member alive, because its own datagrams open the way back.</summary>
     private static string HowPeersSeeIt(Member? member) => member?.State switch
     {
         null => "No other agent has seen it",
-        "Alive" => "Other agents reach it: check for a firewall between the operator and the node's peer port",
+        "Alive" => "Its datagrams reach other agents, but its TCP port may be closed to them too. "
+            + "In the node's firewall, open the peer port for TCP from the other nodes and from the operator's pods",
         var state => $"Other agents report it as {state.ToLowerInvariant()}",
     };
 
@@ -97,7 +99,7 @@ internal static class NodeConditions
         { IsReachable: true, Reply: { Overlay.Alive: > 1, UnreachablePeers: { Count: > 0 } unreachable } } => True(
             PeersReachable,
             NodeReasons.SomePeersUnreachable,
-            $"The agent cannot reach {Names.Of(unreachable)}, although other agents do. It gets no images from there."),
+            $"The agent cannot reach {Names.Of(unreachable)} over TCP, although agents run there. It gets no images from there."),
         { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } overlay } =>
             True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond, {overlay.TcpOnly} of them only over TCP."),
         { IsReachable: true, Reply.Overlay: { Alive: > 1 } overlay } => True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond."),

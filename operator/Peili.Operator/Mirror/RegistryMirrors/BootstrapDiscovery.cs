@@ -1,6 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Flavors;
 using Peili.Oci;
 
 namespace Peili.Operator.Mirror.RegistryMirrors;
@@ -86,8 +87,11 @@ internal static class BootstrapDiscovery
             return (false, null);
         }
 
+        var limits = platform.Select(entry => FlavorCatalog.BuiltIn.GetOrUnknown(entry.Node.Flavor).Tools.WithoutCtr).ToList();
+        var otherwise = limits.Contains(null)
+            ? $"Otherwise run this on one node, with --user for a private image: ctr --namespace k8s.io content fetch {image}"
+            : limits[0];
         return (false, $"No {platform.Key} node has all layers of {image}. On {states[0].Name}, {states[0].State!.Error}. "
-            + "If no node has the image, list it in an ImageSet. Otherwise run this on one node, with --user for a private image: "
-            + $"ctr --namespace k8s.io content fetch {image}");
+            + $"If no node has the image, list it in an ImageSet. {otherwise}");
     }
 }

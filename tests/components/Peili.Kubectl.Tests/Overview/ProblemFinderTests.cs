@@ -53,7 +53,8 @@ public sealed class ProblemFinderTests
     [Theory]
     [InlineData("HostsLeftOver", true)]
     [InlineData("HostsDirectoryUnused", false)]
-    public void Hosts_files_from_the_past_of_ready_nodes_are_named_once(string reason, bool isWrong)
+    [InlineData("AgentBypassed", false)]
+    public void Notes_on_the_hosts_files_of_ready_nodes_are_named_once(string reason, bool isWrong)
     {
         var finding = new NodeFinding { Reason = reason, Severity = FindingSeverity.Information, Message = "it stays", Remedy = "Do so." };
         var one = Node("b", Verdict.Compatible, "True", "Mirroring");

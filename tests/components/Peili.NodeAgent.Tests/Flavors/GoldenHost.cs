@@ -45,6 +45,9 @@ internal sealed class GoldenHost : IDisposable
 
     public bool IsLayerDiskFull { get; init; }
 
+    /// <summary>The registries of a running agent that cannot write the hosts files; none for a command.</summary>
+    public IReadOnlyCollection<string> MirroredRegistries { get; init; } = [];
+
     public string ExpectedFlavor => Text("flavor")!;
 
     public FlavorVerdict ExpectedVerdict => Enum.Parse<FlavorVerdict>(Text("verdict")!);
@@ -63,6 +66,7 @@ internal sealed class GoldenHost : IDisposable
         Release = Release,
         KeepsLayers = KeepsLayers,
         IsLayerDiskFull = IsLayerDiskFull,
+        MirroredRegistries = MirroredRegistries,
         Startup = startup,
         Daemon = daemon,
         SocketPath = Flavor.Paths.Socket ?? "",
@@ -77,6 +81,9 @@ internal sealed class GoldenHost : IDisposable
         Directory.CreateDirectory(Path.GetDirectoryName(Root.At(path))!);
         File.WriteAllText(Root.At(path), text);
     }
+
+    /// <summary>Returns the path of a file that lies beside the root of a host.</summary>
+    public static string SourceOf(string name, string path) => Path.Combine(Folder(), name, path);
 
     public void Dispose() => _folder.Delete(recursive: true);
 

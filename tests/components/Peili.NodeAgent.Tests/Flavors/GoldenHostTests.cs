@@ -125,13 +125,14 @@ public sealed class GoldenHostTests
 
     [Theory]
     [MemberData(nameof(Discarding))]
-    [InlineData("talos")]
+    [InlineData("talos-1.13")]
+    [InlineData("talos-1.14")]
     public void Without_kept_layers_a_discarding_host_needs_a_remedy_that_works(string name)
     {
         using var host = new GoldenHost(name) { KeepsLayers = false };
         Reasons(host.Check()).ShouldContain(nameof(Finding.LayersDiscarded));
 
-        if (name == "talos")
+        if (host.Flavor.Name == "talos")
         {
             PlatformStandIns.Apply(host, host.Check());
         }

@@ -28,7 +28,7 @@ public sealed partial class PlanTests
         owner.Make(change);
         var report = host.Check();
         var plan = PlanOf(report);
-        if (name == "talos" && change != OwnersChange.None)
+        if (host.Flavor.Name == "talos" && change != OwnersChange.None)
         {
             plan.Steps[0].Remedy.ShouldStartWith("Peili has no steps for this on Talos");
             return;

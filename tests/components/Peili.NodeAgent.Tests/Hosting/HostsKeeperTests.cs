@@ -66,49 +66,6 @@ public sealed class HostsKeeperTests : IDisposable
         (Written, keeper.State.Step).ShouldBe(($"{ours}# edited since\n", HostsStep.Pending));
     }
 
-    [Fact]
-    public void Agent_on_Talos_writes_a_folder_that_allows_it_and_restores_it()
-    {
-        var before = Written;
-        var (keeper, time) = Start(options => options with { Flavor = "talos" });
-
-        time.Advance(TimeSpan.FromMinutes(1));
-        keeper.Acquire();
-
-        keeper.State.Step.ShouldBe(HostsStep.Mirrored);
-        Written.ShouldContain("127.0.0.1:29950");
-        keeper.Release().ShouldBeEmpty();
-        Written.ShouldBe(before);
-    }
-
-    [Fact]
-    public void Agent_on_Talos_leaves_an_entry_of_the_machine_configuration_as_it_is_also_when_it_stops()
-    {
-        const string platform = "[host.'http://127.0.0.1:29950']\ncapabilities = ['pull', 'resolve']\n";
-        File.WriteAllText(_file, platform);
-        var (keeper, time) = Start(options => options with { Flavor = "talos" });
-        time.Advance(TimeSpan.FromMinutes(1));
-
-        keeper.Acquire();
-        keeper.Withdraw();
-
-        (keeper.State.Step, Written).ShouldBe((HostsStep.Mirrored, platform));
-    }
-
-    [Fact]
-    public void Agent_on_Talos_leaves_an_entry_that_the_machine_configuration_gets_while_it_runs()
-    {
-        const string platform = "[host.'http://127.0.0.1:29950']\ncapabilities = ['pull', 'resolve']\n";
-        var (keeper, time) = Start(options => options with { Flavor = "talos" });
-        time.Advance(TimeSpan.FromMinutes(1));
-        keeper.Acquire();
-        File.WriteAllText(_file, platform);
-
-        keeper.Acquire();
-
-        (keeper.State.Step, Written).ShouldBe((HostsStep.Mirrored, platform));
-    }
-
     [Theory]
     [InlineData("talos")]
     [InlineData("gke")]

@@ -21,11 +21,12 @@ internal static class ContainerdConfiguration
              """;
         var configPath = settings.ConfigPathIsList ? $"{paths.Hosts}:/etc/docker/certs.d" : paths.Hosts;
         var images = release == ContainerdRelease.V2_1 ? Version3(settings, configPath) : Version2(settings, configPath);
+        var imports = settings.Import is null ? "" : $"imports = [\"{settings.Import}\"]\n";
         return $"""
                 version = {(release == ContainerdRelease.V2_1 ? 3 : 2)}
-                {common}
+                {imports}{common}
 
-                {images}
+                {(settings.Import is null ? images : "")}
 
                 {settings.ExtraToml}
                 """;

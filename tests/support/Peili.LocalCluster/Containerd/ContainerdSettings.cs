@@ -29,6 +29,9 @@ public sealed record ContainerdSettings
     /// <summary>Environment variables of the daemon, such as HTTP_PROXY.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The path on the node of a file that has the settings for images, in place of those here; null for none.</summary>
+    public string? Import { get; init; }
+
     /// <summary>Tables to append to the configuration file. A table that is there already cannot be opened again.</summary>
     public string ExtraToml { get; init; } = "";
 }

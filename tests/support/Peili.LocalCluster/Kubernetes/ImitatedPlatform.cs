@@ -5,7 +5,8 @@ using Peili.LocalCluster.Processes;
 namespace Peili.LocalCluster.Kubernetes;
 
 /// <summary>
-/// The files, mounts and labels of a platform's nodes, as its sources have them. It imitates neither SELinux nor the cloud's network.
+/// The files, mounts and labels of a platform's nodes, as its sources or a recording have them. It imitates neither SELinux
+/// nor the cloud's network.
 /// </summary>
 public sealed record ImitatedPlatform
 {
@@ -54,21 +55,14 @@ public sealed record ImitatedPlatform
             """,
     };
 
-    /// <summary>The hosts directory is a read-only bind of a writable folder, below read-only files. runc is 1.2 or newer.</summary>
-    public static ImitatedPlatform Talos { get; } = new()
-    {
-        Flavor = "talos",
-        OsImage = "Talos (v1.13.0)",
-        ConfigPath = "/etc/cri/containerd.toml",
-        HostsPath = "/etc/cri/conf.d/hosts",
-        Settings = new ContainerdSettings { DiscardUnpackedLayers = true },
-        RuncFolder = s_newRunc,
-        Script = """
-            mkdir -p etc/cri/conf.d/hosts /etc/cri
-            mount --bind -o ro etc/cri /etc/cri
-            mount --bind -o ro etc/cri/conf.d/hosts /etc/cri/conf.d/hosts
-            """,
-    };
+    /// <summary>The hosts directory and cri.toml are read-only binds of writable ones, in a read-only directory.</summary>
+    public static ImitatedPlatform Talos113 => TalosOf("1.13", "v1.13.9", """
+        mount --bind -o ro etc/cri/conf.d/hosts /etc/cri/conf.d/hosts
+        mount --bind -o ro etc/cri/conf.d/cri.toml /etc/cri/conf.d/cri.toml
+        """);
+
+    /// <summary>All files are in one read-only view of a writable directory.</summary>
+    public static ImitatedPlatform Talos114 => TalosOf("1.14", "v1.14.0-rc.1", mounts: "");
 
     /// <summary>The reason why Talos cannot be imitated here, or null.</summary>
     public static string? WhyNoTalos => File.Exists(Path.Combine(s_newRunc, "runc"))
@@ -108,6 +102,28 @@ public sealed record ImitatedPlatform
 
         var path = $"{RuncFolder}:{ContainerdInstallation.Find(options.Containerd).SearchPath}";
         return options with { Settings = Settings with { Environment = new Dictionary<string, string> { ["PATH"] = path } } };
+    }
+
+    /// <summary>With the recorded cri.toml, less two settings for runc that need Talos itself. runc is 1.2 or newer.</summary>
+    private static ImitatedPlatform TalosOf(string release, string version, string mounts)
+    {
+        const string generated = "/etc/cri/conf.d/cri.toml";
+        var recorded = Checkout.PathOf("tests", "components", "Peili.NodeAgent.Tests", "Flavors", "Hosts", $"talos-{release}", "root");
+        return new ImitatedPlatform
+        {
+            Flavor = "talos",
+            OsImage = $"Talos ({version})",
+            ConfigPath = "/etc/cri/containerd.toml",
+            HostsPath = "/etc/cri/conf.d/hosts",
+            Settings = new ContainerdSettings { Import = generated },
+            RuncFolder = s_newRunc,
+            Script = $"""
+                mkdir -p etc/cri/conf.d/hosts /etc/cri
+                grep -v -e base_runtime_spec -e ShimCgroup "{recorded}{generated}" >.{generated}
+                mount --bind -o ro etc/cri /etc/cri
+                {mounts}
+                """,
+        };
     }
 
     /// <summary>Changes a node's file system, and returns where its containerd has its files then.</summary>

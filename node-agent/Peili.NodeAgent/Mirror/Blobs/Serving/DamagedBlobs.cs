@@ -1,13 +1,16 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.Containerd;
+using Peili.Flavors;
 using Peili.Hosting;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
 /// <summary>Reports the blobs that a request has found damaged, unreadable or missing, each until it is repaired or removed.</summary>
-internal sealed class DamagedBlobs(ImageStoreWatcher watcher, ContainerdClient containerd, FailureTable failures, TimeProvider time)
+internal sealed class DamagedBlobs(
+    AgentOptions options, ImageStoreWatcher watcher, ContainerdClient containerd, FailureTable failures, TimeProvider time)
 {
     /// <summary>The job under which all trouble with stored blobs is reported. Its items are digests, and each is checked here.</summary>
     public const string JobName = "content store";
@@ -124,11 +127,12 @@ internal sealed class DamagedBlobs(ImageStoreWatcher watcher, ContainerdClient c
     {
         var images = FindImages(watcher.Current ?? ImageStoreSnapshot.Empty, digest);
         var names = images.Count == 0 ? "an unknown image" : NameList.Join(images, MaxNamedImages);
+        var command = FlavorCatalog.BuiltIn.GetOrUnknown(options.Flavor).Tools.RemoveImage;
 
         // containerd keeps the damaged blob, and fetches no other, as long as any image has it.
         var remedy = images.Count > 1
-            ? $"Check the node's disk. Then remove all of {names} from the node (crictl rmi), before you pull any of them again."
-            : $"Check the node's disk. Then remove {names} from the node (crictl rmi), and pull it again.";
+            ? $"Check the node's disk. Then remove all of {names} from the node ({command}), before you pull any of them again."
+            : $"Check the node's disk. Then remove {names} from the node ({command}), and pull it again.";
         return new Failure(JobName, digest.ToString(), $"this blob of {names} {fault}", remedy);
     }
 

@@ -46,9 +46,11 @@ internal static class DaemonChecks
         }
         else if (daemon.Started is { } started && LastEdited(node.Host, configuration) is { File: { } file, At: var edited } && edited > started)
         {
-            yield return new NodeFinding(
-                Finding.EditedSinceStart, FindingSeverity.Warning,
-                string.Create(CultureInfo.InvariantCulture, $"the file was changed at {edited:u}, after the start of containerd at {started:u}. Changes take effect after a restart"), file);
+            var times = string.Create(
+                CultureInfo.InvariantCulture, $"the file was changed at {edited:u}, after the start of containerd at {started:u}");
+            yield return node.Flavor.RewritesConfiguration
+                ? new(Finding.EditedSinceStart, FindingSeverity.Information, $"{times}. The change takes effect at the next reboot", file)
+                : new(Finding.EditedSinceStart, FindingSeverity.Warning, $"{times}. Changes take effect after a restart", file);
         }
     }
 

@@ -39,7 +39,8 @@ internal static class HostsChecks
             yield return Unreadable(node, exception);
         }
 
-        foreach (var finding in IsOwned(node, registries).Concat(Hidden(node, registries)).Concat(MissesDockerHub(node, registries))
+        foreach (var finding in PlatformHostsChecks.Find(node, registries).Concat(Hidden(node, registries))
+            .Concat(MissesDockerHub(node, registries))
             .Concat(registries.SelectMany(registry => Broken(node, configuration.Release, registry))).Concat(Outdated(node, configuration)))
         {
             yield return finding;
@@ -52,17 +53,6 @@ internal static class HostsChecks
         $"the agent cannot read a hosts file: {exception.Message}",
         node.HostsDirectory,
         exception is UnauthorizedAccessException ? "Make root the owner of that file." : "Correct or remove that file.");
-
-    /// <summary>Where the system writes these files and takes ours away, the agent must be among what it was told.</summary>
-    private static IEnumerable<NodeFinding> IsOwned(NodeUnderCheck node, IReadOnlyList<RegistryHosts> registries)
-    {
-        if (node.Flavor.ManagesHosts && !node.CanWriteHosts && !registries.Any(registry => registry.Names(node.Agent)))
-        {
-            yield return new NodeFinding(
-                Finding.HostsDirectoryOwned, FindingSeverity.Error, $"{node.Flavor.Title} manages these files, and none of them contains {node.Agent.GetLeftPart(UriPartial.Authority)}",
-                node.HostsDirectory);
-        }
-    }
 
     /// <summary>
     /// GKE makes the name of an entry in registryHosts its server, and docker.io itself is a web site. The node still mirrors, so

@@ -1,5 +1,6 @@
 using Peili.AgentApi.Reports.Checks;
 using Peili.Containerd;
+using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
@@ -127,6 +128,7 @@ internal sealed partial class NodeChecker(
             HostsDirectory = options.HostsDirectory ?? flavor.Paths.Hosts ?? _flavors.Unknown.Paths.Hosts!,
             CanWriteHosts = Directory.Exists(options.HostsDirectory) && !WriteAccess.IsDenied(options.HostsDirectory),
             IsRunningAgent = true,
+            MirroredRegistries = options.Registries.Count > 0 ? options.Registries : [HostsDirectory.Default],
             StatePath = options.StatePath,
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),
             KeepsLayers = options.Layers.IsOn,

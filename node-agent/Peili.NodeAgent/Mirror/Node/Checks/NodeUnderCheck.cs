@@ -61,6 +61,9 @@ internal sealed record NodeUnderCheck
     /// <summary>True if this process is a running agent that may write there, so that the platform's settings need not name it.</summary>
     public bool CanWriteHosts { get; init; }
 
+    /// <summary>The registries that a running agent is to mirror, or <c>_default</c> for all. A command knows none.</summary>
+    public IReadOnlyCollection<string> MirroredRegistries { get; init; } = [];
+
     /// <summary>A running agent keeps its hosts files up to date, and reports one that it cannot read. A command fails instead.</summary>
     public bool IsRunningAgent { get; init; }
 

@@ -190,7 +190,7 @@ internal sealed class HostsKeeper(
     private HostsSettings SettingsFor(HostsReading reading)
     {
         var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
-        return settings with { Author = HostsAuthor.Serve };
+        return settings with { Author = HostsAuthor.Serve, PlatformAgent = _platform.Agent };
     }
 
     /// <summary>Undoes what agents wrote. With the settings of an inspection, the agent stays where `configure` put it.</summary>
@@ -298,12 +298,6 @@ internal sealed class HostsKeeper(
 
             if (_platform.IsOnlyWriter)
             {
-                if (_revision is not null)
-                {
-                    // The platform's settings have got the agent while it ran.
-                    Restore();
-                }
-
                 return options.Inspect ? InspectedHosts.Read(HostRoot.Own, options, _release) : _platform.State;
             }
 
@@ -329,6 +323,7 @@ internal sealed class HostsKeeper(
             }
 
             OwnBackups();
+            _platform.ForgetReplacedFiles();
             if (options.Inspect && HostsDirectory.Recorded(options.StatePath) is not null)
             {
                 _log.LogChanges(Restore(SettingsFor(Read(HostRoot.Own, release).On(options.Flavor))));
@@ -396,6 +391,11 @@ internal sealed class HostsKeeper(
         }
 
         _settled = edits.IsEmpty ? host : null;
+        if (_platform.FindFailure(edits) is { } failure)
+        {
+            return failure;
+        }
+
         return new HostsState(HostsStep.Mirrored, edits.Skipped.Count == 0 ? null : string.Join("; ", edits.Skipped))
         {
             IsLinked = reading.IgnoredList is { } list && new ConfigPathLink(HostRoot.Own, list, options.HostsDirectory!).Exists,

@@ -9,6 +9,8 @@ namespace Peili.NodeAgent.Mirror.Node.Hosts;
 /// <summary>The hosts files that a platform generates from its own settings, as Bottlerocket, Talos and GKE do.</summary>
 internal sealed class PlatformHosts(AgentOptions options)
 {
+    private const int MaxUnmetSettings = 5;
+
     private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly Uri _agent = HostsTarget.AgentUrl(options.RegistryAddress);
@@ -16,7 +18,7 @@ internal sealed class PlatformHosts(AgentOptions options)
     public bool ManagesHosts => _flavor is { ManagesHosts: true };
 
     /// <summary>True if only the platform writes the files. That depends on the release of Bottlerocket or Talos.</summary>
-    public bool IsOnlyWriter => ManagesHosts && (WriteAccess.IsDenied(options.HostsDirectory!) || NamesAgent);
+    public bool IsOnlyWriter => ManagesHosts && WriteAccess.IsDenied(options.HostsDirectory!);
 
     /// <summary>The state while <see cref="IsOnlyWriter"/>. <c>check</c> reports whether the files name the agent.</summary>
     public HostsState State => options.Hosts is { Mirrors.Count: 0, Upstream: true, ReplaceExisting: false, Registries: null }
@@ -25,15 +27,28 @@ internal sealed class PlatformHosts(AgentOptions options)
             HostsStep.Failed,
             $"{options.HostsDirectory} is read-only on {options.Flavor}: set mirrors and fallback in the node's own settings");
 
-    /// <summary>True if Talos' machine configuration has the agent. Its entry must outlast this agent, as for a rollback.</summary>
-    private bool NamesAgent => _flavor is { HostsAreReadOnly: true } && _hosts.IsNamedByOthers(_agent);
+    /// <inheritdoc cref="HostsSettings.PlatformAgent"/>
+    public Uri? Agent => _flavor is { HostsAreReadOnly: true } ? _agent : null;
+
+    /// <summary>Returns the state if files of the platform do not honor a setting; otherwise null.</summary>
+    public HostsState? FindFailure(HostsEdits edits)
+    {
+        if (edits.UnmetSettings.Count == 0)
+        {
+            return null;
+        }
+
+        var reason = $"{string.Join("; ", edits.UnmetSettings.Take(MaxUnmetSettings))}. The agent does not edit a file in which "
+            + $"{_flavor!.Title} names it: make that setting in the machine configuration, or remove the agent from it";
+        return new HostsState(HostsStep.Failed, reason);
+    }
 
     /// <summary>Keeps the platform's own entries for the agent from being restored away.</summary>
     public void ForgetReplacedFiles()
     {
-        if (_flavor is { HostsAreReadOnly: true })
+        if (Agent is { } agent)
         {
-            _hosts.ForgetReplacedFiles(_agent);
+            _hosts.ForgetReplacedFiles(agent);
         }
     }
 

@@ -53,8 +53,7 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
     }
 
     /// <summary>Whether one of its hosts is the agent.</summary>
-    public bool Names(Uri agent) => InForce.Hosts.Any(host =>
-        Uri.TryCreate(host.Endpoint(Registry), UriKind.Absolute, out var url) && url.GetLeftPart(UriPartial.Authority) == agent.GetLeftPart(UriPartial.Authority));
+    public bool Names(Uri agent) => InForce.IndexOf(agent) >= 0;
 
     private static RegistryHosts Read(string registry, HostsInForce found) => new(registry, $"{found.Folder?.Path}/{HostsFolder.FileName}", found);
 }

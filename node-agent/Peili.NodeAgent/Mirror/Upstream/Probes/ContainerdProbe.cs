@@ -81,7 +81,7 @@ internal sealed partial class ContainerdProbe(
         await using var stopping = cancellationToken.Register(() => folder?.Dispose());
 
         // Where certs.d is read-only, the probe takes the way of a real pull. containerd would forward the secret with the redirect.
-        if (folder is null && (access.Secret is not null || !request.Host.IsRegistry))
+        if (folder is null && (access.IsRequired || !request.Host.IsRegistry))
         {
             return null;
         }

@@ -46,19 +46,45 @@ public sealed class NewNodePlanTests
         node.Reason.ShouldNotBeNull().ShouldContain(reason);
     }
 
+    [Theory]
+    [InlineData("talos")]
+    [InlineData("talos" + Node.NoResolvConfSuffix)]
+    public void A_Talos_node_also_needs_the_image_of_kubelet(string pool)
+    {
+        var node = Evaluate(HeldBy("a", "b"), pool: pool);
+
+        node.Verdict.ShouldBe(CoverageVerdict.Unknown);
+        node.Reason.ShouldNotBeNull().ShouldContain("kubelet's image");
+        node.Remedy.ShouldNotBeNull().ShouldContain("image cache");
+        Evaluate(HeldBy(), pool: pool).Verdict.ShouldBe(CoverageVerdict.Incomplete);
+    }
+
+    [Theory]
+    [InlineData("talos", false)]
+    [InlineData("kind", true)]
+    public void Only_a_node_that_has_ctr_is_told_to_fetch_layers_with_it(string flavor, bool hasCtr)
+    {
+        var group = new NodeGroup("linux", "amd64", new AgentPool("default", flavor), null, []);
+
+        var remedy = CoverageFinding.Of(ImageCopies.Of("redis:7", PullObstacle.MissingBlobs), "default", group).Remedy.ShouldNotBeNull();
+
+        remedy.Contains("ctr --namespace", StringComparison.Ordinal).ShouldBe(hasCtr);
+        remedy.Contains("talosctl", StringComparison.Ordinal).ShouldBe(!hasCtr);
+    }
+
     private static ImageCopies HeldBy(params string[] nodes) => nodes.Length == 0
         ? ImageCopies.Of(Image, PullObstacle.NoHolder)
         : ImageCopies.Of(Image, PullObstacle.None) with { Digest = "sha256:1", Copies = [.. nodes.Select(one => new ImageCopy(one, ""))] };
 
     private static NewNodeCoverage Evaluate(
-        ImageCopies copies, string pullPolicy = "Never", bool isOperatorDown = false, string paused = "false")
+        ImageCopies copies, string pullPolicy = "Never", bool isOperatorDown = false, string paused = "false", string pool = "kubeadm")
     {
         var mirror = new RegistryMirror
         {
             Metadata = new ObjectMeta { Name = "default", Annotations = new Dictionary<string, string> { ["peili.dev/paused"] = paused } },
             Status = new RegistryMirrorStatus { AgentImage = Image },
         };
-        var group = new NodeGroup("linux", "amd64", new AgentPool("default", "kubeadm"), null, []);
+        var group = new NodeGroup("linux", "amd64", new AgentPool("default", pool), null, []);
         var plan = new NewNodePlan(group, mirror, [new ImageUse("agent", Image, pullPolicy)], needsSandbox: false)
         {
             Nodes = s_nodes,

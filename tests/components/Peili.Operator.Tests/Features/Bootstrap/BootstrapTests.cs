@@ -118,6 +118,23 @@ public sealed class BootstrapTests
         });
     }
 
+    [Theory]
+    [InlineData("talos", false)]
+    [InlineData("kubeadm", true)]
+    public void Missing_layers_are_fetched_with_ctr_only_if_a_node_has_it(string secondFlavor, bool hasCtr)
+    {
+        var spec = s_on with { Bootstrap = new BootstrapSpec { Address = "lb.test" } };
+        var image = new BootstrapImage { Image = $"{BootstrapImages.ParsePinned(s_agent)}", Error = "answered 401" };
+        var lacking = new StatusReply { BootstrapImages = { image } };
+
+        var found = BootstrapDiscovery.Of(MirrorOf(spec), s_agent, [], [(NodeOf("talos"), lacking), (NodeOf(secondFlavor), lacking)])!;
+
+        found.Message.ShouldContain(hasCtr ? "ctr --namespace" : "Talos has no command");
+
+        static Node NodeOf(string flavor) =>
+            new() { Metadata = new() { Labels = new Dictionary<string, string> { [Node.FlavorLabel] = flavor } } };
+    }
+
     [Fact]
     public void An_agent_that_has_not_restarted_with_the_images_yet_may_have_their_layers()
     {

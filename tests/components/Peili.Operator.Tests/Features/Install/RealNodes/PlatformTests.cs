@@ -21,7 +21,7 @@ public sealed class PlatformTests
         await using var cluster = await RealCluster.StartAsync(nodes: 0, importsImages: false);
         using var release = await UnpackedRelease.CreateAsync();
         ImitatedPlatform[] platforms =
-            [ImitatedPlatform.Talos, ImitatedPlatform.Gke, ImitatedPlatform.Eks, ImitatedPlatform.Aks, ImitatedPlatform.Bottlerocket];
+            [ImitatedPlatform.Talos113, ImitatedPlatform.Gke, ImitatedPlatform.Eks, ImitatedPlatform.Aks, ImitatedPlatform.Bottlerocket];
         foreach (var platform in platforms)
         {
             await cluster.Kubernetes.AddNodeAsync(platform.ToNodeOptions(), Cancellation);

@@ -1,5 +1,5 @@
 flavor: talos
-containerd: 2.2.4
+containerd: 2.3.3
 verdict: NeedsConfiguration
 findings: [HostsDirectoryOwned]
 remedy: add it as a mirror to the machine configuration
