@@ -57,8 +57,8 @@ steps:
             endpoints: ["http://127.0.0.1:29950"]
 - finding: DefaultHidden
   text: 'An agent that can write the hosts directory adds itself within a minute. Otherwise list the agent as this registry''s first
-    endpoint in the machine configuration (talosctl edit machineconfig). If the registry has TLS settings, list the registry itself
-    too, as below: Talos applies them only to listed endpoints.'
+    endpoint in the machine configuration, before its mirrors (talosctl edit machineconfig). If the registry has TLS settings, list the
+    registry itself too, as below: Talos applies them only to listed endpoints. With overridePath, end the agent''s endpoint with /v2.'
   snippet: |
     machine:
       registries:
@@ -68,6 +68,8 @@ steps:
 - finding: AgentBypassed
   text: 'In the machine configuration, move the agent to the front of these endpoints (talosctl edit machineconfig; a patch appends).
     Unless SELinux is enforcing, you can remove it there instead: it then adds itself in front.'
+- finding: FallbackMissing
+  text: 'Remove skipFallback from that mirror in the machine configuration (talosctl edit machineconfig).'
 - finding: HostsFileInvalid
   text: 'Correct the settings of that registry in the machine configuration (talosctl edit machineconfig).'
 confidence: SourceRead

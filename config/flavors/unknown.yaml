@@ -56,6 +56,8 @@ steps:
   text: 'An agent that writes the hosts files adds itself within a minute; if this lasts, its log has the cause. On a node that peili-agent configure has set up, run that again.'
 - finding: AgentBypassed
   text: 'In the settings from which the platform generates this file, make the agent the first mirror.'
+- finding: FallbackMissing
+  text: 'In the settings from which the platform generates this file, allow the registry after the agent.'
 - finding: HostsFileInvalid
   text: 'Correct the line that the finding names. containerd reads the file again at the next pull.'
 - finding: ReferrersRefused

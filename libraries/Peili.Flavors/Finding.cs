@@ -133,4 +133,7 @@ public enum Finding
 
     /// <summary>The platform's settings name the agent behind another mirror, or only for some registries. The verdict stays.</summary>
     AgentBypassed,
+
+    /// <summary>The platform's settings name only the agent, although <c>upstreamFallback</c> is on. The verdict stays.</summary>
+    FallbackMissing,
 }

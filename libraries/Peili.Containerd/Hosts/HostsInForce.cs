@@ -21,16 +21,7 @@ public sealed record HostsInForce(HostsFolder? Folder, IReadOnlyList<RegistryHos
     public bool SkipsRegistry => Declared.Count > Hosts.Count;
 
     /// <summary>Returns the position of the agent among <see cref="Hosts"/>; -1 if containerd does not ask it.</summary>
-    public int IndexOf(Uri agent)
-    {
-        var origin = agent.GetLeftPart(UriPartial.Authority);
-        return Hosts.Select(OriginOf).ToList().IndexOf(origin);
-
-        static string? OriginOf(RegistryHost host) =>
-            host.Url.Length > 0 && Uri.TryCreate(host.Endpoint(HostsDirectory.Default), UriKind.Absolute, out var url)
-                ? url.GetLeftPart(UriPartial.Authority)
-                : null;
-    }
+    public int IndexOf(Uri agent) => Hosts.ToList().FindIndex(host => host.IsAt(agent));
 
     /// <summary>The reason why some builds of a release ignore a hosts.toml that others read, or crash on it; null if all builds agree.</summary>
     /// <param name="file">The file's name, for messages.</param>

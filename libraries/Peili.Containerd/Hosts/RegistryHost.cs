@@ -69,6 +69,11 @@ public sealed record RegistryHost(string Url)
     /// <param name="registry">The registry's name; <see cref="HostsDirectory.Default"/> for any.</param>
     public bool Is(string registry) => Url.Length == 0 || GoUrl.Authority(Url) is { } authority && AddressesOf(registry).Contains(authority, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Returns true if this host has the scheme, address and port of a listener, with whatever path.</summary>
+    public bool IsAt(Uri listener) => Url.Length > 0
+        && Uri.TryCreate(Endpoint(HostsDirectory.Default), UriKind.Absolute, out var url)
+        && url.GetLeftPart(UriPartial.Authority) == listener.GetLeftPart(UriPartial.Authority);
+
     /// <summary>Returns true for a header that containerd drops when it follows a redirect to another host.</summary>
     public static bool IsCredential(string header) => s_credentials.Contains(header, StringComparer.OrdinalIgnoreCase);
 

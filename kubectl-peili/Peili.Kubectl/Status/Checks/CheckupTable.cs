@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Flavors;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Kubernetes.Models;
 using Peili.Terminal;
@@ -101,10 +102,17 @@ internal static class CheckupTable
         return new Cell($"pod {pod.Metadata.Name} is not ready{(isNews ? $": {pod.Trouble}" : "")}", Tint.Red);
     }
 
+    private static bool IsAboutPlatformHosts(NodeFinding finding) =>
+        finding.Reason is nameof(Finding.AgentBypassed) or nameof(Finding.FallbackMissing);
+
     private static string NextOf(NodeCheckup check) => check switch
     {
         { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.ToPlan().Steps.Count > 0 =>
             "The node is ready, but needs the steps above.",
+        { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindUnreachablePeers(check.Node) is not null =>
+            "The node is ready, but cannot reach some peers. See kubectl peili status.",
+        { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.Any(IsAboutPlatformHosts) =>
+            "The node is ready, but not for every pull. See the notes above.",
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",
         { Verdict: Verdict.Unsupported } => "Nodes of this flavor do not support mirroring. They pull from upstream, as without Peili.",
         { Verdict: Verdict.NeedsConfiguration, Node.Status: { } status } when RemediationOffer.CanRepair(status.Flavor, check.Findings) =>

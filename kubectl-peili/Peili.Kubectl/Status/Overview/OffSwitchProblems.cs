@@ -52,7 +52,8 @@ internal static class OffSwitchProblems
                 false,
                 $"Pulls still go through the agents of {NamesOf(same)}, because the platform or peili-agent configure has named them. "
                 + same.Key,
-                $"Remove that mirror from the platform's settings, or run peili-agent cleanup on the node. See {Recipe}");
+                "Remove that mirror from the platform's settings. "
+                + $"If peili-agent configure wrote it, run peili-agent cleanup on the node. See {Recipe}");
         }
     }
 

@@ -27,7 +27,7 @@ internal static class ProblemFinder
             .. OffSwitchProblems.Find(mirrors, nodes),
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. UnreachablePeers.Find(mirrors, nodes),
             .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
-            .. SideFindings.OfBypassedAgents(nodes), .. GrantProblems.Find(mirrors, nodes),
+            .. SideFindings.OfPlatformHosts(nodes), .. GrantProblems.Find(mirrors, nodes),
             .. UnusedSettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }

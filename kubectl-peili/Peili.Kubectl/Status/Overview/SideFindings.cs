@@ -20,9 +20,9 @@ internal static class SideFindings
         from found in Group(nodes, nameof(Finding.HostsLeftOver), nameof(Finding.HostsDirectoryUnused))
         select new Problem(found.Reason == nameof(Finding.HostsLeftOver), $"On {found.Names}, {found.Message}.", found.Remedy);
 
-    /// <summary>Pulls that the platform's own settings lead past the agent.</summary>
-    public static IEnumerable<Problem> OfBypassedAgents(IEnumerable<NodeMirrorStatus> nodes) =>
-        from found in Group(nodes, nameof(Finding.AgentBypassed))
+    /// <summary>Settings of the platform that lead pulls past the agent, or only to it.</summary>
+    public static IEnumerable<Problem> OfPlatformHosts(IEnumerable<NodeMirrorStatus> nodes) =>
+        from found in Group(nodes, nameof(Finding.AgentBypassed), nameof(Finding.FallbackMissing))
         select new Problem(false, $"On {found.Names}, {found.Message}.", found.Remedy);
 
     private static IEnumerable<SharedFinding> Group(IEnumerable<NodeMirrorStatus> nodes, params string[] reasons) =>

@@ -19,7 +19,7 @@ internal static class UnreachablePeers
             .OrderBy(group => group.Count()).ThenBy(group => group.Key, StringComparer.Ordinal).ToList();
         var ports = string.Join(", ", mirrors.Select(mirror => mirror.Spec.Ports.Peer).Distinct());
         var remedy = $"Open TCP and UDP {ports} between all nodes. Sites that cannot reach each other are not supported: "
-            + "select the nodes of one site by spec.nodeSelector.";
+            + "select the nodes of one site by spec.nodeSelector. See docs/install.md#firewall";
         foreach (var group in groups.Take(MaxGroups))
         {
             yield return new Problem(true, $"On {NameList.Join([.. group.Order(StringComparer.Ordinal)], MaxNames)}: {group.Key}", remedy);

@@ -45,6 +45,8 @@ internal sealed class GoldenHost : IDisposable
 
     public bool IsLayerDiskFull { get; init; }
 
+    public Uri Agent { get; init; } = new("http://127.0.0.1:29950");
+
     /// <summary>The registries of a running agent that cannot write the hosts files; none for a command.</summary>
     public IReadOnlyCollection<string> MirroredRegistries { get; init; } = [];
 
@@ -71,7 +73,7 @@ internal sealed class GoldenHost : IDisposable
         Daemon = daemon,
         SocketPath = Flavor.Paths.Socket ?? "",
         HostsDirectory = hosts ?? Flavor.Paths.Hosts ?? "",
-        Agent = new Uri("http://127.0.0.1:29950"),
+        Agent = Agent,
     });
 
     public string Read(string path) => File.ReadAllText(Root.At(path));

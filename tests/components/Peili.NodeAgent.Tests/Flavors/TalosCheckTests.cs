@@ -38,6 +38,21 @@ public sealed class TalosCheckTests
     }
 
     [Theory]
+    [InlineData("http://127.0.0.1:29950", FlavorVerdict.NeedsConfiguration)]
+    [InlineData("http://127.0.0.1:29950/v2", FlavorVerdict.Compatible)]
+    public void With_overridePath_the_agents_endpoint_needs_the_path_of_the_API(string endpoint, FlavorVerdict verdict)
+    {
+        using var host = new GoldenHost("talos-1.13");
+        HostsOf(host).Patch(new Dictionary<string, string> { ["_default"] = $"[host]\n[host.'{endpoint}']\noverride_path = true\n" });
+
+        var report = host.Check();
+
+        report.Verdict.ShouldBe(verdict);
+        report.Findings.Where(finding => finding.Severity == FindingSeverity.Warning)
+            .ShouldAllBe(finding => finding.Remedy!.EndsWith("http://127.0.0.1:29950/v2.", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("_default", true)]
     [InlineData("ghcr.io", true)]
     [InlineData("own.corp.test:5443", false)]
@@ -103,6 +118,16 @@ public sealed class TalosCheckTests
         var printed = host.Check().Findings.Single(finding => finding.Reason == Finding.HostsDirectoryOwned).Snippet.ShouldNotBeNull();
 
         File.ReadAllText(Checkout.PathOf("config", "samples", "talos_machine_patch.yaml")).ShouldEndWith(printed);
+    }
+
+    [Fact]
+    public void The_printed_patch_has_the_agents_own_port()
+    {
+        using var host = new GoldenHost("talos-1.13") { Agent = new Uri("http://127.0.0.1:5050") };
+
+        var printed = host.Check().Findings.Single(finding => finding.Reason == Finding.HostsDirectoryOwned).Snippet;
+
+        printed.ShouldNotBeNull().ShouldContain("endpoints: [\"http://127.0.0.1:5050\"]");
     }
 
     private static TalosHosts HostsOf(GoldenHost host) => new(host.Root.At(TalosHosts.Usual), TalosHosts.Usual);

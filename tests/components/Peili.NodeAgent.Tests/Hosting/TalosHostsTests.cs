@@ -134,8 +134,12 @@ public sealed class TalosHostsTests : IAsyncLifetime
             _ => new HostsWishes { Mirrors = [new MirrorSettings("http://cache.corp.test:5000")] },
         };
 
-        var state = (await StartAsync(options => options with { Hosts = wishes })).State;
+        var keeper = await StartAsync(options => options with { Hosts = wishes });
+        var written = _talos.ReadAll();
+        keeper.Acquire();
 
+        _talos.ReadAll().ShouldBe(written, "the agent does not take its own entries for the platform's");
+        var state = keeper.State;
         state.Step.ShouldBe(failure is null ? HostsStep.Mirrored : HostsStep.Failed);
         state.Reason?.ShouldStartWith($"{_talos.PathOf(folder)} {failure}. ");
         HasAgentWithSecret(OwnCa).ShouldBeTrue();

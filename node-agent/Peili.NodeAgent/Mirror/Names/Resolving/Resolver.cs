@@ -89,7 +89,18 @@ internal sealed class Resolver(
         var request = resolution.Request;
         if (resolution.NeedsHolder || !known.Contains(request.Registry))
         {
-            return await FindHoldingAsync(resolution, cancellationToken) == Holding.Named ? null : ResolutionOutcome.NotHeld;
+            if (await FindHoldingAsync(resolution, cancellationToken) == Holding.Named)
+            {
+                return null;
+            }
+
+            if (resolution.NeedsReason && hosts.UrlsOf(request).Count == 0)
+            {
+                // The pull's error must not blame a registry that containerd never asks.
+                resolution.Answer = HostSequence.NoUpstream;
+            }
+
+            return ResolutionOutcome.NotHeld;
         }
 
         if ((resolution.TakesAnswer && hosts.IsDirect(request)) || await MayNodesResolveAsync(resolution, cancellationToken))

@@ -99,9 +99,6 @@ internal static class HostsChecks
     private static bool IsSeen(NodeUnderCheck node, string file) =>
         node.Host.IsMounted || Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is null || file.StartsWith($"{Path.GetDirectoryName(node.HostsDirectory)}/", StringComparison.Ordinal);
 
-    private static bool IsAgent(NodeUnderCheck node, RegistryHost host) =>
-        Uri.TryCreate(host.Url, UriKind.Absolute, out var url) && url.Authority == node.Agent.Authority;
-
     private static IEnumerable<NodeFinding> Broken(NodeUnderCheck node, ReleaseNumber release, RegistryHosts registry)
     {
         if (registry.InForce.Ignored is { } reason)
@@ -120,7 +117,7 @@ internal static class HostsChecks
             yield return new NodeFinding(Finding.HostsFileInvalid, FindingSeverity.Warning, doubt, registry.File);
         }
 
-        if (registry.InForce.SkipsRegistry && registry.InForce.Hosts.All(host => IsAgent(node, host)))
+        if (registry.InForce.SkipsRegistry && registry.InForce.Hosts.All(host => host.IsAt(node.Agent)))
         {
             yield return new NodeFinding(
                 Finding.HostsFileInvalid, FindingSeverity.Warning,

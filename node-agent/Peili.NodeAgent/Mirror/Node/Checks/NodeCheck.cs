@@ -9,6 +9,9 @@ namespace Peili.NodeAgent.Mirror.Node.Checks;
 /// <summary>Says whether a node's containerd can be a client of the agent, what stands in the way, and what to do about it.</summary>
 internal static class NodeCheck
 {
+    /// <summary>The agent's address in the snippets of flavors.</summary>
+    private const string UsualAgent = "http://127.0.0.1:29950";
+
     private static readonly Finding[] Unsupported = [Finding.RuntimeNotContainerd, Finding.AgentNotAdmitted, Finding.ContainerdTooOld];
 
     /// <summary>Looks at everything but a probe.</summary>
@@ -120,8 +123,13 @@ internal static class NodeCheck
     private static List<NodeFinding> Sorted(IEnumerable<NodeFinding> findings) =>
         [.. NodePlan.Order(findings.OrderBy(finding => finding.Severity), finding => finding.ToStep())];
 
-    private static NodeFinding WithRemedy(NodeUnderCheck node, NodeFinding finding, int configVersion) =>
-        finding is { Severity: not FindingSeverity.Information, Remedy: null } ? node.WithStep(finding, configVersion) : finding;
+    private static NodeFinding WithRemedy(NodeUnderCheck node, NodeFinding finding, int configVersion)
+    {
+        var lacksRemedy = finding is { Severity: not FindingSeverity.Information, Remedy: null };
+        var complete = lacksRemedy ? node.WithStep(finding, configVersion) : finding;
+        var agent = node.Agent.GetLeftPart(UriPartial.Authority);
+        return complete with { Snippet = complete.Snippet?.Replace($"\"{UsualAgent}\"", $"\"{agent}\"", StringComparison.Ordinal) };
+    }
 
     private static FlavorVerdict Verdict(NodeUnderCheck node, IReadOnlyList<NodeFinding> findings) =>
         node.Flavor.Verdict == FlavorVerdict.Unsupported || findings.Any(finding => Unsupported.Contains(finding.Reason)) ? FlavorVerdict.Unsupported

@@ -128,6 +128,7 @@ internal sealed partial class NodeChecker(
             HostsDirectory = options.HostsDirectory ?? flavor.Paths.Hosts ?? _flavors.Unknown.Paths.Hosts!,
             CanWriteHosts = Directory.Exists(options.HostsDirectory) && !WriteAccess.IsDenied(options.HostsDirectory),
             IsRunningAgent = true,
+            WantsFallback = options.Hosts.Upstream,
             MirroredRegistries = options.Registries.Count > 0 ? options.Registries : [HostsDirectory.Default],
             StatePath = options.StatePath,
             Agent = HostsTarget.AgentUrl(options.RegistryAddress),

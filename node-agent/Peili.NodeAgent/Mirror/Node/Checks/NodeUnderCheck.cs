@@ -64,6 +64,9 @@ internal sealed record NodeUnderCheck
     /// <summary>The registries that a running agent is to mirror, or <c>_default</c> for all. A command knows none.</summary>
     public IReadOnlyCollection<string> MirroredRegistries { get; init; } = [];
 
+    /// <summary>False if the agent was told to keep containerd from asking the registries.</summary>
+    public bool WantsFallback { get; init; } = true;
+
     /// <summary>A running agent keeps its hosts files up to date, and reports one that it cannot read. A command fails instead.</summary>
     public bool IsRunningAgent { get; init; }
 

@@ -23,7 +23,9 @@ internal static class PlatformHostsChecks
         }
 
         var naming = registries.Where(registry => registry.Names(node.Agent)).ToList();
-        var findings = naming.Select(registry => FindEarlierMirror(node, registry)).OfType<NodeFinding>().Take(MaxFiles);
+        var findings = naming
+            .Select(registry => FindWrongPath(node, registry) ?? FindEarlierMirror(node, registry) ?? FindMissingFallback(node, registry))
+            .OfType<NodeFinding>().OrderBy(finding => finding.Severity).Take(MaxFiles);
         return FindMissingEntry(node, naming) is { } missing ? findings.Prepend(missing) : findings;
     }
 
@@ -54,6 +56,36 @@ internal static class PlatformHostsChecks
         var note = new NodeFinding(Finding.AgentBypassed, FindingSeverity.Information, partial, node.HostsDirectory);
         var step = node.StepFor(Finding.HostsDirectoryOwned)!;
         return note with { Remedy = step.Text, Snippet = step.SnippetFor(0) };
+    }
+
+    /// <summary>Talos applies <c>overridePath</c> to all endpoints of a registry, so containerd no longer appends /v2.</summary>
+    private static NodeFinding? FindWrongPath(NodeUnderCheck node, RegistryHosts registry)
+    {
+        var api = $"{node.Agent.GetLeftPart(UriPartial.Authority)}/v2";
+        if (registry.InForce.Hosts.Any(host => host.Endpoint(registry.Registry) == api))
+        {
+            return null;
+        }
+
+        return new NodeFinding(
+            Finding.HostsFileInvalid,
+            FindingSeverity.Warning,
+            "the agent's entry has a wrong path, as with override_path, so containerd gets nothing from it",
+            registry.File,
+            $"In the settings of {node.Flavor.Title}, write the agent's endpoint as {api}.");
+    }
+
+    /// <summary>A note: an air gap may need no registry.</summary>
+    private static NodeFinding? FindMissingFallback(NodeUnderCheck node, RegistryHosts registry)
+    {
+        if (!node.WantsFallback || !registry.NamesOnly(node.Agent))
+        {
+            return null;
+        }
+
+        var message = $"{registry.File} has only the agent, so an image that no node has cannot be pulled";
+        var note = new NodeFinding(Finding.FallbackMissing, FindingSeverity.Information, message, registry.File);
+        return node.WithStep(note, configVersion: 0);
     }
 
     /// <summary>A note: the order may be the owner's choice, and the node still pulls from its peers when that mirror fails.</summary>

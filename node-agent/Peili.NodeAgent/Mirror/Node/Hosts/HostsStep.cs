@@ -12,7 +12,7 @@ internal enum HostsStep
     /// <summary>The agent has restored the hosts files, because the operator released the node.</summary>
     Released,
 
-    /// <summary>The agent cannot write the hosts files.</summary>
+    /// <summary>The agent cannot write the hosts files, or Talos' own lack a setting.</summary>
     /// <remarks>The message has the error: usually a full disk, a read-only file system, or SELinux.</remarks>
     Failed,
 

@@ -39,7 +39,8 @@ internal sealed class PlatformHosts(AgentOptions options)
         }
 
         var reason = $"{string.Join("; ", edits.UnmetSettings.Take(MaxUnmetSettings))}. The agent does not edit a file in which "
-            + $"{_flavor!.Title} names it: make that setting in the machine configuration, or remove the agent from it";
+            + $"{_flavor!.Title} names the agent. Remove that entry from the machine configuration (talosctl edit machineconfig), "
+            + "or make the same setting there, with endpoints or skipFallback";
         return new HostsState(HostsStep.Failed, reason);
     }
 
@@ -61,7 +62,10 @@ internal sealed class PlatformHosts(AgentOptions options)
         }
 
         return RegistryHosts.ReadAll(HostRoot.Own, [options.HostsDirectory!], release).Where(registry => registry.Names(_agent))
-            .Select(registry => $"{registry.File}: containerd still asks {_agent.Authority}. "
-                + $"Remove that mirror from the settings of {_flavor.Title}");
+            .Select(registry => $"{registry.File}: {EffectOf(registry)}. Remove that mirror from the settings of {_flavor.Title}");
+
+        string EffectOf(RegistryHosts registry) => registry.NamesOnly(_agent)
+            ? $"containerd still asks only {_agent.Authority}, so these pulls fail"
+            : $"containerd still asks {_agent.Authority}";
     }
 }

@@ -55,5 +55,8 @@ internal sealed record RegistryHosts(string Registry, string File, HostsInForce 
     /// <summary>Whether one of its hosts is the agent.</summary>
     public bool Names(Uri agent) => InForce.IndexOf(agent) >= 0;
 
+    /// <summary>Whether containerd asks the agent, and no other host.</summary>
+    public bool NamesOnly(Uri agent) => InForce.Hosts.Count > 0 && InForce.Hosts.All(host => host.IsAt(agent));
+
     private static RegistryHosts Read(string registry, HostsInForce found) => new(registry, $"{found.Folder?.Path}/{HostsFolder.FileName}", found);
 }

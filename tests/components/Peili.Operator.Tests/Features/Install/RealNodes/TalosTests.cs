@@ -28,8 +28,10 @@ public sealed class TalosTests
         await ShouldStayReadyWithANewAccountAsync(cluster);
         await ShouldGetDiscardedLayersBackAsync(cluster, early);
         await ShouldNameAClosedPortAsync(cluster);
+        await ShouldNoteASkippedFallbackAsync(cluster);
 
-        (await release.RunAsync(cluster, "uninstall")).OutputOrThrow("uninstall");
+        var removed = await release.RunAsync(cluster, "uninstall");
+        Unwrap(removed.OutputOrThrow("uninstall") + removed.Error).ShouldContain("asks only 127.0.0.1:29950, so these pulls fail");
         var hosts = cluster.Nodes[1].Containerd.HostsDirectory;
         Directory.GetFiles(hosts, "*", SearchOption.AllDirectories).Select(File.ReadAllText).Where(text => text.Contains(Agent))
             .ShouldBe([Mirrors("http://cache.test", Agent)]);
@@ -45,6 +47,7 @@ public sealed class TalosTests
 
         await WaitForStatusAsync(cluster, "docker.io/hosts.toml has http://cache.test before the agent");
         await cluster.WaitUntilReadyAsync();
+        Unwrap((await cluster.PluginAsync("check", node.Name)).Output).ShouldContain("ready, but not for every pull");
         await ShouldShareInAnOutageAsync(cluster, await PublishAsync(cluster, seed: 2));
     }
 
@@ -95,6 +98,16 @@ public sealed class TalosTests
 
         (await node.Machine.RunAsync("sh", ["-ec", rules, "--delete"], Cancellation)).OutputOrThrow("iptables");
         await cluster.WaitUntilReadyAsync();
+    }
+
+    private static async Task ShouldNoteASkippedFallbackAsync(RealCluster cluster)
+    {
+        var node = cluster.Nodes[0];
+        await WriteHostsAsync(node, "_default", $"server = '{Agent}'\ncapabilities = ['pull', 'resolve']\n");
+
+        await WaitForStatusAsync(cluster, "Remove skipFallback");
+        var pull = await node.Containerd.PullAsync("new.test/team/app:1", cancellationToken: Cancellation);
+        pull.Error.ShouldNotBeNull().ShouldEndWith("not found");
     }
 
     private static async Task ShouldShareInAnOutageAsync(RealCluster cluster, PushedImage image)
