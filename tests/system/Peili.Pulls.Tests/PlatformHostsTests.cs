@@ -61,6 +61,45 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
 
         pull.Error.ShouldNotBeNull().ShouldContain("certificate");
     }
+
+    /// <summary>Without a folder of its own, a probe uses the registry's file, and containerd forwards that file's headers.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task In_a_folder_that_has_become_read_only_probes_use_only_files_without_the_secret(bool isPlatformsFile)
+    {
+        await PrepareAsync();
+        var node = Nodes.First;
+        await node.Agent.StopAsync(Cancelled);
+        await node.Agent.StartAsync(Nodes.OptionsOf("--flavor", "talos"), Cancelled);
+        await using var front = await RegistryFront.StartAsync(Nodes.Cluster, Interlocked.Increment(ref s_lastPort), Cancelled);
+        var server = $"server = 'http://{front.Host}'\n";
+        await WriteHostsAsync(node, front.Host, isPlatformsFile ? $"{server}[host.'http://127.0.0.1:29950']\n" : server);
+        await WriteHostsAsync(Nodes.Second, front.Host, server);
+        var image = front.At(await SmallImageAsync());
+        await PullAndAnnounceAsync(Nodes.Second, image);
+        front.Reset();
+        front.AnswerWith(503);
+
+        var hosts = node.Containerd.HostsDirectory;
+        (await node.Machine.RunAsync("mount", ["-o", "bind,ro", hosts, hosts], Cancelled)).OutputOrThrow("mount");
+        try
+        {
+            await PullAsync(node, image.ByTag);
+        }
+        finally
+        {
+            // umount reads /proc/self, so it must run in the machine's PID namespace.
+            await using var umount = await node.Machine.StartProcessAsync("umount", ["--lazy", hosts], cancellationToken: Cancelled);
+            (await umount.Exited).ShouldBe(0);
+        }
+
+        front.Requests.ShouldNotContain(request => request.HasAgentSecret);
+        if (isPlatformsFile)
+        {
+            front.Requests.ShouldContain(request => request.IsProbe);
+        }
+    }
 }
 
 #pragma warning disable MA0048 // The same on each release.

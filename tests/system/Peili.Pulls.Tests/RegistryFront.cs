@@ -122,7 +122,12 @@ public sealed class RegistryFront : IAsyncDisposable
             await ForwardAsync(context);
         }
 
-        _requests.Enqueue(new FrontRequest(context.Connection.RemoteIpAddress!.MapToIPv4(), request.Method, request.Path, response.StatusCode));
+        var client = context.Connection.RemoteIpAddress!.MapToIPv4();
+        _requests.Enqueue(new FrontRequest(client, request.Method, request.Path, response.StatusCode)
+        {
+            HasAgentSecret = request.Headers.ContainsKey("X-Peili-Node"),
+            IsProbe = request.Headers.Referer.Count > 0,
+        });
     }
 
     /// <summary>A token for everybody, which opens private repositories only to who has the secret.</summary>
