@@ -30,6 +30,7 @@ hostsAccess: read
 rewritesConfiguration: true
 tools:
   listImages: 'talosctl image list'
+  listPorts: 'talosctl netstat --listening --programs'
   removeImage: 'talosctl image remove, for each name with its digest in talosctl image list'
   restoreHosts: 'Talos restores them at its next boot (talosctl reboot).'
   withoutCtr: 'Talos has no command that fetches discarded layers. They return when a node that lacks the image pulls it while its agent

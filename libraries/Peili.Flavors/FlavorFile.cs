@@ -146,6 +146,7 @@ public static class FlavorFile
         var tools = new FlavorTools
         {
             ListImages = fields.Required("listImages"),
+            ListPorts = fields.Required("listPorts"),
             RemoveImage = fields.Required("removeImage"),
             RestoreHosts = fields.Required("restoreHosts"),
             WithoutCtr = fields.Required("withoutCtr"),

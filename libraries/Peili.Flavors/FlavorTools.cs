@@ -9,11 +9,14 @@ public sealed record FlavorTools
     /// <summary>The command that lists the node's images.</summary>
     public string ListImages { get; init; } = "crictl images";
 
+    /// <summary>The command that lists the listening ports with their processes.</summary>
+    public string ListPorts { get; init; } = "ss -ltnup";
+
     /// <summary>The command that removes an image with all its names.</summary>
     public string RemoveImage { get; init; } = "crictl rmi";
 
-    /// <summary>The sentence on restoring the hosts files of a node that Peili has left while it was down.</summary>
-    public string RestoreHosts { get; init; } = "When the node is up again, run there: peili-agent cleanup --keep-configured";
+    /// <summary>The sentence on restoring the hosts files of a node whose agent cannot do it.</summary>
+    public string RestoreHosts { get; init; } = "When the node is up, run there: peili-agent cleanup --keep-configured";
 
     /// <summary>What to say in place of the ctr command that fetches discarded layers; null if the node has ctr.</summary>
     public string? WithoutCtr { get; init; }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Peili.Flavors;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Commands;
@@ -16,10 +17,11 @@ internal static class ListenFailure
             ("registry", options.RegistryAddress), ("peer", options.PeerAddress),
             ("ops", options.OperationsAddress), ("metrics", options.MetricsAddress),
         ];
+        var tools = FlavorCatalog.BuiltIn.GetOrUnknown(options.Flavor).Tools;
         if (exception is SocketException socket)
         {
             var addresses = string.Join(", ", listeners.Select(listener => listener.Address).OfType<IPEndPoint>());
-            return $"cannot listen on {addresses}: {socket.Message}. {Advise(socket.SocketErrorCode, listener: null)}";
+            return $"cannot listen on {addresses}: {socket.Message}. {Advise(socket.SocketErrorCode, listener: null, tools)}";
         }
 
         if (exception.InnerException is not AddressInUseException)
@@ -32,13 +34,13 @@ internal static class ListenFailure
         var exposure = taken == "registry"
             ? ". While the hosts files name this port, its owner receives pull secrets and the registry secret, and chooses the images"
             : "";
-        return $"{exception.Message.TrimEnd('.')}. {Advise(SocketError.AddressAlreadyInUse, taken)}{exposure}";
+        return $"{exception.Message.TrimEnd('.')}. {Advise(SocketError.AddressAlreadyInUse, taken, tools)}{exposure}";
     }
 
-    private static string Advise(SocketError error, string? listener) => error switch
+    private static string Advise(SocketError error, string? listener, FlavorTools tools) => error switch
     {
         SocketError.AddressAlreadyInUse =>
-            $"Find the process that has the port (ss -ltnup); a node needs only one agent. Stop it, or change {SettingOf(listener)}",
+            $"Find the process that has the port ({tools.ListPorts}); a node needs only one agent. Stop it, or change {SettingOf(listener)}",
         SocketError.AddressNotAvailable =>
             "This machine does not have all of these addresses (ip address). Correct the Node's IP address, or the agent's options",
         SocketError.AccessDenied => "Only root can listen on ports below 1024",

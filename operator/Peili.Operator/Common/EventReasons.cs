@@ -68,7 +68,7 @@ internal static class EventReasons
     public const string HostsLeft = nameof(HostsLeft);
 
     /// <summary>On a Node: the hosts files were not restored, usually because the node is down.</summary>
-    /// <remarks>Run <c>peili-agent cleanup --keep-configured</c> there when the node is back.</remarks>
+    /// <remarks>Run <c>peili-agent cleanup --keep-configured</c> there when the node is back. Talos restores them when it boots.</remarks>
     public const string NotReleased = nameof(NotReleased);
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Flavors;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
@@ -33,10 +34,13 @@ internal static class OffSwitchProblems
 
         if (silent.Count > 0 && mirror.Spec.UpstreamFallback == false)
         {
-            yield return new Problem(
-                true,
-                $"The mode is Inspect, but without upstreamFallback no pull may work on {NamesOf(silent)}, where no agent responds.",
-                $"Repair these agents, or run peili-agent cleanup on the nodes. See {Recipe}");
+            foreach (var same in silent.GroupBy(node => FlavorCatalog.BuiltIn.GetOrUnknown(node.Status!.Flavor).Tools))
+            {
+                yield return new Problem(
+                    true,
+                    $"The mode is Inspect, but without upstreamFallback no pull may work on {NamesOf(same)}, where no agent responds.",
+                    $"Repair these agents, or restore the hosts files ({Recipe}). {same.Key.RestoreHosts}");
+            }
         }
         else if (silent.Count > 0)
         {

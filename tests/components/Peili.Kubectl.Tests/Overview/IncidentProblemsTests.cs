@@ -88,6 +88,25 @@ public sealed class IncidentProblemsTests
     }
 
     [Fact]
+    public void Each_flavor_gets_its_own_way_to_restore_the_hosts_files_of_a_silent_agent()
+    {
+        var closed = s_inspecting with { Spec = s_inspecting.Spec with { UpstreamFallback = false } };
+
+        var problems = OffSwitchProblems.Find([closed], [Silent("a", "kubeadm"), Silent("b", "talos"), Silent("c", "k3s")]).ToList();
+
+        problems.Count.ShouldBe(2);
+        problems[0].Next.ShouldContain("peili-agent cleanup");
+        problems[1].What.ShouldContain("no pull may work on b,");
+        problems[1].Next.ShouldContain("talosctl reboot");
+
+        static NodeMirrorStatus Silent(string name, string flavor)
+        {
+            var node = NodeWith(name, RegistryState.Mirrored, s_silent);
+            return node with { Status = node.Status! with { Flavor = flavor } };
+        }
+    }
+
+    [Fact]
     public void The_mode_Inspect_warns_of_loaded_images_and_does_not_advise_to_unload_them()
     {
         var refused = new Condition { Type = "Degraded", Status = "True", Reason = "NameNotAllowed", Message = "No. Remedy: unload it" };

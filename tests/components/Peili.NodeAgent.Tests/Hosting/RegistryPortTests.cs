@@ -48,6 +48,19 @@ public sealed class RegistryPortTests(Nodes nodes) : IDisposable
         Written.ShouldContain("https://mirror.test");
     }
 
+    [Theory]
+    [InlineData("kubeadm", "ss -ltnup")]
+    [InlineData("talos", "talosctl netstat")]
+    public async Task The_command_that_finds_the_owner_of_a_taken_port_exists_on_the_flavor(string flavor, string command)
+    {
+        using var other = new TcpListener(_address);
+        other.Start();
+
+        var (_, _, errors) = await AgentExecutable.RunAsync([.. await ServeArgumentsAsync(), "--flavor", flavor]);
+
+        errors.ShouldContain(command);
+    }
+
     [Fact]
     public async Task Configure_keeps_the_mirror_of_a_registry_visible_to_nerdctl()
     {

@@ -128,7 +128,7 @@ public sealed class NodeConditionsTests
     }
 
     [Theory]
-    [InlineData("Alive", "check for a firewall")]
+    [InlineData("Alive", "its TCP port may be closed to them too")]
     [InlineData("Dead", "report it as dead")]
     [InlineData(null, "No other agent has seen it")]
     public void An_unreachable_one_says_how_its_peers_see_it(string? state, string expected)
