@@ -52,6 +52,15 @@ public sealed class TalosCheckTests
             .ShouldAllBe(finding => finding.Remedy!.EndsWith("http://127.0.0.1:29950/v2.", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void The_agents_endpoint_may_end_with_a_slash()
+    {
+        using var host = new GoldenHost("talos-1.13");
+        HostsOf(host).Patch(new Dictionary<string, string> { ["_default"] = "[host]\n[host.'http://127.0.0.1:29950/']\n" });
+
+        host.Check().Verdict.ShouldBe(FlavorVerdict.Compatible);
+    }
+
     [Theory]
     [InlineData("_default", true)]
     [InlineData("ghcr.io", true)]

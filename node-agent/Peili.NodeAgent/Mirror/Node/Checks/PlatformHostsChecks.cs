@@ -61,8 +61,10 @@ internal static class PlatformHostsChecks
     /// <summary>Talos applies <c>overridePath</c> to all endpoints of a registry, so containerd no longer appends /v2.</summary>
     private static NodeFinding? FindWrongPath(NodeUnderCheck node, RegistryHosts registry)
     {
-        var api = $"{node.Agent.GetLeftPart(UriPartial.Authority)}/v2";
-        if (registry.InForce.Hosts.Any(host => host.Endpoint(registry.Registry) == api))
+        // containerd cleans the path of each request, so an address may end with a slash.
+        var paths = registry.InForce.Hosts.Where(host => host.IsAt(node.Agent))
+            .Select(host => new Uri(host.Endpoint(registry.Registry)).AbsolutePath.Trim('/'));
+        if (paths.Contains("v2", StringComparer.Ordinal))
         {
             return null;
         }
@@ -72,7 +74,7 @@ internal static class PlatformHostsChecks
             FindingSeverity.Warning,
             "the agent's entry has a wrong path, as with override_path, so containerd gets nothing from it",
             registry.File,
-            $"In the settings of {node.Flavor.Title}, write the agent's endpoint as {api}.");
+            $"In the settings of {node.Flavor.Title}, write the agent's endpoint as {node.Agent.GetLeftPart(UriPartial.Authority)}/v2.");
     }
 
     /// <summary>A note: an air gap may need no registry.</summary>
