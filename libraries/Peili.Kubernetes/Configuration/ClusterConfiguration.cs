@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using k8s;
 using k8s.Exceptions;
@@ -14,12 +15,11 @@ public sealed class ClusterConfiguration : KubernetesClientConfiguration
     {
     }
 
-    /// <summary>Copies the package's settings, except its certificate authority: <see cref="ServerTrust"/> loads that.</summary>
+    /// <summary>Copies the package's settings, except its certificates, which this library loads.</summary>
     internal ClusterConfiguration(KubernetesClientConfiguration source)
     {
         (Host, TlsServerName, SkipTlsVerify) = (source.Host, source.TlsServerName, source.SkipTlsVerify);
         (AccessToken, TokenProvider, Username, Password) = (source.AccessToken, source.TokenProvider, source.Username, source.Password);
-        (ClientCertificateData, ClientCertificateKeyData) = (source.ClientCertificateData, source.ClientCertificateKeyData);
         Namespace = source.Namespace?.Trim() is { Length: > 0 } name ? name : "default";
     }
 
@@ -30,6 +30,9 @@ public sealed class ClusterConfiguration : KubernetesClientConfiguration
 
     /// <summary>The certificate authorities as PEM. Takes precedence over the file.</summary>
     public string? CertificateAuthorityData { get; set; }
+
+    /// <summary>The client certificate, with its key and intermediates; null for none.</summary>
+    public SslStreamCertificateContext? ClientCertificate { get; set; }
 
     /// <summary>The proxy (http, https, socks5). Defaults to that of the environment.</summary>
     public Uri? ProxyUrl { get; set; }

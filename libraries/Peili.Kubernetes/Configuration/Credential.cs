@@ -1,12 +1,12 @@
 using System.Net.Http.Headers;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Security;
 
 namespace Peili.Kubernetes.Configuration;
 
 /// <summary>What a caller proves itself with for a while.</summary>
 /// <param name="Authorization">The header of this name; null for none.</param>
-/// <param name="Certificate">The client certificate, with its key; null for that of the configuration, if it has one.</param>
-public sealed record Credential(AuthenticationHeaderValue? Authorization, X509Certificate2? Certificate)
+/// <param name="Certificate">The client certificate, with its key and intermediates; null for that of the configuration.</param>
+public sealed record Credential(AuthenticationHeaderValue? Authorization, SslStreamCertificateContext? Certificate)
 {
     /// <summary>Whether a text can be a bearer token: one word. Anything else breaks the header that it is sent in.</summary>
     internal static bool IsToken(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExceptInRange('!', '~');

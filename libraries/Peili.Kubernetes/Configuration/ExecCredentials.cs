@@ -1,14 +1,14 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
 using Peili.Kubernetes.Serialization;
+using Peili.Shared;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
 
 namespace Peili.Kubernetes.Configuration;
 
@@ -27,19 +27,25 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
 
     // Its arguments are not told: some hold secrets.
     private const string ByHand = "run it by hand, as it stands there";
-    private const int MaxOutput = 1024 * 1024;
-
-    // Some plugins send a person to a browser, who has to look for a telephone there.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>The versions of the protocol.</summary>
     public static IReadOnlyList<string> Versions { get; } = ["client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"];
 
     private readonly SemaphoreSlim _running = new(1);
+    private readonly LoginProgram _program = new(exec.Command, $"{place}: the credential plugin {exec.Command}", time)
+    {
+        InstallHint = exec.InstallHint?.ReplaceLineEndings(" ").Trim() ?? "See its installation instructions",
+        FailureHint = ByHand,
+    };
+
     private Credential? _current;
     private DateTimeOffset? _expires;
 
-    private string InstallHint => exec.InstallHint?.ReplaceLineEndings(" ").Trim() ?? "See its installation instructions";
+    /// <summary>Whether the program may read the terminal, and so ask a person.</summary>
+    public bool IsInteractive { get; init; }
+
+    /// <summary>What the cluster's entry has for credential plugins; null for nothing.</summary>
+    public JsonNode? ClusterExtension { get; init; }
 
     public async ValueTask<Credential> GetAsync(Credential? rejected, CancellationToken cancellationToken)
     {
@@ -62,76 +68,24 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
 
     public void Dispose() => _running.Dispose();
 
-    private async Task<string> RunAsync(CancellationToken cancellationToken)
+    private Task<string> RunAsync(CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(s_timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        using var process = Start();
-        try
-        {
-            process.StandardInput.Close();
-            var output = await ReadAsync(process.StandardOutput, either.Token);
-            await process.WaitForExitAsync(either.Token);
-            return process.ExitCode == 0 ? output : throw Wrong($"ended with status {process.ExitCode}: {ByHand}");
-        }
-        catch (OperationCanceledException exception) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
-        {
-            throw Wrong($"took more than {s_timeout.TotalSeconds:F0} s: {ByHand}", exception);
-        }
-        finally
-        {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-        }
-    }
-
-    // Standard error is the caller's: what a plugin has to say to a person gets there.
-    private Process Start()
-    {
-        var start = new ProcessStartInfo(Find(exec.Command), exec.Arguments?.Select(argument => argument ?? "") ?? [])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            StandardOutputEncoding = Encoding.UTF8,
-        };
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var variable in exec.EnvironmentVariables ?? [])
         {
             var name = variable?.GetValueOrDefault("name") ?? throw Wrong("has an entry in env without a name");
-            start.Environment[name] = variable.GetValueOrDefault("value") ?? "";
+            variables[name] = variable.GetValueOrDefault("value") ?? "";
         }
 
-        var spec = new JsonObject { ["interactive"] = false };
+        var spec = new JsonObject { ["interactive"] = IsInteractive };
         if (exec.ProvideClusterInfo)
         {
             spec["cluster"] = TellCluster();
         }
 
-        start.Environment["KUBERNETES_EXEC_INFO"] = new JsonObject { ["apiVersion"] = exec.ApiVersion, ["kind"] = Kind, ["spec"] = spec }.ToJsonString();
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception exception)
-        {
-            throw Wrong($"cannot be started: {exception.Message}. {InstallHint}", exception);
-        }
-    }
-
-    // Process would first take a program of this name from the folder that the caller happens to be in.
-    private string Find(string command) =>
-        command.Contains('/', StringComparison.Ordinal) ? command
-        : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Where(Path.IsPathRooted).Select(folder => Path.Combine(folder, command)).FirstOrDefault(File.Exists)
-            ?? throw Wrong($"is in no folder of PATH. {InstallHint}");
-
-    private async Task<string> ReadAsync(StreamReader output, CancellationToken cancellationToken)
-    {
-        var buffer = new char[MaxOutput + 1];
-        var length = await output.ReadBlockAsync(buffer, cancellationToken);
-        return length <= MaxOutput ? new string(buffer, 0, length) : throw Wrong($"printed more than {MaxOutput} characters");
+        var request = new JsonObject { ["apiVersion"] = exec.ApiVersion, ["kind"] = Kind, ["spec"] = spec };
+        variables["KUBERNETES_EXEC_INFO"] = request.ToJsonString();
+        return _program.RunAsync(exec.Arguments?.Select(argument => argument ?? "") ?? [], variables, IsInteractive, cancellationToken);
     }
 
     private JsonObject TellCluster()
@@ -144,26 +98,40 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
                 ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
             ["proxy-url"] = cluster.ProxyUrl?.OriginalString,
             ["insecure-skip-tls-verify"] = cluster.SkipTlsVerify ? true : null,
+            ["config"] = ClusterExtension?.DeepClone(),
         };
         return new JsonObject(fields.Where(field => field.Value is not null));
+    }
+
+    /// <summary>kubectl also accepts YAML.</summary>
+    private static string ToJson(string output)
+    {
+        if (output.AsSpan().TrimStart().StartsWith('{'))
+        {
+            return output;
+        }
+
+        var yaml = new YamlStream();
+        yaml.Load(new BoundedYamlParser(output));
+        return yaml.Documents is [var first, ..] ? ManifestYaml.ToJson(first.RootNode)!.ToJsonString() : output;
     }
 
     private ExecCredentialResponse.ExecStatus Check(string output)
     {
         try
         {
-            var answer = JsonSerializer.Deserialize(output, ModelJson.Default.ExecCredentialResponse);
+            var answer = JsonSerializer.Deserialize(ToJson(output), ModelJson.Default.ExecCredentialResponse);
             return answer switch
             {
-                not { Kind: Kind } => throw Wrong($"printed something else than an ExecCredential: {ByHand}"),
+                not { Kind: Kind } => throw Wrong($"printed something other than an ExecCredential: {ByHand}"),
                 { ApiVersion: var version } when version != exec.ApiVersion => throw Wrong($"printed apiVersion {version}, must be {exec.ApiVersion}: update it, or make the kubeconfig anew"),
                 { Status: null or { Token: null or "", ClientCertificateData: null or "" } } => throw Wrong("printed neither token nor certificate"),
                 { Status: { } status } => status,
             };
         }
-        catch (JsonException exception)
+        catch (Exception exception) when (exception is JsonException or YamlException)
         {
-            throw Wrong($"printed something else than an ExecCredential: {ByHand}", exception);
+            throw Wrong($"printed something other than an ExecCredential: {ByHand}", exception);
         }
     }
 
@@ -179,13 +147,17 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
         {
             return new Credential(
                 token is null ? null : new AuthenticationHeaderValue("Bearer", token),
-                status.ClientCertificateData is { Length: > 0 } certificate ? X509Certificate2.CreateFromPem(certificate, status.ClientKeyData) : null);
+                status.ClientCertificateData is { Length: > 0 } chain ? ClientCertificate.Load(chain, status.ClientKeyData) : null);
         }
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (NotSupportedException exception)
+        {
+            throw Wrong($"printed an unsupported certificate: {exception.Message}", exception);
+        }
+        catch (CryptographicException exception)
         {
             throw Wrong($"printed a certificate or key that is none: {exception.Message}", exception);
         }
     }
 
-    private KubeConfigException Wrong(string message, Exception? innerException = null) => new($"{place}: the credential plugin {exec.Command} {message}", innerException);
+    private KubeConfigException Wrong(string message, Exception? innerException = null) => _program.Failure(message, innerException);
 }

@@ -11,8 +11,10 @@ public sealed record KubeConfig
     /// <summary>The names of its contexts.</summary>
     public IEnumerable<string> ContextNames => Contexts.Keys;
 
-    /// <summary>Its files, for messages.</summary>
-    internal string Source { get; init; } = "the kubeconfig";
+    internal IReadOnlyList<string> Files { get; init; } = [];
+
+    /// <summary>Its files, as KUBECONFIG would name them.</summary>
+    internal string Source => string.Join(Path.PathSeparator, Files);
 
     // What is wrong with an entry that nobody uses must not hinder those who use another.
     internal IReadOnlyDictionary<string, Func<YamlFields>> Clusters { get; init; } = new Dictionary<string, Func<YamlFields>>();
@@ -40,7 +42,7 @@ public sealed record KubeConfig
         var files = paths.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Where(Path.Exists).ToList();
         return files.Count == 0
             ? throw new KubeConfigException($"KUBECONFIG names no file that exists: {paths}")
-            : files.Select(Load).Aggregate((first, next) => first.Merge(next));
+            : LoadAll(files);
     }
 
     /// <summary>Reads what kubectl reads where no file is named: what KUBECONFIG names, else ~/.kube/config; null where there is neither.</summary>
@@ -68,12 +70,30 @@ public sealed record KubeConfig
         }
 
         var name = context ?? CurrentContext ?? throw new KubeConfigException($"{Source} has no current-context: name one with --context ({NamesOf(Contexts)})");
-        var found = Contexts.TryGetValue(name, out var entry)
-            ? entry()
-            : throw new KubeConfigException($"{Source} has no context \"{name}\"; it has: {NamesOf(Contexts)}");
+        var found = GetContext(name);
         var cluster = Follow(found, "cluster", Clusters) ?? throw found.Wrong("cluster", "must be set");
-        return KubeConfigContext.Resolve(found.Optional("namespace"), cluster, Follow(found, "user", Users), time);
+        var user = UserOf(name);
+        var configuration = KubeConfigContext.Resolve(found.Optional("namespace"), cluster, user, time);
+        var hasProvider = user?.Child("auth-provider")?.Names.Any() == true;
+        if (hasProvider && configuration is { AccessToken: null, TokenProvider: null, Username: null })
+        {
+            configuration.TokenProvider = new OidcCredentials(this, name, time);
+        }
+
+        return configuration;
     }
+
+    /// <summary>Returns the entry of a context's user; null if it has none.</summary>
+    internal YamlFields? UserOf(string context) => Follow(GetContext(context), "user", Users);
+
+    /// <summary>Reads the same files again.</summary>
+    internal KubeConfig Reload() => LoadAll(Files);
+
+    private static KubeConfig LoadAll(IEnumerable<string> files) => files.Select(Load).Aggregate((first, next) => first.Merge(next));
+
+    private YamlFields GetContext(string name) => Contexts.TryGetValue(name, out var entry)
+        ? entry()
+        : throw new KubeConfigException($"{Source} has no context \"{name}\"; it has: {NamesOf(Contexts)}");
 
     private static string NamesOf(IReadOnlyDictionary<string, Func<YamlFields>> entries) =>
         entries.Count == 0 ? "none" : string.Join(", ", entries.Keys.Order(StringComparer.Ordinal));
@@ -85,7 +105,7 @@ public sealed record KubeConfig
 
     private KubeConfig Merge(KubeConfig next) => new()
     {
-        Source = $"{Source}{Path.PathSeparator}{next.Source}",
+        Files = [.. Files, .. next.Files],
         CurrentContext = CurrentContext ?? next.CurrentContext,
         Clusters = Union(Clusters, next.Clusters),
         Users = Union(Users, next.Users),

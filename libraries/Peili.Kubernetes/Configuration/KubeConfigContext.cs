@@ -1,6 +1,5 @@
+using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using k8s;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
@@ -10,6 +9,8 @@ namespace Peili.Kubernetes.Configuration;
 /// <summary>Has KubernetesClient read and resolve the entries of one context, and adds the fields that its models lack.</summary>
 internal static class KubeConfigContext
 {
+    private const string ExecExtension = "client.authentication.k8s.io/exec";
+
     /// <exception cref="KubeConfigException">An entry is invalid.</exception>
     public static ClusterConfiguration Resolve(string? inNamespace, YamlFields clusterFields, YamlFields? userFields, TimeProvider time)
     {
@@ -20,7 +21,7 @@ internal static class KubeConfigContext
         var exec = user is null ? null : Prepare(user.UserCredentials, userFields!);
 
         // The package rejects a user without static credentials.
-        var hasCredentials = user?.UserCredentials is { Token: not null } or { Password: not null } or { ClientKeyData: not null };
+        var hasCredentials = user?.UserCredentials is { Token: not null } or { Password: not null };
         var details = new ContextDetails { Cluster = cluster.Name, User = hasCredentials ? user!.Name : null, Namespace = inNamespace };
         var model = new K8SConfiguration
         {
@@ -35,51 +36,68 @@ internal static class KubeConfigContext
             ProxyUrl = clusterFields.Address("proxy-url", "http", "https", "socks5"),
             Impersonation = user is null ? null : ImpersonationOf(user.UserCredentials, userFields!),
             Username = user?.UserCredentials.UserName, // The package drops a name without a password.
+            ClientCertificate = userFields is null || exec is not null ? null : LoadCertificate(userFields),
         };
-        configuration.TokenProvider = userFields?.PathTo("tokenFile") is { } file ? new TokenFileCredentials(file, time)
-            : exec is null ? null
-            : new ExecCredentials(exec, configuration, time, userFields!.Child("exec")!.Place);
+        if (userFields?.PathTo("tokenFile") is { } file)
+        {
+            configuration.TokenProvider = new TokenFileCredentials(file, time);
+        }
+        else if (exec is not null)
+        {
+            var execFields = userFields!.Child("exec")!;
+            var extension = clusterFields.Children("extensions").FirstOrDefault(entry => entry.Optional("name") == ExecExtension);
+            configuration.TokenProvider = new ExecCredentials(exec, configuration, time, execFields.Place)
+            {
+                IsInteractive = IsInteractive(execFields),
+                ClusterExtension = extension?.Json("extension"),
+            };
+        }
+
         return configuration;
     }
 
     /// <summary>Keeps the credential that kubectl would use. Returns the exec plugin, which the package would run at once.</summary>
     private static ExternalExecution? Prepare(UserCredentials user, YamlFields fields)
     {
-        if (fields.Child("auth-provider") is { } provider)
-        {
-            throw fields.Wrong("auth-provider", $"{provider.Optional("name")} is of the past: use an exec plugin");
-        }
-
         var hasTokenFile = fields.Optional("tokenFile") is not null;
-        user.Token = !hasTokenFile && user.Token?.Trim() is { Length: > 0 } token
-            ? Credential.IsToken(token) ? token : throw fields.Wrong("token", "must be one word")
-            : null;
+        user.Token = hasTokenFile ? null : fields.Token("token");
         user.Password = user.UserName is null ? null : user.Password;
         (var exec, user.ExternalExecution) = (user.ExternalExecution, null);
-        if (exec is not null && !hasTokenFile && user is { Token: null, UserName: null })
-        {
-            return Check(exec, fields.Child("exec")!);
-        }
-
-        // As data: the package takes no file together with data, and no byte order mark.
-        if (ReadPem(fields, "client-certificate") is { } certificate)
-        {
-            var key = ReadPem(fields, "client-key") ?? throw fields.Wrong("client-certificate", "is set: client-key must be, too");
-            try
-            {
-                X509Certificate2.CreateFromPem(certificate, key).Dispose();
-            }
-            catch (Exception exception) when (exception is CryptographicException or ArgumentException)
-            {
-                throw fields.Wrong("client-certificate", $"and client-key are no certificate and its key: {exception.Message}", exception);
-            }
-
-            user.ClientCertificateData = Convert.ToBase64String(Encoding.UTF8.GetBytes(certificate));
-            user.ClientKeyData = Convert.ToBase64String(Encoding.UTF8.GetBytes(key));
-        }
-
-        return null;
+        var hasCertificate = (fields.Optional("client-certificate-data") ?? fields.Optional("client-certificate")) is not null
+            && (fields.Optional("client-key-data") ?? fields.Optional("client-key")) is not null;
+        var usesExec = exec is not null && !hasTokenFile && !hasCertificate && user is { Token: null, UserName: null };
+        return usesExec ? Check(exec!, fields.Child("exec")!) : null;
     }
+
+    private static SslStreamCertificateContext? LoadCertificate(YamlFields fields)
+    {
+        if (ReadPem(fields, "client-certificate") is not { } chain)
+        {
+            return null;
+        }
+
+        var key = ReadPem(fields, "client-key") ?? throw fields.Wrong("client-certificate", "is set: client-key must be, too");
+        try
+        {
+            return ClientCertificate.Load(chain, key);
+        }
+        catch (NotSupportedException exception)
+        {
+            throw fields.Wrong("client-certificate", $"is unsupported: {exception.Message}", exception);
+        }
+        catch (CryptographicException exception)
+        {
+            throw fields.Wrong("client-certificate", $"and client-key are no certificate and its key: {exception.Message}", exception);
+        }
+    }
+
+    private static bool IsInteractive(YamlFields exec) => exec.Optional("interactiveMode") switch
+    {
+        "Never" => false,
+        "Always" when Console.IsInputRedirected =>
+            throw exec.Wrong("interactiveMode", "is Always, and standard input is no terminal: run the command in one, without a pipe"),
+        _ => !Console.IsInputRedirected,
+    };
 
     /// <summary>What stands there as data, else in the file that is named, as kubectl takes them.</summary>
     private static string? ReadPem(YamlFields fields, string name)
@@ -107,11 +125,6 @@ internal static class KubeConfigContext
 
     private static ExternalExecution Check(ExternalExecution exec, YamlFields fields)
     {
-        if (fields.Optional("interactiveMode") == "Always")
-        {
-            throw fields.Wrong("interactiveMode", "is Always, and there is no terminal to ask a person: use a plugin that can do without");
-        }
-
         exec.Command = fields.Required("command").Contains('/', StringComparison.Ordinal) ? fields.PathTo("command") : exec.Command;
         return ExecCredentials.Versions.Contains(fields.Required("apiVersion"))
             ? exec

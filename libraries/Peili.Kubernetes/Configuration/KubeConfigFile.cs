@@ -53,12 +53,14 @@ internal static class KubeConfigFile
         }
 
         // kubectl reads the first document, too.
-        return yaml.Documents is [{ RootNode: var root }, ..] ? Read(path, new YamlFields(path, "", root)) : new KubeConfig { Source = path };
+        return yaml.Documents is [{ RootNode: var root }, ..]
+            ? Read(path, new YamlFields(path, "", root))
+            : new KubeConfig { Files = [path] };
     }
 
     private static KubeConfig Read(string path, YamlFields fields) => new()
     {
-        Source = path,
+        Files = [path],
         CurrentContext = fields.Optional("current-context"),
         Clusters = Named(fields, "clusters", "cluster"),
         Users = Named(fields, "users", "user"),

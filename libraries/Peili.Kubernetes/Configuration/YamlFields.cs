@@ -1,8 +1,10 @@
 using System.Buffers.Text;
 using System.Text;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Exceptions;
 using k8s.KubeConfigModels;
+using Peili.Kubernetes.Serialization;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -36,6 +38,20 @@ internal sealed class YamlFields
     };
 
     public string Required(string name) => Optional(name) ?? throw Wrong(name, "must be set");
+
+    /// <summary>A bearer token, without the white space around it.</summary>
+    public string? Token(string name)
+    {
+        if (Optional(name)?.Trim() is not { Length: > 0 } token)
+        {
+            return null;
+        }
+
+        return Credential.IsToken(token) ? token : throw Wrong(name, "must be one word");
+    }
+
+    /// <summary>A value of any kind, as JSON.</summary>
+    public JsonNode? Json(string name) => Find(name) is { } node ? ManifestYaml.ToJson(node) : null;
 
     /// <summary>Has KubernetesClient read these fields, as the only entry of a kubeconfig.</summary>
     /// <param name="kind">The kind of entry: cluster or user.</param>
@@ -109,8 +125,28 @@ internal sealed class YamlFields
             (_, var node) => node,
         })));
 
-    private YamlNode? Find(string name) =>
-        Mapping is { } mapping && mapping.Children.TryGetValue(new YamlScalarNode(name), out var node) ? node : null;
+    private YamlNode? Find(string name) => Find(_node, name);
+
+    /// <summary>Also looks into what a merge key names: a mapping, or a list of them. The parser has refused cycles.</summary>
+    private static YamlNode? Find(YamlNode node, string name)
+    {
+        if (node is YamlSequenceNode merged)
+        {
+            return merged.Select(item => Find(item, name)).FirstOrDefault(found => found is not null);
+        }
+
+        if (node is not YamlMappingNode mapping)
+        {
+            return null;
+        }
+
+        if (mapping.Children.TryGetValue(new YamlScalarNode(name), out var own))
+        {
+            return own;
+        }
+
+        return mapping.Children.TryGetValue(new YamlScalarNode("<<"), out var source) ? Find(source, name) : null;
+    }
 
     private YamlSequenceNode Items(string name) => Find(name) switch
     {

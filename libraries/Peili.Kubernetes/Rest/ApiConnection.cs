@@ -1,7 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using k8s.Autorest;
 using k8s.Exceptions;
 using k8s.Models;
@@ -17,7 +17,7 @@ internal sealed class ApiConnection : IDisposable
     private readonly ApiClientOptions _options;
     private readonly DelegatingHandler[] _handlers;
     private readonly Lock _lock = new();
-    private (PackageClient Client, X509Certificate2? Certificate) _current;
+    private (PackageClient Client, SslStreamCertificateContext? Certificate) _current;
 
     /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
     public ApiConnection(ClusterConfiguration configuration, ApiClientOptions options, DelegatingHandler[] handlers)
@@ -121,7 +121,7 @@ internal sealed class ApiConnection : IDisposable
     }
 
     // A renewed certificate needs new connections. The old ones may still be in use, and close when they are idle.
-    private PackageClient ClientFor(X509Certificate2? certificate)
+    private PackageClient ClientFor(SslStreamCertificateContext? certificate)
     {
         lock (_lock)
         {
@@ -134,7 +134,7 @@ internal sealed class ApiConnection : IDisposable
         }
     }
 
-    private PackageClient Connect(X509Certificate2? certificate) => new(
+    private PackageClient Connect(SslStreamCertificateContext? certificate) => new(
         new ClusterConfiguration(_configuration)
         {
             UserAgent = $"{_options.UserAgent} {_configuration.UserAgent}",
@@ -142,14 +142,10 @@ internal sealed class ApiConnection : IDisposable
         },
         [new ResponseGuard(_options), .. _handlers]);
 
-    private void Configure(SocketsHttpHandler handler, X509Certificate2? certificate)
+    private void Configure(SocketsHttpHandler handler, SslStreamCertificateContext? certificate)
     {
         handler.SslOptions.RemoteCertificateValidationCallback = ServerTrust.CallbackOf(_configuration);
-        if (certificate is not null)
-        {
-            handler.SslOptions.ClientCertificates = [certificate];
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
-        }
+        handler.SslOptions.ClientCertificateContext = certificate ?? _configuration.ClientCertificate;
 
         // .NET's own reading of NO_PROXY supports neither networks nor ports.
         string[] variables = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];

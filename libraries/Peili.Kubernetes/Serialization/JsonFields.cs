@@ -31,4 +31,8 @@ public static class JsonFields
     /// <summary>A string field; null if it is missing, empty or no string.</summary>
     public static string? Text(this JsonElement element, string name) =>
         element.Field(name) is { ValueKind: JsonValueKind.String } field && field.GetString() is { Length: > 0 } text ? text : null;
+
+    /// <summary>The same for a field that the object's record does not name.</summary>
+    public static string? Text(this ApiObject item, string name) =>
+        item.Field(name) is { ValueKind: JsonValueKind.String } field && field.GetString() is { Length: > 0 } text ? text : null;
 }

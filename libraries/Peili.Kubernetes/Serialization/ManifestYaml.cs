@@ -11,6 +11,8 @@ namespace Peili.Kubernetes.Serialization;
 /// </summary>
 public static class ManifestYaml
 {
+    private const int MaxOctalDigits = 10;
+
     /// <summary>Returns each document of an embedded file.</summary>
     public static IReadOnlyList<JsonObject> Read(Assembly assembly, string name)
     {
@@ -21,10 +23,10 @@ public static class ManifestYaml
         return [.. stream.Documents.Select(document => ToJson(document.RootNode)!.AsObject())];
     }
 
-    private static JsonNode? ToJson(YamlNode node) => node switch
+    internal static JsonNode? ToJson(YamlNode node) => node switch
     {
         YamlMappingNode mapping => new JsonObject(
-            mapping.Children.Select(child => KeyValuePair.Create(((YamlScalarNode)child.Key).Value!, ToJson(child.Value)))),
+            mapping.Children.Select(child => KeyValuePair.Create(child.Key.ToString(), ToJson(child.Value)))),
         YamlSequenceNode sequence => new JsonArray([.. sequence.Children.Select(ToJson)]),
         YamlScalarNode { Style: ScalarStyle.Plain, Value: { } text } => ParsePlain(text),
         _ => JsonValue.Create(((YamlScalarNode)node).Value),
@@ -33,7 +35,8 @@ public static class ManifestYaml
     private static JsonValue ParsePlain(string text) => text switch
     {
         "true" or "false" => JsonValue.Create(text == "true"),
-        ['0', _, ..] when text.All(char.IsAsciiDigit) => JsonValue.Create(Convert.ToInt32(text, 8)),
+        ['0', _, ..] when text.Length <= MaxOctalDigits && text.All(digit => char.IsBetween(digit, '0', '7')) =>
+            JsonValue.Create(Convert.ToInt32(text, 8)),
         _ when int.TryParse(text, CultureInfo.InvariantCulture, out var number) => JsonValue.Create(number),
         _ when long.TryParse(text, CultureInfo.InvariantCulture, out var number) => JsonValue.Create(number),
         _ => JsonValue.Create(text),

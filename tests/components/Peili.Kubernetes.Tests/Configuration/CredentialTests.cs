@@ -96,6 +96,15 @@ public sealed class CredentialTests : IDisposable
     }
 
     [Fact]
+    public async Task A_plugin_may_answer_in_YAML()
+    {
+        Write("answer", $"apiVersion: {V1}\nkind: ExecCredential\nstatus:\n  token: t\n  expirationTimestamp: 2099-01-01T00:00:00Z\n");
+        using var source = Plugin("cat answer");
+
+        (await TokenAsync(source)).ShouldBe("Bearer t");
+    }
+
+    [Fact]
     public async Task A_plugin_may_give_a_certificate()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -111,14 +120,13 @@ public sealed class CredentialTests : IDisposable
 
         var credential = await source.GetAsync(null, TestContext.Current.CancellationToken);
 
-        credential.Certificate!.Thumbprint.ShouldBe(certificate.Thumbprint);
-        credential.Certificate.HasPrivateKey.ShouldBeTrue();
-        credential.Certificate.Dispose();
+        credential.Certificate!.TargetCertificate.Thumbprint.ShouldBe(certificate.Thumbprint);
+        credential.Certificate.TargetCertificate.HasPrivateKey.ShouldBeTrue();
     }
 
     [Theory]
     [InlineData("exit 3", "ended with status 3")]
-    [InlineData("echo hello", "something else than an ExecCredential")]
+    [InlineData("echo hello", "something other than an ExecCredential")]
     [InlineData("""echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{}}'""", "neither token nor certificate")]
     [InlineData("""echo '{"apiVersion":"client.authentication.k8s.io/v2","kind":"ExecCredential","status":{"token":"t"}}'""", "must be client.authentication.k8s.io/v1")]
     [InlineData("head -c 2000000 /dev/zero", "printed more than")]

@@ -77,6 +77,51 @@ public sealed class KubeConfigTests : IDisposable
     }
 
     [Fact]
+    public void Merged_fields_count_after_a_mappings_own()
+    {
+        var configuration = Build(Write(
+            "config",
+            """
+            current-context: x
+            contexts: [{name: x, context: {cluster: c}}]
+            clusters:
+            - {name: a, cluster: &a {server: 'https://a', tls-server-name: first}}
+            - {name: b, cluster: &b {tls-server-name: second, insecure-skip-tls-verify: true}}
+            - {name: c, cluster: {<<: [*a, *b], server: 'https://c'}}
+            """));
+
+        (configuration.Host, configuration.TlsServerName, configuration.SkipTlsVerify).ShouldBe(("https://c", "first", true));
+    }
+
+    [Fact]
+    public async Task A_credential_plugin_gets_the_clusters_extension()
+    {
+        var file = Write(
+            "config",
+            $$"""
+            contexts: [{name: x, context: {cluster: c, user: u} }]
+            clusters:
+            - name: c
+              cluster:
+                server: https://c
+                extensions: [{name: client.authentication.k8s.io/exec, extension: {shoot: {name: dev, id: '089', port: 443} } }]
+            users:
+            - name: u
+              user:
+                exec:
+                  apiVersion: client.authentication.k8s.io/v1
+                  command: /bin/sh
+                  args: [-c, 'echo "$KUBERNETES_EXEC_INFO" >"$0"', '{{_directory}}/told']
+                  provideClusterInfo: true
+            """);
+
+        await Should.ThrowAsync<KubeConfigException>(
+            () => Build(file, "x").TokenProvider.GetAuthenticationHeaderAsync(TestContext.Current.CancellationToken));
+
+        File.ReadAllText(Path.Combine(_directory, "told")).ShouldContain("""config":{"shoot":{"name":"dev","id":"089","port":443}}""");
+    }
+
+    [Fact]
     public void A_json_kubeconfig_is_read_too() =>
         Build(Write(
             "config",

@@ -33,7 +33,7 @@ internal sealed class TlsServer : IAsyncDisposable
                 {
                     ServerCertificateContext = _certificate,
                     ClientCertificateRequired = true,
-                    RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Issuer is null or "CN=peili test",
+                    RemoteCertificateValidationCallback = (_, certificate, chain, _) => certificate is null || IsKnown(certificate, chain),
                 }),
             });
         }));
@@ -60,6 +60,13 @@ internal sealed class TlsServer : IAsyncDisposable
     public void Follow(CertificateAuthority authority) => _certificate = Issue(authority);
 
     public ValueTask DisposeAsync() => _host.DisposeAsync();
+
+    /// <summary>The extra store has the intermediates that the client has sent.</summary>
+    private static bool IsKnown(X509Certificate certificate, X509Chain? chain)
+    {
+        var intermediate = chain?.ChainPolicy.ExtraStore.FirstOrDefault(sent => sent.Subject == certificate.Issuer);
+        return (intermediate ?? certificate).Issuer == "CN=peili test";
+    }
 
     private static SslStreamCertificateContext Issue(CertificateAuthority authority)
     {
