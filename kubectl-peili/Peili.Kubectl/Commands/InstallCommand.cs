@@ -89,7 +89,7 @@ internal static partial class InstallCommand
         catch (TimeoutException exception) when (watch.Last is not null)
         {
             isSettled = false;
-            steps.Report($"{exception.Message}. The operator keeps trying; kubectl peili status shows the remedies");
+            steps.Report($"{exception.Message}. The operator keeps trying");
         }
 
         progress.Dispose();

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Status.Nodes;
@@ -15,6 +16,9 @@ internal sealed record Rollout(
     IReadOnlyList<Pod> AgentPods,
     IReadOnlySet<string> Unreachable)
 {
+    /// <summary>kubelet's reasons for the agents' pods that it cannot create, by the pod's name.</summary>
+    public IReadOnlyDictionary<string, string> StartFailures { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     /// <summary>The nodes that could mirror and do not. In the mode Inspect: those that need a change first.</summary>
     public IEnumerable<NodeMirrorStatus> WrongNodes => Nodes.Where(node => node.Status?.Verdict != Verdict.Unsupported && !IsGood(node));
 

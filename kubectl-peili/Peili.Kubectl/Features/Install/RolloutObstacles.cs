@@ -20,7 +20,7 @@ internal static class RolloutObstacles
 
         var startup = new AgentStartup(rollout.Mirrors, rollout.AgentPods, now);
         var pending = rollout.FindPendingNodes(version);
-        if (pending.Exists(node => OfNode(node, startup) is null && startup.IsStarting(node)))
+        if (pending.Exists(node => OfNode(node, startup, rollout) is null && startup.IsStarting(node)))
         {
             return null;
         }
@@ -28,7 +28,7 @@ internal static class RolloutObstacles
         // A node with a final verdict can still hold up the other nodes by its unready pod, or the RegistryMirror.
         var holding = rollout.Nodes.Where(node => !rollout.Unreachable.Contains(node.Key.Name))
             .Where(node => startup.PodsOf(node).Any(pod => !pod.IsReady || pending.Count == 0));
-        return pending.Concat(holding).Select(node => OfNode(node, startup)).Concat(rollout.ActiveMirrors.Select(OfMirror))
+        return pending.Concat(holding).Select(node => OfNode(node, startup, rollout)).Concat(rollout.ActiveMirrors.Select(OfMirror))
             .OfType<Obstacle>().MinBy(obstacle => obstacle.Patience);
     }
 
@@ -39,7 +39,7 @@ internal static class RolloutObstacles
         _ => null,
     };
 
-    private static Obstacle? OfNode(NodeMirrorStatus node, AgentStartup startup)
+    private static Obstacle? OfNode(NodeMirrorStatus node, AgentStartup startup, Rollout rollout)
     {
         var pod = startup.PodsOf(node).FirstOrDefault(pod => pod.Metadata.DeletionTimestamp is null);
         if (pod is not null && PodStartup.FaultOf(pod) is { } fault)
@@ -49,6 +49,11 @@ internal static class RolloutObstacles
             var text = $"the agent of {node.Key.Name} does not run: {fault}";
             var obstacle = pod.HasRun ? Obstacle.Certain(text) : Obstacle.Likely(text);
             return isFailing ? obstacle : null;
+        }
+
+        if (pod is not null && rollout.StartFailures.TryGetValue(pod.Key.Name, out var failure))
+        {
+            return Obstacle.Likely($"the agent of {node.Key.Name} does not start: {failure}");
         }
 
         if (pod is not { HasRun: true } || startup.IsWaiting(node) || NodeRow.ReadyOf(node) is not { Status: "False" } ready)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Peili.Crds.BuiltIn;
 using Peili.Delivery;
 using Peili.Kubectl.Common.Api;
@@ -11,6 +10,9 @@ namespace Peili.Kubectl.Features.Install;
 internal sealed class RolloutWatch(Installation installation, Steps steps)
 {
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
+
+    /// <summary>The pods whose failed start was reported. kubelet's text can change with each attempt.</summary>
+    private readonly HashSet<string> _stuckPods = new(StringComparer.Ordinal);
 
     /// <summary>The obstacle at the last poll; null also if that poll failed.</summary>
     private Obstacle? _obstacle;
@@ -35,6 +37,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
                 _obstacle = null;
                 Last = await ReadAsync(token);
                 await ReportFailedCopiesAsync(agentImage, token);
+                ReportFirstStuck(Last.AgentPods, Last.StartFailures);
                 if (!OwnImages.IsOwn(agentImage) && Last.AgentPods.FirstOrDefault(pod => pod.LacksImage) is { } stuck)
                 {
                     Warn($"{stuck.Spec?.NodeName} cannot pull its agent: {stuck.Trouble}");
@@ -81,6 +84,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
             Warn(pod.Trouble is { } trouble ? $"the pod {pod.Key.Name} does not run: {trouble}" : null);
         }
 
+        ReportFirstStuck(current, await StartFailures.ReadAsync(installation, current, DateTimeOffset.UtcNow, cancellationToken));
         _obstacle = await FindOperatorObstacleAsync(deployment, current, cancellationToken);
         return $"the operator ({deployment?.Status?.ReadyReplicas ?? 0} of {deployment?.Status?.Replicas ?? 0} pods are ready)";
     }
@@ -113,7 +117,18 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
         var pods = await installation.ReadAgentPodsAsync(cancellationToken);
         var nodes = await installation.Client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken);
         var unreachable = nodes.Items.Where(node => node.IsUnreachable).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
-        return new Rollout(mirrors, await installation.ReadNodesAsync(cancellationToken), pods, unreachable);
+        return new Rollout(mirrors, await installation.ReadNodesAsync(cancellationToken), pods, unreachable)
+        {
+            StartFailures = await StartFailures.ReadAsync(installation, pods, DateTimeOffset.UtcNow, cancellationToken),
+        };
+    }
+
+    private void ReportFirstStuck(IEnumerable<Pod> pods, IReadOnlyDictionary<string, string> failures)
+    {
+        if (pods.FirstOrDefault(pod => failures.ContainsKey(pod.Key.Name)) is { } stuck && _stuckPods.Add(stuck.Key.Name))
+        {
+            Warn($"the pod {stuck.Key.Name} does not start on {stuck.Spec?.NodeName}: {failures[stuck.Key.Name]}");
+        }
     }
 
     private async Task ReportFailedCopiesAsync(string agentImage, CancellationToken cancellationToken)
@@ -123,7 +138,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
         {
             var node = failure.Field("involvedObject").Text("name");
             var isStuck = Last!.AgentPods.Any(pod => pod.Spec?.NodeName == node && pod.LacksImage);
-            var message = failure.Field("message") is { ValueKind: JsonValueKind.String } text ? text.GetString()! : "";
+            var message = failure.Text("message") ?? "";
             Warn(isStuck && message.Contains(agentImage, StringComparison.Ordinal) ? $"{node}: {message}" : null);
         }
     }

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Kubectl.Status.Overview;
@@ -15,7 +16,13 @@ internal static class Verdicts
         NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, now);
         var nodes = rollout.WrongNodes.Concat(rollout.Nodes.Where(node => node.Status?.Verdict == Verdict.Unsupported));
         var startup = new AgentStartup(rollout.Mirrors, rollout.AgentPods, now);
-        foreach (var problem in new NodeProblems(inNamespace, rollout.Mirrors, startup).Find(nodes))
+        var problems = new NodeProblems(inNamespace, rollout.Mirrors, startup);
+
+        // Other agents may wait for one that does not start, so more waiting is no remedy.
+        IEnumerable<Problem> found = FindStuckPods(rollout, inNamespace) is { } stuck
+            ? [stuck, .. problems.Find(nodes.Where(node => !startup.IsWaiting(node)))]
+            : problems.Find(nodes);
+        foreach (var problem in found)
         {
             report.Line();
             report.Instructions(problem.What);
@@ -38,5 +45,20 @@ internal static class Verdicts
         {
             report.Line($"The agents only report. To mirror, run: {MirrorAdvice.TurnOnWithPlugin(inNamespace)}");
         }
+    }
+
+    private static Problem? FindStuckPods(Rollout rollout, string inNamespace)
+    {
+        var stuck = rollout.AgentPods.Where(pod => rollout.StartFailures.ContainsKey(pod.Key.Name)).ToList();
+        if (stuck is not [{ Key.Name: var first }, ..])
+        {
+            return null;
+        }
+
+        var nodes = NameList.Join([.. stuck.Select(pod => pod.Spec?.NodeName ?? "")]);
+        return new Problem(
+            true,
+            $"kubelet cannot create the agent on {nodes}. {rollout.StartFailures[first]}",
+            $"Repair that, and run install again. For kubelet's events: kubectl -n {inNamespace} describe pod {first}");
     }
 }

@@ -1,7 +1,9 @@
+using System.Text.Json;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.Install;
+using Peili.Kubernetes.Models;
 using Peili.Terminal;
 using static Peili.Kubectl.Tests.Support.Statuses;
 
@@ -36,6 +38,22 @@ public sealed class ObstacleTests
     public void Only_a_fault_is_an_obstacle(string reason, int ageSeconds, string? waiting, string? degraded, string? cause) =>
         (Find(RolloutOf(degraded, [NodeOf("a", reason)], PodOn("a", ageSeconds, waiting)))?.Cause).ShouldBe(cause);
 
+    [Theory]
+    [InlineData("FailedMount", "Pulling", 1, false)]
+    [InlineData("FailedMount", "Pulling", 0, false)]
+    [InlineData("FailedMount", "DNSConfigForming", 1, true)]
+    [InlineData("FailedCreatePodSandBox", "Pulled", -1, true)]
+    public void A_pod_that_is_being_created_is_an_obstacle_if_its_last_step_failed(string failure, string other, int later, bool isStuck)
+    {
+        var pod = PodOn("a", 30, "ContainerCreating");
+        pod = pod with { Metadata = pod.Metadata with { Uid = "current" } };
+        ApiObject[] events = [EventOf("current", failure, 5), EventOf("current", other, 5 + later), EventOf("former", "FailedMount", 9)];
+
+        var rollout = RolloutOf(null, [NodeOf("a", "NotStarted")], pod) with { StartFailures = StartFailures.Find([pod], events) };
+
+        Find(rollout).ShouldBe(isStuck ? Obstacle.Likely($"the agent of a does not start: {failure}: Why.") : null);
+    }
+
     [Fact]
     public void Other_nodes_get_their_verdicts_first() =>
         Find(RolloutOf(null, [NodeWithPlan("a", Verdict.Unknown), NodeOf("b", "NotStarted")], PodOn("a", 5), PodOn("b", 5))).ShouldBeNull();
@@ -69,6 +87,14 @@ public sealed class ObstacleTests
 
     private static Rollout RolloutOf(string? degraded, NodeMirrorStatus[] nodes, params Pod[] pods) =>
         new([RollingMirror(degraded)], nodes, pods, new HashSet<string>());
+
+    private static ApiObject EventOf(string podUid, string reason, int second) => new()
+    {
+        Unknown = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>($$"""
+            {"involvedObject": {"uid": "{{podUid}}"}, "type": "{{(reason is "Pulling" or "Pulled" ? "Normal" : "Warning")}}",
+             "reason": "{{reason}}", "message": "Why.", "lastTimestamp": "2020-01-01T00:00:0{{second}}Z"}
+            """),
+    };
 
     private static Obstacle? Find(Rollout rollout) => RolloutObstacles.Find(rollout, Image, "1", Now);
 }

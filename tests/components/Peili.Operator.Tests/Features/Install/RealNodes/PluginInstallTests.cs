@@ -153,6 +153,28 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         await WaitUntilMirroringAsync(cluster, late);
     }
 
+    [Fact]
+    public async Task An_agent_that_kubelet_cannot_create_ends_the_wait_with_kubelets_reason()
+    {
+        await using var cluster = await RealCluster.StartAsync(nodes: 1, importsImages: false);
+        using var release = await UnpackedRelease.CreateAsync();
+        var registry = $"{UpstreamRegistry.Host}/team";
+        var images = await PackedImages.PackAsync(Cancellation);
+        await images.PushAsync(cluster.Kubernetes.ControlPlaneMachine, registry, s_version, Cancellation);
+
+        // The agent mounts this path as a directory. umount reads /proc/self, so it must run in the machine's PID namespace.
+        await using var replacing = await cluster.Nodes[0].Machine.StartProcessAsync(
+            "sh", ["-ec", "umount /var/lib/peili && rmdir /var/lib/peili && touch /var/lib/peili"], cancellationToken: Cancellation);
+        (await replacing.Exited).ShouldBe(0, replacing.Error.ToString());
+
+        var result = await release.RunAsync(cluster, "install", "--registry", registry);
+
+        result.ExitCode.ShouldNotBe(0);
+        result.Output.ShouldContain("stopped waiting: the agent of node1 does not start: FailedMount");
+        result.Output.ShouldContain("kubelet cannot create the agent on node1.");
+        result.Output.ShouldNotContain("status --watch");
+    }
+
     private static Task<string> PodsAsync(RealCluster cluster) => cluster.KubectlAsync("get", "pods", "-n", "peili-system");
 
     /// <summary>Everything that an installation changes: objects, marks on Nodes, images and hosts files.</summary>
