@@ -56,6 +56,7 @@ build: ## Build everything, without the analyzers; artifacts/bin has the program
 programs: ## Compile the programs natively: artifacts/bin has one file each, which needs no .NET (ARCHITECTURE=arm64: artifacts/bin/arm64)
 	@$(BUILD) $(PROGRAM_PROJECTS)
 	@scripts/build/build-programs --native $(ARCHITECTURE)
+	@ARCHITECTURE=$(ARCHITECTURE) scripts/build/build-images --docker-base || [[ $$? == 69 ]] # only the Dockerfile needs it
 
 native: build ## Build everything, and compile the programs natively
 	@scripts/build/build-programs --native

@@ -57,13 +57,10 @@ jobs:
         registry: ghcr.io
         username: ${{ github.actor }}
         password: ${{ github.token }}
-    - name: Unpack the base that the tests and the archives use
-      run: mkdir "$RUNNER_TEMP/base" && scripts/build/build-images --base | tar -xp -C "$RUNNER_TEMP/base"
     - name: Push the images of this architecture, with an SBOM
       run: |
         for program in agent operator; do
           docker buildx build --push --provenance=true --sbom=true --target "$program" \
-            --build-arg BASE_IMAGE=tested-base --build-context tested-base="$RUNNER_TEMP/base" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
             --tag "$REGISTRY/peili-$program:$VERSION-${{ matrix.architecture }}" .
         done
@@ -91,9 +88,9 @@ jobs:
         for target in arm64:osx-arm64 amd64:osx-x64; do
           folder=artifacts/bin/${target#*:}
           dotnet publish kubectl-peili/Peili.Kubectl --configuration Release --runtime "${target#*:}" --output "$folder"
-          cp LICENSE "$folder/"
+          scripts/build/describe-program Peili.Kubectl "${target#*:}" "$folder"
           COPYFILE_DISABLE=1 tar -czf "dist/kubectl-peili-$VERSION-darwin-${target%:*}.tar.gz" -C "$folder" \
-            kubectl-peili kubectl_complete-peili LICENSE
+            kubectl-peili kubectl_complete-peili kubectl-peili.cdx.json kubectl-peili.deps.json LICENSE THIRD-PARTY-NOTICES
         done
     - run: artifacts/bin/osx-arm64/kubectl-peili --help
     - uses: actions/upload-artifact@v7

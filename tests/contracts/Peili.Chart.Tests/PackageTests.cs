@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
@@ -57,7 +58,11 @@ public sealed class PackageTests : IDisposable
         {
             (await Command.RunAsync("tar", ["-xpzf", program, "-C", _folder], "", Cancellation)).OutputOrThrow("tar");
             File.GetUnixFileMode(_folder).ShouldBe(mode, program);
+            ShouldDescribe(_folder, Path.GetFileName(program).Split($"-{version}")[0]);
         }
+
+        await ShouldBeScannableAsync(dist, "peili-agent");
+        await ShouldBeScannableAsync(dist, "peili-operator");
     }
 
     [Fact]
@@ -125,4 +130,37 @@ public sealed class PackageTests : IDisposable
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static void ShouldDescribe(string folder, string program)
+    {
+        var components = JsonNode.Parse(File.ReadAllText(Path.Combine(folder, $"{program}.cdx.json")))!["components"]!.AsArray();
+        var names = components.Select(component => $"{component!["name"]}").ToList();
+        names.ShouldContain("Google.Protobuf");
+        names.ShouldContain(name => name.StartsWith("Microsoft.NETCore.App.Runtime.", StringComparison.Ordinal));
+
+        var notices = File.ReadAllText(Path.Combine(folder, "THIRD-PARTY-NOTICES"));
+        notices.ShouldStartWith(program);
+        notices.ShouldContain("Redistributions in binary form must reproduce");
+        foreach (var component in components)
+        {
+            notices.ShouldContain($"{component!["name"]} {component["version"]}\n    {component["copyright"].ShouldNotBeNull()}\n");
+        }
+
+        File.ReadAllText(Path.Combine(folder, $"{program}.deps.json")).ShouldContain("Google.Protobuf");
+    }
+
+    /// <summary>trivy finds the layers by manifest.json, and syft nothing in an archive with an entry for its own folder.</summary>
+    private async Task ShouldBeScannableAsync(string dist, string program)
+    {
+        const string unpack = """
+            mkdir "$0" && cd "$0" && tar -xvf "$1"
+            for layer in $(jq -r '.[0].Layers[]' manifest.json); do tar -xzf "$layer"; done
+            """;
+        var root = Path.Combine(_folder, $"{program}-image");
+
+        var entries = await Command.RunAsync("sh", ["-ec", unpack, root, Path.Combine(dist, "images", $"{program}.tar")], "", Cancellation);
+
+        entries.OutputOrThrow("tar").Split('\n').ShouldNotContain(entry => entry.StartsWith('.'));
+        ShouldDescribe(Path.Combine(root, "usr/share/doc", program), program);
+    }
 }

@@ -11,7 +11,7 @@ public sealed class BuildProgramsTests : IDisposable
     private const string SetUp =
         """
         here=$PWD
-        (cd "$0" && cp --parents scripts/build/* Directory.Build.props libraries/*/*.xml */*/*.csproj kubectl-peili/*/k* "$here")
+        (cd "$0" && cp -r --parents scripts/build Directory.Build.props libraries/*/*.xml */*/*.csproj kubectl-peili/*/k* "$here")
         for project in NodeAgent Operator Kubectl; do
             mkdir -p artifacts/dotnet/bin/Peili.$project/release
             echo code >artifacts/dotnet/bin/Peili.$project/release/program.dll
@@ -23,6 +23,7 @@ public sealed class BuildProgramsTests : IDisposable
         echo native | tee artifacts/native/peili-agent artifacts/native/peili-operator >artifacts/native/kubectl-peili
         END
         chmod +x dotnet
+        echo '#!/bin/sh' >scripts/build/describe-program
         """;
 
     private readonly TestDirectory _checkout = new();

@@ -60,9 +60,7 @@ public sealed class SharedK3s : IAsyncDisposable
         var whyNot = await K3sImages.WhyNotAsync(_engine, cancellationToken);
         Assert.SkipWhen(whyNot is not null, $"{whyNot} ({whyNotReal})");
 
-        // An engine that has pulled k3s can also pull the base image of a release.
-        string[] options = whyNotReal is null ? [] : ["--offline"];
-        string[] command = [$"DOCKER_HOST={_engine.Endpoint}", Checkout.PathOf("scripts", "build", "docker-images"), .. options];
+        string[] command = [$"DOCKER_HOST={_engine.Endpoint}", "REFRESH_BASE=no", Checkout.PathOf("scripts", "build", "docker-images")];
         var building = await Command.RunAsync("env", command, "", cancellationToken);
         Assert.SkipWhen(building.ExitCode == Unavailable, building.Error);
         building.OutputOrThrow("docker-images");

@@ -49,8 +49,9 @@ public sealed record PackedImages(string? WhyNot, IReadOnlyList<string> Archives
         }
 
         var folder = Checkout.PathOf("artifacts", areNative ? "images" : "quick-images");
+        string[] arguments = areNative ? [folder] : ["--quick", folder];
         var result = await Command.RunAsync(
-            Checkout.PathOf("scripts", "build", "build-images"), areNative ? [folder] : ["--quick", folder], "", CancellationToken.None);
+            "env", ["REFRESH_BASE=no", Checkout.PathOf("scripts", "build", "build-images"), .. arguments], "", CancellationToken.None);
         if (result.ExitCode == Unavailable)
         {
             return new PackedImages(result.Error.Trim(), []);
