@@ -101,7 +101,8 @@ internal static class ChartFiles
     private static void AddHooks(JsonObject deployment, SortedDictionary<string, string> files, Dictionary<string, JsonNode?> found)
     {
         var text = new TemplateText();
-        files["templates/hook-release.yaml"] = Document(".Values.uninstall.hook", [.. DeletingHook.Release(deployment, text).Select(Edited)]);
+        files["templates/hook-release.yaml"] =
+            Document($"and .Values.uninstall.hook ({DeletingHook.IsHelm})", [.. DeletingHook.Release(deployment, text).Select(Edited)]);
         files["templates/hook-prepare.yaml"] =
             Document(DeletingHook.UpgradeNeedsJobs, [.. DeletingHook.Prepare(deployment, text).Select(Edited)]);
         files["templates/hook-sync.yaml"] = Document(

@@ -54,7 +54,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Of("resources", "Resource requests and limits of the operator.", Schemas.Resources),
         Of("nodeSelector", "Node selector of the operator's pods.", Schemas.Map),
         Of("tolerations", "Tolerations of the operator's pods. Keep peili.dev/agent-not-ready, because only the operator removes this taint.", Schemas.Tolerations),
-        Of("affinity", "Affinity of the operator's pods.", Schemas.Map),
+        Of("affinity", "Affinity of the operator's pods. The Jobs get its node affinity. Both always require amd64 or arm64.", Schemas.Map),
         Of("topologySpreadConstraints", "Topology spread constraints of the operator's pods.", Schemas.List),
         Of("priorityClassName", "PriorityClass of the operator's pods.", Schemas.Text()),
         Of("podLabels", "Additional labels of the operator's pods and the Jobs. The defaults opt out of service meshes.",

@@ -5,6 +5,7 @@ namespace Peili.Chart.Generator;
 /// <summary>A Job of Helm's that may delete and change RegistryMirrors, with rights of its own: the operator itself may not.</summary>
 internal static class DeletingHook
 {
+    public const string IsHelm = "include \"peili.isHelm\" .";
     public const string JobCreatesMirrors = "include \"peili.jobCreatesMirrors\" .";
     public const string UpgradeNeedsJobs = "include \"peili.upgradeNeedsJobs\" .";
 

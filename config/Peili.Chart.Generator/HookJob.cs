@@ -22,7 +22,7 @@ internal static class HookJob
         template["metadata"]!["annotations"]!["kubectl.kubernetes.io/default-container"] = name;
 
         var pod = template["spec"]!.AsObject();
-        foreach (var field in new[] { "terminationGracePeriodSeconds", "affinity", "topologySpreadConstraints" })
+        foreach (var field in new[] { "terminationGracePeriodSeconds", "topologySpreadConstraints" })
         {
             pod.Remove(field);
         }

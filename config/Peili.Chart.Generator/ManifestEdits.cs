@@ -23,7 +23,7 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
                 EditDeployment(manifest["spec"]!);
                 break;
             case "Job":
-                EditPods(manifest["spec"]!["template"]!);
+                EditPods(manifest["spec"]!["template"]!, "peili.jobAffinity");
                 break;
             case "PodDisruptionBudget":
                 manifest["spec"]!["maxUnavailable"] = Inline("podDisruptionBudget.maxUnavailable", manifest["spec"]!["maxUnavailable"]);
@@ -41,7 +41,9 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
     }
 
     /// <summary>The pods of a Deployment or Job with the operator's program.</summary>
-    private void EditPods(JsonNode template)
+    /// <param name="template">Their template.</param>
+    /// <param name="affinityHelper">The template of _helpers.tpl that gives their affinity.</param>
+    private void EditPods(JsonNode template, string affinityHelper)
     {
         BindForeign(template["metadata"]!["labels"]!.AsObject(), "podLabels");
         BindForeign(template["metadata"]!["annotations"]!.AsObject(), "podAnnotations");
@@ -53,10 +55,14 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
         Bind(container, "resources");
         found["tolerations"] = pod["tolerations"]!.DeepClone();
         pod["tolerations"] = text.Block("""(concat (default (list) .Values.tolerations) (ternary (list (dict "key" .Values.startupTaint "operator" "Exists")) (list) (ne .Values.startupTaint "")))""");
-        foreach (var field in new[] { "nodeSelector", "affinity", "topologySpreadConstraints" })
-        {
-            Bind(pod, field);
-        }
+        Bind(pod, "nodeSelector");
+        Bind(pod, "topologySpreadConstraints");
+
+        // The helpers add the node affinity, so that no value replaces it.
+        var affinity = pod["affinity"]!.DeepClone().AsObject();
+        affinity.Remove("nodeAffinity");
+        found["affinity"] = affinity;
+        pod["affinity"] = text.Block($"(include \"{affinityHelper}\" . | fromJson)");
 
         found["priorityClassName"] = pod["priorityClassName"]!.DeepClone();
         pod["priorityClassName"] = text.Optional(".Values.priorityClassName");
@@ -80,7 +86,7 @@ internal sealed class ManifestEdits(TemplateText text, Dictionary<string, JsonNo
 
         var agent = container["env"]!.AsArray().Single(variable => (string)variable!["name"]! == "PEILI_AGENT_IMAGE")!;
         agent["value"] = Image("agentImage", (string)agent["value"]!);
-        EditPods(spec["template"]!);
+        EditPods(spec["template"]!, "peili.operatorAffinity");
     }
 
     /// <summary>The labels and annotations that every object of the user's has.</summary>

@@ -85,7 +85,7 @@ tolerations:
 - key: node-role.kubernetes.io/master
   operator: Exists
 
-# Affinity of the operator's pods.
+# Affinity of the operator's pods. The Jobs get its node affinity. Both always require amd64 or arm64.
 affinity:
   podAntiAffinity:
     preferredDuringSchedulingIgnoredDuringExecution:

@@ -6,11 +6,22 @@ The annotation peili.dev/helm-values records the named fields. The Jobs peili-pr
   the CRD, and the next upgrade adopts them. They are marked to be kept, or a rollback to that revision would release their nodes.
 - Helm 3 compares only its manifests. It neither updates an object that it adopts, nor resets a field that somebody has changed.
 - Helm 4 fails on such a field with a conflict, and merges lists that others have added to.
+- Helm 4 and Flux remove only the fields that they alone own, and wait for the RegistryMirror before peili-sync runs. So peili-prepare
+  already removes fields that left the values, or a bad value could never be taken out.
 */}}
+
+{{/*
+Not empty if Helm itself talks to the cluster; only then does the chart have Jobs. helm template names no kinds, and Argo CD only those
+that it can watch.
+*/}}
+{{- define "peili.isHelm" -}}
+  {{- if .Capabilities.APIVersions.Has "authentication.k8s.io/v1/TokenReview" }}true{{ end -}}
+{{- end }}
 
 {{/* Not empty if this revision installs the CRD, so that the Job must create its RegistryMirrors. */}}
 {{- define "peili.jobCreatesMirrors" -}}
-  {{- if and .Values.registryMirrors (not (.Capabilities.APIVersions.Has "peili.dev/v1alpha1/RegistryMirror")) -}}
+  {{- $hasDefinition := .Capabilities.APIVersions.Has "peili.dev/v1alpha1/RegistryMirror" -}}
+  {{- if and .Values.registryMirrors (include "peili.isHelm" .) (not $hasDefinition) -}}
     {{- if not .Values.crds.install -}}
       {{- fail "registryMirrors need their CRD, which this cluster lacks: set crds.install=true, or apply crds/manifests first" -}}
     {{- end -}}

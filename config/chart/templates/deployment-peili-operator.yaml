@@ -126,7 +126,7 @@ spec:
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.affinity }}
+      {{- with (include "peili.operatorAffinity" . | fromJson) }}
       affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}

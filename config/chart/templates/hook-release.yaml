@@ -1,5 +1,5 @@
 {{- /* Made by `make chart` from the kustomizations below config; do not edit. */ -}}
-{{- if .Values.uninstall.hook }}
+{{- if and .Values.uninstall.hook (include "peili.isHelm" .) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -149,6 +149,10 @@ spec:
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with (include "peili.jobAffinity" . | fromJson) }}
+      affinity:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       restartPolicy: Never

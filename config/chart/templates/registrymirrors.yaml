@@ -1,8 +1,5 @@
 {{- /* Written by hand. _mirrors.tpl explains why a Job creates these in the first revision. */ -}}
-{{- $isCreatedByJob := include "peili.jobCreatesMirrors" . }}
-{{- /* Only a cluster reports kinds. Without one, as in helm template, they stay in the output: whoever applies it may prune. */ -}}
-{{- $hasCluster := .Capabilities.APIVersions.Has "apps/v1/Deployment" }}
-{{- if not (and $isCreatedByJob $hasCluster) }}
+{{- if not (include "peili.jobCreatesMirrors" .) }}
 {{- $metadata := include "peili.mirrorMetadata" . | fromJson }}
 {{- $live := include "peili.liveMirrors" . | fromJson }}
 {{- range $name, $spec := include "peili.mirrorSpecs" . | fromJson }}
@@ -12,19 +9,11 @@ kind: RegistryMirror
 metadata:
   name: {{ quote $name }}
   labels:
-    {{- if $isCreatedByJob }}
-    app.kubernetes.io/managed-by: Helm
-    {{- end }}
     {{- toYaml $metadata.labels | nindent 4 }}
   annotations:
-    {{- if $isCreatedByJob }}
-    meta.helm.sh/release-name: {{ quote $.Release.Name }}
-    meta.helm.sh/release-namespace: {{ quote $.Release.Namespace }}
-    helm.sh/hook: post-install,post-upgrade
-    helm.sh/hook-weight: "1"
-    # Helm's default, before-hook-creation, would delete an existing RegistryMirror and so release its nodes.
-    helm.sh/hook-delete-policy: hook-failed
-    helm.sh/resource-policy: keep
+    {{- if not (include "peili.isHelm" $) }}
+    {{- /* Argo CD would obey a "keep" that an installation by Helm has left. */}}
+    helm.sh/resource-policy: delete
     {{- else if include "peili.isKept" (default (dict) (get $live $name)) }}
     helm.sh/resource-policy: keep
     {{- end }}

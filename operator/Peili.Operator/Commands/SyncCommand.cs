@@ -50,7 +50,7 @@ internal static class SyncCommand
 
     private static readonly Option<bool> s_prepare = new("--prepare")
     {
-        Description = "Only prepare an upgrade: record the former values, and hand the fields in the values over to Helm.",
+        Description = "Only prepare an upgrade: hand the fields in the values over to Helm, and remove those that left the values.",
     };
 
     public static Command Create()

@@ -17,9 +17,20 @@ public sealed class ArgoHealthTests
     [InlineData("[]", "Progressing Waiting for the operator")]
     [InlineData("""[{"type":"Ready","status":"True","reason":"Mirroring","message":"of before","observedGeneration":1}]""", "Progressing Waiting for the operator")]
     [InlineData("""[{"type":"Stalled","status":"False","observedGeneration":2},{"type":"Ready","status":"True","reason":"Mirroring","message":"All 3 nodes mirror.","observedGeneration":2}]""", "Healthy All 3 nodes mirror.")]
-    [InlineData("""[{"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2},{"type":"Degraded","status":"True","reason":"AgentsFailing","observedGeneration":2}]""", "Progressing wait")]
-    [InlineData("""[{"type":"Ready","status":"False","reason":"InvalidSpec","message":"spec.filters[0]: must be one","observedGeneration":2}]""", "Degraded spec.filters[0]: must be one")]
-    public async Task Argo_CD_reads_the_condition_Ready(string? conditions, string expected)
+    [InlineData("""[{"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2},{"type":"Degraded","status":"False","observedGeneration":2}]""", "Progressing wait")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","message":"cannot pull","observedGeneration":2},
+         {"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2}]
+        """, "Degraded cannot pull")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","message":"one node fails","observedGeneration":2},
+         {"type":"Ready","status":"True","message":"most mirror","observedGeneration":2}]
+        """, "Healthy most mirror")]
+    [InlineData("""
+        [{"type":"Ready","status":"False","reason":"InvalidSpec","message":"spec.filters[0]: must be one","observedGeneration":2},
+         {"type":"Degraded","status":"True","reason":"InvalidSpec","message":"spec.filters[0]: must be one","observedGeneration":2}]
+        """, "Degraded spec.filters[0]: must be one")]
+    public async Task Argo_CD_reads_the_conditions_Ready_and_Degraded(string? conditions, string expected)
     {
         var resource = new JsonObject { ["metadata"] = new JsonObject { ["generation"] = 2 }, ["status"] = conditions is null ? null : new JsonObject { ["conditions"] = JsonNode.Parse(conditions) } };
         foreach (var kind in new[] { "RegistryMirror", "ImageSet" })

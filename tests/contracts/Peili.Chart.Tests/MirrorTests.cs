@@ -50,20 +50,24 @@ public sealed class MirrorTests
 
     [Theory]
     [ClassData(typeof(Helms))]
-    public async Task Without_a_cluster_they_are_rendered_as_hooks_that_nothing_deletes_first(string helm)
+    public async Task For_Argo_CD_and_git_the_chart_has_no_hooks_and_is_the_same_before_and_after_the_CRDs(string helm)
     {
-        var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors);
+        var before = await Rendered.TemplateAsync(new Helm(helm), s_mirrors, "--api-versions", "apps/v1/Deployment");
 
-        var annotations = chart["RegistryMirror default"]["metadata"]!["annotations"]!;
-        annotations["helm.sh/hook"]!.ToString().ShouldBe("post-install,post-upgrade");
-        annotations["helm.sh/hook-delete-policy"]!.ToString().ShouldBe("hook-failed");
+        before.Values.ShouldAllBe(entry => !entry["metadata"]!.ToJsonString(null).Contains("helm.sh/hook", StringComparison.Ordinal));
+        before["RegistryMirror default"]["metadata"]!["annotations"]!["helm.sh/resource-policy"]!.ToString().ShouldBe("delete");
+        string[][] others = [[], ["--no-hooks"], ["--api-versions", $"apps/v1/Deployment,{Served}"]];
+        foreach (var arguments in others)
+        {
+            Rendered.Differences(before, await Rendered.TemplateAsync(new Helm(helm), s_mirrors, arguments)).ShouldBeEmpty();
+        }
     }
 
     [Theory]
     [ClassData(typeof(Helms))]
     public async Task Where_they_are_not_served_yet_only_a_Job_names_them(string helm)
     {
-        var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors, "--api-versions", "apps/v1/Deployment");
+        var chart = await Rendered.ChartAsync(new Helm(helm), s_mirrors);
 
         // Flux caches the kinds that it has seen, so it could not even create a hook of a new kind.
         chart.Keys.ShouldNotContain("RegistryMirror default");

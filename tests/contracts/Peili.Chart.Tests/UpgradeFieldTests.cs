@@ -41,6 +41,35 @@ public sealed class UpgradeFieldTests(ITestOutputHelper output)
         await CheckFirstUpgradeAsync(cluster, withHooks.Chart);
     }
 
+    /// <summary>Helm 4 and Flux wait for the RegistryMirror between the two Jobs.</summary>
+    [Fact]
+    public async Task Before_Helm_applies_former_fields_go_unless_that_widens_the_scope_or_is_invalid()
+    {
+        await using var cluster = await ChartCluster.StartAsync(Helm.Four, output);
+        const string Mirrors = """
+            registryMirrors={
+              "bad": {"agent": {"image": "mistyped.test/agent:1"}, "nodeSelector": {"pool": "a"}},
+              "moved": {"agent": {"image": "mistyped.test/agent:1"}, "nodeSelector": {"pool": "b"}, "mode": "Inspect"},
+              "ports": {"ports": {"registry": 29951, "peer": 30000}, "nodeSelector": {"pool": "c"}},
+              "ready": {"nodeSelector": {"pool": "d"}, "mode": "Inspect"}}
+            """;
+        await cluster.HelmAsync("install", "peili", ChartCluster.Folder, "--create-namespace", "--set-json", Mirrors);
+        const string Ready = """
+            {"status": {"conditions": [
+              {"type": "Ready", "status": "True", "reason": "Inspected", "message": "", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}}
+            """;
+        await cluster.KubectlAsync("patch", "registrymirror", "ready", "--subresource=status", "--type=merge", "-p", Ready);
+        const string Next = """
+            {"bad": {}, "moved": {"nodeSelector": {"zone": "b"}}, "ports": {"ports": {"registry": 30001}}, "ready": {}}
+            """;
+
+        await cluster.RunJobAsync("sync", "--prepare", "--helm-release=peili-system/peili", $"--registry-mirrors={Next}");
+
+        const string Fields = "{range .items[*]}{.spec.agent.image} {.spec.nodeSelector.*} {.spec.mode} {.spec.ports.peer}|{end}";
+        (await cluster.KubectlAsync("get", "registrymirrors", "-o", $"jsonpath={Fields}"))
+            .ShouldBe("  Mirror 29951| b Inspect 29951| c Mirror 30000| d Inspect 29951|");
+    }
+
     private static async Task CheckFirstUpgradeAsync(ChartCluster cluster, string installedChart)
     {
         const string First = """{"mode":"Inspect","resolveTags":"Never","registries":["quay.io"],"nodeSelector":{"pool":"a"}}""";

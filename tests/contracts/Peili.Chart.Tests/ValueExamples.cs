@@ -14,7 +14,6 @@ internal static class ValueExamples
     public static IReadOnlyList<(string Path, string Example, string[] Changes)> All { get; } =
     [
         ("registryMirrors", """{"edge":{"resolveTags":"Always"}}""", [
-            "RegistryMirror edge",
             "Job peili-sync", "ServiceAccount peili-sync", "ClusterRole peili-sync", "ClusterRoleBinding peili-sync",
         ]),
         ("replicas", "3", [Operator]),
@@ -40,7 +39,7 @@ internal static class ValueExamples
         ("resources", """{"limits":{"memory":"1Gi"}}""", [Operator, Release]),
         ("nodeSelector", """{"pool":"system"}""", [Operator, Release]),
         ("tolerations", """[{"operator":"Exists"}]""", [Operator, Release]),
-        ("affinity", """{"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[]}}""", [Operator]),
+        ("affinity", """{"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[]}}""", [Operator, Release]),
         ("topologySpreadConstraints", "[]", [Operator]),
         ("priorityClassName", "\"\"", [Operator, Release]),
         ("podLabels", """{"team":"edge"}""", [Operator, Release]),

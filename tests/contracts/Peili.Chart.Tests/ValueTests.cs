@@ -137,7 +137,8 @@ public sealed partial class ValueTests
         foreach (var helm in new[] { Helm.Three, Helm.Four })
         {
             var pod = (await Rendered.ChartAsync(helm, values))["Deployment peili-operator"]["spec"]!["template"]!["spec"]!.AsObject();
-            pod.Select(field => field.Key).Intersect(values.Select(value => value.Key)).ShouldBeEmpty();
+            pod.Select(field => field.Key).Intersect(values.Select(value => value.Key)).ShouldBe(["affinity"]);
+            pod["affinity"]!.AsObject().Select(field => field.Key).ShouldBe(["nodeAffinity"], "the architectures always stay");
             pod["containers"]![0]!["resources"].ShouldBeNull();
         }
     }

@@ -23,6 +23,13 @@ internal sealed class HelmMirror(JsonObject json)
     /// <summary>Only on what somebody applied with kubectl: a copy of one of ours, or one that is not Helm's alone any more.</summary>
     private const string AppliedByHand = "kubectl.kubernetes.io/last-applied-configuration";
 
+    /// <summary>The fields that limit which nodes change, and which images they share with whom.</summary>
+    private static readonly string[] s_scopeFields =
+    [
+        "mode", "nodeSelector", "nodeSelectorExpressions", "priority", "tolerations",
+        "registries", "filters", "privateImages", "upstreamFallback",
+    ];
+
     public JsonObject Json => json;
 
     public string Name => (string)json["metadata"]!["name"]!;
@@ -33,14 +40,42 @@ internal sealed class HelmMirror(JsonObject json)
 
     private JsonObject Annotations => json["metadata"]!["annotations"]?.AsObject() ?? [];
 
+    private bool IsReady => json["status"]?["conditions"]?.AsArray()
+        .Any(condition => (string?)condition?["type"] == "Ready" && (string?)condition?["status"] == "True") == true;
+
     public bool BelongsTo(HelmValues values) =>
         (string?)Annotations[ReleaseName] == values.Release && (string?)Annotations[ReleaseNamespace] == values.Namespace;
 
     /// <summary>Saves the former values before Helm overwrites them, and prevents conflicts. The spec stays as it is.</summary>
     public void PrepareUpgrade(JsonObject wanted)
     {
-        Annotations[FormerValues] = FindFormerFields().ToJsonString();
+        var former = FindFormerFields();
+        Annotations[FormerValues] = former.ToJsonString();
         HelmFieldOwners.YieldToHelm(json, wanted);
+
+        // Whoever removes a field owns the default that replaces it, and each later upgrade would need the Jobs.
+        HelmFieldOwners.YieldToHelm(json, new JsonObject { ["spec"] = former });
+    }
+
+    /// <summary>
+    /// Removes the fields that only former values named, and sets none. The upgrade can still fail, and a RegistryMirror between two
+    /// selectors would take every node. So the scope stays, unless the RegistryMirror is not ready and Helm has nothing more to set.
+    /// </summary>
+    public void RemoveFormerFields(JsonObject wanted)
+    {
+        var spec = json["spec"]?.AsObject() ?? [];
+        var wantedSpec = wanted["spec"]!.AsObject();
+        var former = FindFormerFields();
+        FieldTree.Remove(former, wantedSpec);
+
+        var upgraded = spec.DeepClone().AsObject();
+        FieldTree.Merge(upgraded, wantedSpec);
+        if (IsReady || !JsonNode.DeepEquals(upgraded, spec))
+        {
+            Array.ForEach(s_scopeFields, name => former.Remove(name));
+        }
+
+        FieldTree.Remove(spec, former);
     }
 
     /// <summary>Sets the fields that the values name, removes those that only former values named, and keeps all others.</summary>

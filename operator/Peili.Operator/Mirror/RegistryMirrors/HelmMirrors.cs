@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
@@ -18,12 +19,13 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
         ResourceKinds.Any(
             CrdKinds.Group, CrdKinds.Version, CrdKinds.RegistryMirror.Plural, CrdKinds.RegistryMirror.Kind, isNamespaced: false);
 
-    /// <summary>Runs before an upgrade. It changes only metadata, because the CRD and the operator are still the old ones.</summary>
+    /// <summary>Runs before an upgrade. It sets no value, because the CRD and the operator are still the old ones.</summary>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         var mirrors = await ListAsync(cancellationToken);
         foreach (var name in mirrors.Where(mirror => mirror.BelongsTo(values)).Select(mirror => mirror.Name).Where(values.Contains))
         {
+            await RemoveFormerFieldsAsync(name, cancellationToken);
             await EditAsync(name, mirror => mirror.PrepareUpgrade(values.Render(name)), cancellationToken);
             await output.WriteLineAsync($"RegistryMirror {name} is prepared for the upgrade");
         }
@@ -68,6 +70,19 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
         if (awaitsAdoption)
         {
             mirror.MarkForAdoption();
+        }
+    }
+
+    private async Task RemoveFormerFieldsAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await EditAsync(name, mirror => mirror.RemoveFormerFields(values.Render(name)), cancellationToken);
+        }
+        catch (ApiException invalid) when (invalid.StatusCode == HttpStatusCode.UnprocessableEntity)
+        {
+            // The spec may be valid only together with the new values.
+            await output.WriteLineAsync($"RegistryMirror {name} keeps its former fields until after the upgrade: {invalid.Message}");
         }
     }
 

@@ -50,7 +50,7 @@ public sealed class ChartTests(EmptyRealCluster shared)
         await cluster.KubectlAsync("delete", "namespace", "peili-system", "--timeout=180s");
     }
 
-    /// <summary>As Argo CD does: everything that was rendered is applied, hooks among it, again and again, and deleted in the foreground.</summary>
+    /// <summary>With <c>--validate</c>, the output has the uninstall Job. Applying it must not release the nodes.</summary>
     [Fact]
     public async Task What_helm_template_prints_can_be_applied_again_and_again_and_deleted_in_the_foreground()
     {
@@ -60,7 +60,8 @@ public sealed class ChartTests(EmptyRealCluster shared)
         var rendered = await s_helm.RunAsync(
             [
                 "template", "peili", s_chart, "--namespace", "peili-system", "--kube-version", $"1.{KubernetesCluster.Release.Minor}.0",
-                "--api-versions", "peili.dev/v1alpha1/RegistryMirror", "--set-json", """registryMirrors={"default":{}}""",
+                "--api-versions", "peili.dev/v1alpha1/RegistryMirror,authentication.k8s.io/v1/TokenReview",
+                "--set-json", """registryMirrors={"default":{}}""",
             ],
             TestContext.Current.CancellationToken);
         await cluster.KubectlAsync("create", "namespace", "peili-system");

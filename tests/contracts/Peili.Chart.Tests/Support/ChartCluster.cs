@@ -61,6 +61,10 @@ internal sealed class ChartCluster : IAsyncDisposable
         return _running.IsFaulted ? throw _running.Exception : result;
     }
 
+    /// <summary>Runs the command of a Job without Helm.</summary>
+    public async Task RunJobAsync(params string[] arguments) =>
+        (await Command.RunAsync(s_program, [.. arguments, "--kubeconfig", _server.KubeConfig], "", Cancellation)).OutputOrThrow("the Job");
+
     public Task<string> KubectlAsync(params string[] arguments) => _kubectl.RunAsync(arguments);
 
     public Task<string> ApplyAsync(JsonNode applied) => _kubectl.RunWithAsync(applied.ToJsonString(), "apply", "-f", "-");

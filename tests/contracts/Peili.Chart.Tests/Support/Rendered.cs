@@ -20,8 +20,21 @@ internal static class Rendered
         return exitCode == 0 ? ByName(YamlDocuments.Read(output)) : throw new InvalidOperationException($"helm template: {error}");
     }
 
-    /// <summary>The same, also where Helm refuses.</summary>
-    public static async Task<(int ExitCode, string Output, string Error)> TryChartAsync(Helm helm, JsonObject? values = null, params string[] arguments)
+    /// <summary>The same, also where Helm refuses. The chart knows Helm itself by this kind.</summary>
+    public static Task<(int ExitCode, string Output, string Error)> TryChartAsync(
+        Helm helm, JsonObject? values = null, params string[] arguments) =>
+        TryTemplateAsync(helm, values, ["--api-versions", "authentication.k8s.io/v1/TokenReview", .. arguments]);
+
+    /// <summary>The chart as <c>helm template</c> prints it for others to apply.</summary>
+    public static async Task<IReadOnlyDictionary<string, JsonObject>> TemplateAsync(Helm helm, JsonObject values, params string[] arguments)
+    {
+        var (exitCode, output, error) = await TryTemplateAsync(helm, values, arguments);
+        exitCode.ShouldBe(0, error);
+        return ByName(YamlDocuments.Read(output));
+    }
+
+    private static async Task<(int ExitCode, string Output, string Error)> TryTemplateAsync(
+        Helm helm, JsonObject? values, string[] arguments)
     {
         Assert.SkipWhen(helm.WhyNot is not null, helm.WhyNot ?? "");
         var result = await helm.RunAsync(

@@ -16,6 +16,12 @@ public sealed record Client(string Name, string File)
     /// <summary>Flux's command.</summary>
     public static Client Flux { get; } = new("flux", "flux");
 
+    /// <summary>Argo CD's command, which is also each of its servers. Only <c>make test-all</c> fetches it.</summary>
+    public static Client ArgoCd { get; } = new("argocd", "argocd");
+
+    /// <summary>The cache of Argo CD. Only <c>make test-all</c> fetches it.</summary>
+    public static Client Redis { get; } = new("redis", "redis-server");
+
     /// <summary>Where it is, or would be.</summary>
     public string Program => Fetched.At("clients", Name, File);
 
