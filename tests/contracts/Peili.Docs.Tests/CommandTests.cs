@@ -10,8 +10,8 @@ public sealed class CommandTests
     // Programs of others, which are not asked.
     private static readonly string[] s_others =
     [
-        "$enter", "aws", "cp", "crane", "ctr", "curl", "docker", "echo", "export", "helm", "install", "k0s", "k3s", "ls", "minikube", "mkdir",
-        "openssl", "sed", "skopeo", "systemctl", "talosctl", "tar",
+        "$enter", "aws", "cosign", "cp", "crane", "ctr", "curl", "docker", "echo", "export", "helm", "install", "k0s", "k3s", "ls",
+        "minikube", "mkdir", "openssl", "sed", "skopeo", "syft", "systemctl", "talosctl", "tar", "trivy",
     ];
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed partial class WordTests
     private static readonly string[] s_otherOptions =
     [
         "--container-runtime", "--data-dir", "--disable-default-registry-endpoint", "--keep", "--register-with-taints",
-        "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic", "--tls-verify", "--dest-tls-verify",
+        "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic", "--validate", "--tls-verify", "--dest-tls-verify",
     ];
     private static readonly string[] s_otherFields = ["imagePullPolicy", "interactiveMode", "limits"];
 
