@@ -350,9 +350,16 @@ public sealed class InformerTests : IAsyncDisposable
 
     private Task WatchesAsync() => Eventually.IsTrueAsync(() => _server.OpenWatches == 1, "it watches");
 
-    private Task AgreesAsync(Informer<ConfigMap> informer) => Eventually.IsTrueAsync(
-        () => informer.Items.Count == _server.Objects.Count
-            && informer.Items.All(item => _server.Objects.GetValueOrDefault(item.Key.Name)?.Contains($"\"{item.Value.Metadata.ResourceVersion}\"", StringComparison.Ordinal) == true)
-            && informer.HasSynced,
-        "the informer knows what the server has");
+    private async Task AgreesAsync(Informer<ConfigMap> informer)
+    {
+        await Eventually.IsTrueAsync(
+            () => informer.Items.Count == _server.Objects.Count && informer.Items.Values.All(IsCurrent) && informer.HasSynced,
+            "the informer knows what the server has");
+
+        // Items change before the subscribers are told. Subscribing takes the same lock, so it waits for that.
+        informer.Subscribe(_ => { });
+
+        bool IsCurrent(ConfigMap item) => _server.Objects.GetValueOrDefault(item.Key.Name)
+            ?.Contains($"\"{item.Metadata.ResourceVersion}\"", StringComparison.Ordinal) == true;
+    }
 }
