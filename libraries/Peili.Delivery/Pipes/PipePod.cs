@@ -187,8 +187,7 @@ internal sealed class PipePod : IAsyncDisposable
         var events = await _client.ListAsync(CoreKinds.Event, options, cancellationToken);
 
         // kubelet may look for the ConfigMap just before it exists.
-        return events.Items.Select(item => item.Field("message"))
-            .Select(message => message.ValueKind == JsonValueKind.String ? message.GetString()! : "")
+        return events.Items.Select(item => item.Text("message") ?? "")
             .LastOrDefault(message => !message.Contains("volume \"program\"", StringComparison.Ordinal));
     }
 

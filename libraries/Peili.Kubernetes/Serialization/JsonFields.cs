@@ -29,10 +29,11 @@ public static class JsonFields
         [.. element.Items(name).Select(item => item.ValueKind == JsonValueKind.String ? item.GetString()! : "")];
 
     /// <summary>A string field; null if it is missing, empty or no string.</summary>
-    public static string? Text(this JsonElement element, string name) =>
-        element.Field(name) is { ValueKind: JsonValueKind.String } field && field.GetString() is { Length: > 0 } text ? text : null;
+    public static string? Text(this JsonElement element, string name) => TextOf(element.Field(name));
 
     /// <summary>The same for a field that the object's record does not name.</summary>
-    public static string? Text(this ApiObject item, string name) =>
-        item.Field(name) is { ValueKind: JsonValueKind.String } field && field.GetString() is { Length: > 0 } text ? text : null;
+    public static string? Text(this ApiObject item, string name) => TextOf(item.Field(name));
+
+    private static string? TextOf(JsonElement field) =>
+        field.ValueKind == JsonValueKind.String && field.GetString() is { Length: > 0 } text ? text : null;
 }

@@ -23,6 +23,7 @@ public static class ManifestYaml
         return [.. stream.Documents.Select(document => ToJson(document.RootNode)!.AsObject())];
     }
 
+    /// <summary>Also converts parts of users' files, which must have passed BoundedYamlParser. Floats and nulls become text.</summary>
     internal static JsonNode? ToJson(YamlNode node) => node switch
     {
         YamlMappingNode mapping => new JsonObject(

@@ -39,8 +39,8 @@ public sealed class InteractiveLoginTests
                     echo "code $code, $(echo "$KUBERNETES_EXEC_INFO" | grep -o '"interactive":[a-z]*')" >&2
                     exit 1
             """;
-        await File.WriteAllTextAsync(directory.PathOf("config"), kubeConfig, cancellation);
-        string[] variables = [$"KUBECONFIG={directory.PathOf("config")}", $"PLUGIN={Path.Combine(Checkout.Programs, "kubectl-peili")}"];
+        var file = directory.Write("config", kubeConfig);
+        string[] variables = [$"KUBECONFIG={file}", $"PLUGIN={Path.Combine(Checkout.Programs, "kubectl-peili")}"];
 
         var result = await Command.RunAsync(
             "env", [.. variables, "SHELL=/bin/sh", "script", "--quiet", "--command", command, "/dev/null"], "1234\n", cancellation);

@@ -74,22 +74,17 @@ public sealed class ClientCertificateTests : IDisposable
             ["kind"] = "ExecCredential",
             ["status"] = new JsonObject { ["clientCertificateData"] = chain, ["clientKeyData"] = key },
         };
-        Write("ca.crt", _authority.Pem);
-        Write("user.crt", chain);
-        Write("user.key", key);
-        var file = Write("config", $$"""
+        _directory.Write("ca.crt", _authority.Pem);
+        _directory.Write("user.crt", chain);
+        _directory.Write("user.key", key);
+        var answerFile = _directory.Write("answer", answer.ToJsonString());
+        var file = _directory.Write("config", $$"""
             contexts: [{name: x, context: {cluster: c, user: u} }]
             clusters: [{name: c, cluster: {server: '{{server.Address}}', certificate-authority: ca.crt} }]
-            users: [{name: u, user: {{user.Replace("ANSWER", Write("answer", answer.ToJsonString()), StringComparison.Ordinal)}} }]
+            users: [{name: u, user: {{user.Replace("ANSWER", answerFile, StringComparison.Ordinal)}} }]
             """);
 
         using var client = new ApiClient(ClusterConfiguration.Build(KubeConfig.Load(file), "x"));
         return (await client.GetAsync(ConfigMap.ResourceKind, new("n", "a"), TestContext.Current.CancellationToken))!.Metadata.Uid;
-    }
-
-    private string Write(string name, string text)
-    {
-        File.WriteAllText(_directory.PathOf(name), text);
-        return _directory.PathOf(name);
     }
 }

@@ -68,14 +68,14 @@ public sealed class OidcTests(SharedApiServer shared) : ServerTest(shared)
     /// <summary>The user has a file of their own, and the context is not the current one.</summary>
     private ApiClient Connect(TestDirectory directory, WebApplication issuer, string idToken, string refreshToken)
     {
-        File.WriteAllText(directory.PathOf("clusters"), $$"""
+        var clusters = directory.Write("clusters", $$"""
             current-context: other
             contexts: [{name: x, context: {cluster: c, user: u} }]
             clusters:
             - name: c
               cluster: {server: '{{ControlPlane.Server}}', certificate-authority: '{{ControlPlane.CertificateAuthority}}'}
             """);
-        File.WriteAllText(directory.PathOf("users"), $$"""
+        var users = directory.Write("users", $$"""
             users:
             - name: u
               user:
@@ -87,7 +87,7 @@ public sealed class OidcTests(SharedApiServer shared) : ServerTest(shared)
                     id-token: '{{idToken}}'
                     refresh-token: {{refreshToken}}
             """);
-        var config = KubeConfig.LoadList($"{directory.PathOf("clusters")}:{directory.PathOf("users")}");
+        var config = KubeConfig.LoadList($"{clusters}:{users}");
         return new ApiClient(ClusterConfiguration.Build(config, "x"));
     }
 
