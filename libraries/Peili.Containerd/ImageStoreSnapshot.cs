@@ -70,6 +70,10 @@ public sealed class ImageStoreSnapshot
     /// <summary>The images a blob is a part of; empty when it is not here.</summary>
     public IReadOnlyList<string> ImagesOf(Digest digest) => Blobs.TryGetValue(digest, out var blob) ? blob.ImageNames : [];
 
+    /// <summary>Returns the images that refer to a blob, also if it is not here.</summary>
+    public IReadOnlyList<string> ImagesReferringTo(Digest digest) =>
+        AbsentParts.TryGetValue(digest, out var names) ? names : ImagesOf(digest);
+
     /// <summary>Returns the blobs that were added, removed or renamed since an earlier snapshot.</summary>
     public IReadOnlyList<Digest> FindChangedBlobs(ImageStoreSnapshot earlier)
     {

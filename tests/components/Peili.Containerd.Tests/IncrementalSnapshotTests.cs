@@ -29,6 +29,29 @@ public sealed class IncrementalSnapshotTests : IDisposable
         many.ShouldBeLessThan(2 * few);
     }
 
+    [Fact]
+    public void An_image_refers_to_a_deleted_layer_until_the_image_is_removed()
+    {
+        const string image = "registry.test/app:1";
+        var layer = DigestOf("layer 1");
+        var builder = new ImageStoreSnapshotBuilder();
+        AddImage(builder, 1);
+        var complete = builder.Build(_manifests, _store);
+
+        builder = new ImageStoreSnapshotBuilder(complete);
+        builder.Remove(layer);
+        var withoutLayer = builder.Build(_manifests, _store);
+
+        builder = new ImageStoreSnapshotBuilder(withoutLayer);
+        builder.SetImage(image, null);
+        var withoutImage = builder.Build(_manifests, _store);
+
+        complete.ImagesReferringTo(layer).ShouldBe([image]);
+        withoutLayer.ImagesReferringTo(layer).ShouldBe([image]);
+        withoutLayer.ImagesOf(layer).ShouldBeEmpty();
+        withoutImage.ImagesReferringTo(layer).ShouldBeEmpty();
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd;
 using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Node.Layers;
@@ -21,7 +22,6 @@ public sealed class DamagedStoreTests
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         await containerd.ImportAsync(_image);
-        await using var agent = await TestAgent.StartAsync(containerd, []);
         var layer = _image.Layers[0];
         var file = PathOf(containerd, layer);
         MakeUnreadable(file);
@@ -30,11 +30,14 @@ public sealed class DamagedStoreTests
             File.Delete(file);
         }
 
+        // A running agent would soon notice the deletion, and no longer offer the layer until its next list.
+        await using var agent = await TestAgent.StartAsync(containerd, []);
+
         (await RawClient.GetAsync(agent.Peer, $"/v2/team/app/blobs/{layer}?ns=registry.test")).Status.ShouldBe(404);
 
         var failure = (await CheckAsync(agent)).ShouldHaveSingleItem();
         failure.Item.ShouldBe($"{layer}");
-        failure.Cause.ShouldContain(isGone ? "has no file" : file);
+        failure.Cause.ShouldContain(isGone ? $"of {_image.Name} has no file" : file);
         failure.Lifetime.ShouldBeNull();
 
         File.Delete(file);
@@ -50,7 +53,9 @@ public sealed class DamagedStoreTests
         await containerd.ImportAsync(_image);
         await containerd.ImportAsync(variant);
         await using var agent = await TestAgent.StartAsync(containerd, []);
+        var watcher = agent.Services.GetRequiredService<ImageStoreWatcher>();
         File.Delete(PathOf(containerd, _image.Layers[0]));
+        await Eventually.IsTrueAsync(() => watcher.Current?.Contains(_image.Layers[0]) == false, "the agent notices that the file is gone");
         agent.Services.GetRequiredService<DamagedBlobs>().Suspect(_image.Layers[0]);
 
         (await CheckAsync(agent)).ShouldHaveSingleItem().Remedy.ShouldContain($"remove all of {_image.Name}, {variant.Name} from");

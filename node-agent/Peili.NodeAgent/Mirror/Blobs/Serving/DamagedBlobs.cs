@@ -139,7 +139,7 @@ internal sealed class DamagedBlobs(
     /// <summary>Returns one name for each image with a blob. CRI names an image by its tag, by its digest and by its ID.</summary>
     private static List<string> FindImages(ImageStoreSnapshot snapshot, Digest digest)
     {
-        var tagsFirst = snapshot.ImagesOf(digest)
+        var tagsFirst = snapshot.ImagesReferringTo(digest)
             .OrderBy(name => name.Contains("sha256:", StringComparison.Ordinal)).ThenBy(name => name, StringComparer.Ordinal);
         return [.. tagsFirst.DistinctBy(name => snapshot.Targets.GetValueOrDefault(name))];
     }
