@@ -7,12 +7,17 @@ using Microsoft.Extensions.Options;
 using Peili.LocalCluster.Network;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
+using Peili.TestSupport.Files;
 
 namespace Peili.NodeAgent.Tests.Hosting;
 
 /// <summary>The real program from <c>ready</c> to its end.</summary>
-public sealed class ShutdownTests(Nodes nodes)
+public sealed class ShutdownTests(Nodes nodes) : IDisposable
 {
+    private readonly TestDirectory _state = new();
+
+    public void Dispose() => _state.Dispose();
+
     [Fact]
     public async Task An_idle_agent_says_ready_once_and_ends_at_once_with_exit_status_0()
     {
@@ -149,7 +154,7 @@ public sealed class ShutdownTests(Nodes nodes)
         var agent = AgentExecutable.Start(
             [
                 "serve", "--insecure", "--containerd-socket", containerd.Socket, "--registry-address", $"{registry}", "--peer-address", "127.0.0.1:0",
-                "--ops-address", $"{FreePort.Find()}",
+                "--ops-address", $"{FreePort.Find()}", "--state-path", _state.Path,
             ],
             environment);
         try

@@ -163,8 +163,9 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         await images.PushAsync(cluster.Kubernetes.ControlPlaneMachine, registry, s_version, Cancellation);
 
         // The agent mounts this path as a directory. umount reads /proc/self, so it must run in the machine's PID namespace.
+        // Below the mount is an overlay, which shows what the real machine has at this path and keeps the removal to itself.
         await using var replacing = await cluster.Nodes[0].Machine.StartProcessAsync(
-            "sh", ["-ec", "umount /var/lib/peili && rmdir /var/lib/peili && touch /var/lib/peili"], cancellationToken: Cancellation);
+            "sh", ["-ec", "umount /var/lib/peili && rm -r /var/lib/peili && touch /var/lib/peili"], cancellationToken: Cancellation);
         (await replacing.Exited).ShouldBe(0, replacing.Error.ToString());
 
         var result = await release.RunAsync(cluster, "install", "--registry", registry);
