@@ -16,6 +16,7 @@ using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
+using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -27,7 +28,10 @@ using Peili.TestSupport.Metrics;
 
 namespace Peili.NodeAgent.Tests.Support;
 
-/// <summary>An agent in this process, as <c>serve</c> builds it but for the peers it is given, on ports of its own, past containerd's first list.</summary>
+/// <summary>
+/// An agent in this process, as <c>serve</c> builds it but for the peers it is given, on ports of its own.
+/// Its start ends where <c>serve</c> prints <c>ready</c>.
+/// </summary>
 internal sealed class TestAgent : IAsyncDisposable
 {
     private static readonly TimeSpan s_startBound = TimeSpan.FromSeconds(60);
@@ -196,6 +200,11 @@ internal sealed class TestAgent : IAsyncDisposable
                 .WaitForFirstListAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
             await agent._agent.Services.GetRequiredService<ClusterOverlay>()
                 .WaitForStartAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
+            if (agent.Services.GetService<HostsKeeper>() is { } hosts)
+            {
+                await hosts.WaitForFirstWriteAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
+            }
+
             return agent;
         }
         catch
