@@ -9,11 +9,16 @@ internal sealed class ReadyAnnouncement(ImageStoreWatcher watcher, ClusterOverla
 {
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await watcher.WaitForFirstListAsync(cancellationToken);
-        await overlay.WaitForStartAsync(cancellationToken);
-        await (hosts?.WaitForFirstWriteAsync(cancellationToken) ?? Task.CompletedTask);
+        await WaitUntilReadyAsync(cancellationToken);
         systemd?.Notify("READY=1");
         await Console.Out.WriteLineAsync("ready".AsMemory(), cancellationToken);
         await Console.Out.FlushAsync(cancellationToken);
+    }
+
+    public async Task WaitUntilReadyAsync(CancellationToken cancellationToken)
+    {
+        await watcher.WaitForFirstListAsync(cancellationToken);
+        await overlay.WaitForStartAsync(cancellationToken);
+        await (hosts?.WaitForFirstWriteAsync(cancellationToken) ?? Task.CompletedTask);
     }
 }

@@ -113,7 +113,6 @@ public sealed class HostsKeeperTests : IDisposable
         await using var agent = await TestAgent.StartAsync(
             containerd, [], options => options with { HostsDirectory = "/proc/self/ns" });
         var keeper = agent.Services.GetRequiredService<HostsKeeper>();
-        await keeper.WaitForFirstWriteAsync(TestContext.Current.CancellationToken);
         var first = keeper.State.Reason.ShouldNotBeNull();
 
         keeper.Acquire();

@@ -37,7 +37,6 @@ public sealed class SharedHostsTests : IDisposable
         var keeper = agent.Services.GetRequiredService<HostsKeeper>();
         var checker = agent.Services.GetRequiredService<NodeChecker>();
         var secret = agent.Services.GetRequiredService<RegistryAccess>().Secret.ShouldNotBeNull();
-        await keeper.WaitForFirstWriteAsync(TestContext.Current.CancellationToken);
         var foreign = Written.Replace(secret, "another", StringComparison.Ordinal);
 
         Overwrite(keeper, "server = \"https://owner.test\"\n", times: 5);

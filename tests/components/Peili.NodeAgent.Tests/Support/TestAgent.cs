@@ -16,7 +16,6 @@ using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
-using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -196,15 +195,8 @@ internal sealed class TestAgent : IAsyncDisposable
             var agent = new TestAgent(build(state.FullName), state);
             agent._jobs.AddRange(agent.Services.GetServices<IHostedService>().OfType<BackgroundService>());
             await agent._agent.StartAsync(TestContext.Current.CancellationToken);
-            await agent._agent.Services.GetRequiredService<ImageStoreWatcher>()
-                .WaitForFirstListAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
-            await agent._agent.Services.GetRequiredService<ClusterOverlay>()
-                .WaitForStartAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
-            if (agent.Services.GetService<HostsKeeper>() is { } hosts)
-            {
-                await hosts.WaitForFirstWriteAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
-            }
-
+            await agent.Services.GetRequiredService<ReadyAnnouncement>()
+                .WaitUntilReadyAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
             return agent;
         }
         catch
