@@ -7,11 +7,12 @@ public sealed class FlavorCatalog
 {
     private const string UnknownName = "unknown";
 
-    private static readonly Lazy<FlavorCatalog> s_builtIn = new(Load);
+    private static readonly Lazy<FlavorCatalog> s_builtIn = new(ReadBuiltIn);
 
     private FlavorCatalog(IReadOnlyList<Flavor> flavors) => Flavors = flavors;
 
-    /// <summary>The result of <see cref="Load"/>, read at the first use.</summary>
+    /// <summary>The flavors that the library carries, read at the first use.</summary>
+    /// <exception cref="FlavorException">A file is wrong.</exception>
     public static FlavorCatalog BuiltIn => s_builtIn.Value;
 
     /// <summary>The flavors, highest priority first.</summary>
@@ -19,14 +20,6 @@ public sealed class FlavorCatalog
 
     /// <summary>The flavor of a node that no other flavor's rules match.</summary>
     public Flavor Unknown => Get(UnknownName);
-
-    /// <summary>Reads the flavors that the library carries.</summary>
-    /// <exception cref="FlavorException">A file is wrong.</exception>
-    public static FlavorCatalog Load()
-    {
-        var assembly = typeof(FlavorCatalog).Assembly;
-        return Create(assembly.GetManifestResourceNames().Select(name => FlavorFile.Parse(name, ReadResource(assembly, name))));
-    }
 
     /// <summary>Makes a catalog of these flavors.</summary>
     /// <exception cref="FlavorException">Two have the same name or priority, or <c>unknown</c> is missing.</exception>
@@ -68,6 +61,12 @@ public sealed class FlavorCatalog
 
     /// <summary>The flavor of a node by its files.</summary>
     public Flavor Detect(IHostFacts host) => Flavors.FirstOrDefault(flavor => flavor.HostRules.Any(rule => rule.Matches(host))) ?? Unknown;
+
+    private static FlavorCatalog ReadBuiltIn()
+    {
+        var assembly = typeof(FlavorCatalog).Assembly;
+        return Create(assembly.GetManifestResourceNames().Select(name => FlavorFile.Parse(name, ReadResource(assembly, name))));
+    }
 
     private static string ReadResource(Assembly assembly, string name)
     {

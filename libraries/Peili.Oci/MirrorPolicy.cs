@@ -73,7 +73,7 @@ public sealed partial class MirrorPolicy
         return IsListed(_registries, parts.First) && FindFilter(name) is null && FindFilter($"{parts.Path}@{digest}") is null;
     }
 
-    [GeneratedRegex(":[0-9]{1,5}", RegexOptions.NonBacktracking)]
+    [GeneratedRegex(":[0-9]{1,5}", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Port();
 
     private static bool IsListed(HashSet<string> list, string? registry) =>

@@ -25,7 +25,7 @@ internal static class BootstrapCommand
 
     static BootstrapCommand()
     {
-        s_flavor.CompletionSources.Add(Completion.Of(_ => FlavorCatalog.Load().Flavors.Select(flavor => flavor.Name)));
+        s_flavor.CompletionSources.Add(Completion.Of(_ => FlavorCatalog.BuiltIn.Flavors.Select(flavor => flavor.Name)));
         s_mirror.CompletionSources.Add(Completion.Names((installation, token) => installation.ReadMirrorsAsync(token)));
     }
 
@@ -85,7 +85,7 @@ internal static class BootstrapCommand
     {
         try
         {
-            return FlavorCatalog.Load().Get(name.ToLowerInvariant());
+            return FlavorCatalog.BuiltIn.Get(name.ToLowerInvariant());
         }
         catch (FlavorException exception)
         {

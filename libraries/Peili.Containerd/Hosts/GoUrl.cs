@@ -45,6 +45,6 @@ internal static partial class GoUrl
         return $"/{string.Join('/', steps)}";
     }
 
-    [GeneratedRegex(@"^(?<scheme>http[a-zA-Z0-9+.\-]*)://([^@/?#\[\]\x00-\x20\x7f]*@)?(?<authority>(\[[0-9a-fA-F:.%]+\]|[^\[\]\s/?#:""<>\\^`{|}\x00-\x1f\x7f%]*)(:[0-9]*)?)(?<path>/[^?#\x00-\x1f\x7f]*)?([?#][^\x00-\x1f\x7f]*)?$", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^(?<scheme>http[a-zA-Z0-9+.\-]*)://([^@/?#\[\]\x00-\x20\x7f]*@)?(?<authority>(\[[0-9a-fA-F:.%]+\]|[^\[\]\s/?#:""<>\\^`{|}\x00-\x1f\x7f%]*)(:[0-9]*)?)(?<path>/[^?#\x00-\x1f\x7f]*)?([?#][^\x00-\x1f\x7f]*)?$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Parts();
 }

@@ -167,6 +167,6 @@ internal sealed partial class HostsDocument
     }
 
     /// <summary>containerd 1 takes the first closing bracket for the end of the header.</summary>
-    [GeneratedRegex("""^\s*\[([^\]"']|"[^\]"]*"|'[^\]']*')*("[^\]"]*\]|'[^\]']*\])""", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("""^\s*\[([^\]"']|"[^\]"]*"|'[^\]']*')*("[^\]"]*\]|'[^\]']*\])""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex BracketInQuotes();
 }

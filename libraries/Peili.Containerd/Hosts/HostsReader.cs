@@ -220,6 +220,6 @@ internal sealed partial class HostsReader
 
     private HostsRefusedException Wrong(TomlValue value, string key, string wanted) => new($"{_document.Place(value)}: {key} must be {wanted}");
 
-    [GeneratedRegex(@"^[-+]?(0|([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h)(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*)$", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^[-+]?(0|([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h)(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))*)$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex GoDuration();
 }

@@ -65,7 +65,7 @@ internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
         return new HostsChange(existing.File, HostsAction.Written, backupFailure);
     }
 
-    [GeneratedRegex(":0+[\"/]", RegexOptions.NonBacktracking)]
+    [GeneratedRegex(":0+[\"/]", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex ClosedPort();
 
     /// <summary>Files of 0.2.0 to 0.4.0 also name the agent with a path, and headers for containerd 2 escape an IPv6 address.</summary>

@@ -119,7 +119,7 @@ internal static class ConfigureCommand
     /// <summary>How this host's containerd reads the folder, by the configuration that it was started with, or that its unit names.</summary>
     internal static HostsReading Read(ParseResult parsed, HostRoot root, string folder, ReleaseNumber? release)
     {
-        var flavors = FlavorCatalog.Load();
+        var flavors = FlavorCatalog.BuiltIn;
         var (_, flavor) = NodeOptions.Bind(parsed, flavors);
         var startup = DaemonStartup.Find(root, flavor.Paths.Socket ?? flavors.Unknown.Paths.Socket!, flavor.Remediation.Units);
         return HostsReading.Find(

@@ -37,7 +37,7 @@ internal sealed record HostsPlace(string Folder, K0sDropIn? DropIn)
             return new HostsPlace(folder, null);
         }
 
-        var flavors = FlavorCatalog.Load();
+        var flavors = FlavorCatalog.BuiltIn;
         var (_, flavor) = NodeOptions.Bind(parsed, flavors);
         if (!isGiven)
         {

@@ -25,7 +25,7 @@ internal static class NodeLook
     /// <summary>The node that the options name; what they leave open is the flavor's.</summary>
     public static async Task<NodeUnderCheck> LookAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        var flavors = FlavorCatalog.Load();
+        var flavors = FlavorCatalog.BuiltIn;
         var (host, flavor) = NodeOptions.Bind(parsed, flavors);
         var unknown = flavors.Unknown.Paths;
 

@@ -14,7 +14,7 @@ internal static class NodeOptions
     {
         Description = "Kind of node, such as k3s or kubeadm. Sets default paths and the remedies (default: detected).",
         HelpName = "NAME",
-        CompletionSources = { _ => FlavorCatalog.Load().Flavors.Select(flavor => flavor.Name) },
+        CompletionSources = { _ => FlavorCatalog.BuiltIn.Flavors.Select(flavor => flavor.Name) },
     };
 
     public static Option<string> HostRoot { get; } = new("--host-root")

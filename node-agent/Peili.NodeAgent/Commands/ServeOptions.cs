@@ -231,7 +231,7 @@ internal static class ServeOptions
     {
         try
         {
-            return name is null ? null : FlavorCatalog.Load().Get(name).Name;
+            return name is null ? null : FlavorCatalog.BuiltIn.Get(name).Name;
         }
         catch (FlavorException exception)
         {

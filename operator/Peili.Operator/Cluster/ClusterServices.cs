@@ -40,7 +40,7 @@ internal static class ClusterServices
             }));
         services.AddJob<EventRecorder>("events", events => events.RunAsync);
 
-        services.AddSingleton(_ => FlavorCatalog.Load());
+        services.AddSingleton(_ => FlavorCatalog.BuiltIn);
         services.AddSingleton<Refusals>();
         services.AddSingleton<ReconcileFailures>();
         services.AddSingleton<ClusterWriter>();

@@ -8,7 +8,7 @@ public sealed class CompatibilityPageTests
     public void The_page_is_what_the_flavor_files_say()
     {
         var path = PagePath();
-        var expected = CompatibilityPage.Write(FlavorCatalog.Load());
+        var expected = CompatibilityPage.Write(FlavorCatalog.BuiltIn);
         if (Environment.GetEnvironmentVariable("PEILI_UPDATE_DOCS") == "1")
         {
             File.WriteAllText(path, expected);

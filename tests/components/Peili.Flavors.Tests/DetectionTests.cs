@@ -4,7 +4,7 @@ namespace Peili.Flavors.Tests;
 public sealed class DetectionTests
 {
     private const string Containerd = "containerd://2.2.4";
-    private static readonly FlavorCatalog Catalog = FlavorCatalog.Load();
+    private static readonly FlavorCatalog Catalog = FlavorCatalog.BuiltIn;
 
     [Theory]
     [InlineData("aks", "azure:///subscriptions/x", "Ubuntu 24.04.3 LTS", "containerd://2.3.3", "v1.33.2", "kubernetes.azure.com/cluster=MC_x")]

@@ -2,7 +2,7 @@ namespace Peili.Flavors.Tests;
 
 public sealed class FlavorCatalogTests
 {
-    private static readonly FlavorCatalog Catalog = FlavorCatalog.Load();
+    private static readonly FlavorCatalog Catalog = FlavorCatalog.BuiltIn;
 
     [Fact]
     public void Every_flavor_but_unknown_can_be_recognised_and_names_its_sources()

@@ -13,7 +13,7 @@ public sealed class SystemdUnitTests
     ];
 
     [Fact]
-    public void Agent_can_write_the_hosts_directory_of_every_flavor() => FlavorCatalog.Load().Flavors
+    public void Agent_can_write_the_hosts_directory_of_every_flavor() => FlavorCatalog.BuiltIn.Flavors
         .Where(flavor => !flavor.HostsAreReadOnly)
         .Select(flavor => flavor.Paths.Hosts)
         .OfType<string>()

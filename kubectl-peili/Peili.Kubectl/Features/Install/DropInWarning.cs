@@ -13,7 +13,7 @@ internal static class DropInWarning
     /// <summary>Returns the lines of the warning; none if no node has a k0s before 1.36.</summary>
     public static IReadOnlyList<string> Of(IEnumerable<Node> nodes)
     {
-        var flavors = FlavorCatalog.Load();
+        var flavors = FlavorCatalog.BuiltIn;
         var names = nodes.Where(node => node.Facts.ContainerRuntimeVersion.StartsWith("containerd://1.", StringComparison.Ordinal))
             .Where(node => flavors.Detect(node.Facts).Name == "k0s").Select(node => node.Name).ToList();
         if (names.Count == 0)

@@ -146,7 +146,7 @@ internal sealed class Installer(Installation installation, InstallOptions option
     private List<List<PipeTarget>> FindCandidates(
         ReleaseImages release, IReadOnlyList<Node> nodes, IReadOnlyList<Manifest> manifests, DefaultMirror mirror)
     {
-        var flavors = FlavorCatalog.Load();
+        var flavors = FlavorCatalog.BuiltIn;
         var groups = SeedNodes.Choose(nodes, Manifests.OperatorPodOf(manifests), flavors);
         if (groups.FirstOrDefault(group => !release.Has(group.Key)) is { } lacking)
         {

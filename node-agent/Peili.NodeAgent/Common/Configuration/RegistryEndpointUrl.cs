@@ -40,6 +40,6 @@ internal sealed partial record RegistryEndpointUrl(string Registry, string Url, 
             ? "http"
             : "https";
 
-    [GeneratedRegex(@"^((?<scheme>[a-zA-Z][a-zA-Z0-9+.\-]*):)?//([a-zA-Z0-9\-._:~!$&'()*+,;=%@]*@)?(?<host>[^/?#@\x00-\x20\x7f]*?):?(?<path>/([^?#%\x00-\x1f\x7f]|%[0-9a-fA-F]{2})*)?([?#][^\x00-\x1f\x7f]*)?$", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^((?<scheme>[a-zA-Z][a-zA-Z0-9+.\-]*):)?//([a-zA-Z0-9\-._:~!$&'()*+,;=%@]*@)?(?<host>[^/?#@\x00-\x20\x7f]*?):?(?<path>/([^?#%\x00-\x1f\x7f]|%[0-9a-fA-F]{2})*)?([?#][^\x00-\x1f\x7f]*)?$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Parts();
 }

@@ -31,7 +31,7 @@ internal static partial class RegistryAccessServices
     /// </summary>
     private static bool WritesBesidePlatform(AgentOptions options) =>
         options is { Flavor: { } flavor, HostsDirectory: { } directory }
-        && !FlavorCatalog.Load().Get(flavor).RegistryAuth
+        && !FlavorCatalog.BuiltIn.Get(flavor).RegistryAuth
         && !WriteAccess.IsDenied(directory);
 
     /// <summary>The agent mirrors without it, so a full disk does not prevent its start.</summary>

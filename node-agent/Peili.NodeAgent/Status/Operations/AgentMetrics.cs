@@ -28,7 +28,7 @@ namespace Peili.NodeAgent.Status.Operations;
 internal sealed class AgentMetrics : IDisposable
 {
     /// <summary>Per instrument; those above are added up in one. The bytes by registry and source are the most, 84.</summary>
-    private const int MostSeries = 250;
+    private const int MostSeries = 128;
 
     private readonly MeterProvider _provider;
     private readonly MetricScrapes _scrapes;

@@ -14,7 +14,7 @@ namespace Peili.NodeAgent.Tests.Flavors;
 /// <summary>A copy of one of the hosts beside this file, which a test may change.</summary>
 internal sealed class GoldenHost : IDisposable
 {
-    private static readonly FlavorCatalog Catalog = FlavorCatalog.Load();
+    private static readonly FlavorCatalog Catalog = FlavorCatalog.BuiltIn;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("peili-golden-");
     private readonly YamlMappingNode _expected;

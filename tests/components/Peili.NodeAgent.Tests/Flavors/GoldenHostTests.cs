@@ -25,7 +25,7 @@ public sealed class GoldenHostTests
             using var host = new GoldenHost(name);
             return host.ExpectedFlavor;
         })
-        .Distinct().Order(StringComparer.Ordinal).ShouldBe(FlavorCatalog.Load().Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal));
+        .Distinct().Order(StringComparer.Ordinal).ShouldBe(FlavorCatalog.BuiltIn.Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal));
 
     [Theory]
     [MemberData(nameof(Everything))]

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
@@ -89,6 +90,29 @@ public sealed class MemoryBudgetTests(Nodes nodes)
         HasRoom(memory, MemoryBudget.MaxBytes).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task An_idle_connection_does_not_keep_the_array_of_the_budget()
+    {
+        var memory = new MemoryBudget();
+        var cancellation = TestContext.Current.CancellationToken;
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(listener.LocalEndpoint, cancellation);
+        using var sender = await listener.AcceptSocketAsync(cancellation);
+        await using var stream = new WideReadStream(socket, memory);
+        await sender.SendAsync(new byte[1000], cancellation);
+
+        await stream.ReadExactlyAsync(new byte[100], cancellation);
+        var array = FindArray(memory);
+        await stream.ReadExactlyAsync(new byte[900], cancellation);
+
+        // Leaves the stack of the read.
+        await Task.Yield();
+        GC.Collect();
+        array.IsAlive.ShouldBeFalse();
+    }
+
     /// <summary>A buffered blob has no headers before its last byte, and the holder sends its second half only after the headers.</summary>
     [Fact]
     public Task A_small_blob_is_streamed_while_the_budget_is_used_up() => FaultScenario.RunAsync(nodes, async scenario =>
@@ -138,6 +162,14 @@ public sealed class MemoryBudgetTests(Nodes nodes)
 
         await Eventually.IsTrueAsync(() => HasRoom(memory, MemoryBudget.MaxBytes), "the response has returned its block");
     });
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference FindArray(MemoryBudget memory)
+    {
+        using var buffer = memory.TryRent(MemoryBudget.MinBlock + 1).ShouldNotBeNull();
+        MemoryMarshal.TryGetArray<byte>(buffer.Memory, out var bytes).ShouldBeTrue();
+        return new WeakReference(bytes.Array);
+    }
 
     private static bool HasRoom(MemoryBudget memory, int length)
     {

@@ -10,7 +10,7 @@ namespace Peili.Operator.Tests.Rules;
 /// <summary>The pods of agents, as they are asked for.</summary>
 public sealed class AgentDaemonSetTests
 {
-    private static readonly FlavorCatalog s_flavors = FlavorCatalog.Load();
+    private static readonly FlavorCatalog s_flavors = FlavorCatalog.BuiltIn;
 
     public static TheoryData<string> Supported { get; } = [.. s_flavors.Flavors.Where(flavor => flavor.Verdict != FlavorVerdict.Unsupported).Select(flavor => flavor.Name)];
 

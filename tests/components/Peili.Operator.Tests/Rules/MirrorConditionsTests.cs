@@ -11,7 +11,7 @@ namespace Peili.Operator.Tests.Rules;
 public sealed class MirrorConditionsTests
 {
     private static readonly DateTimeOffset s_now = new(2026, 11, 21, 12, 0, 0, TimeSpan.Zero);
-    private static readonly Flavor s_flavor = FlavorCatalog.Load().Get("kubeadm");
+    private static readonly Flavor s_flavor = FlavorCatalog.BuiltIn.Get("kubeadm");
     private static readonly DaemonSet s_done = new()
     {
         Metadata = new ObjectMeta { Name = "peili-default-kubeadm", Generation = 2 },

@@ -14,7 +14,7 @@ public sealed class NodePlanTests
 {
     private const string Steps = "1. Mend LegacyMirrors.\n    paste\n2. Mend ConfigPathUnset.\n    paste";
 
-    private static readonly Flavor s_flavor = FlavorCatalog.Load().Get("kubeadm");
+    private static readonly Flavor s_flavor = FlavorCatalog.BuiltIn.Get("kubeadm");
     private static readonly Node s_node = new() { Metadata = new ObjectMeta { Name = "a" } };
 
     [Fact]

@@ -25,7 +25,7 @@ internal sealed partial class NodeChecker(
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
-    private readonly FlavorCatalog _flavors = FlavorCatalog.Load();
+    private readonly FlavorCatalog _flavors = FlavorCatalog.BuiltIn;
     private ObservedHost _host = new();
     private long _checkedAt;
     private long _changedAt;

@@ -27,7 +27,7 @@ internal sealed class HostsKeeper(
     private readonly TaskCompletionSource _firstWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
-    private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.Load());
+    private readonly string _usualConfigFile = ConfigOf(options.Flavor, FlavorCatalog.BuiltIn);
     private readonly PlatformHosts _platform = new(options);
     private readonly SharedHosts _shared = new(new HostsDirectory(options.HostsDirectory!, options.StatePath), access.Secret, time);
 

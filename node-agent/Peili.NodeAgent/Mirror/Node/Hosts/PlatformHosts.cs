@@ -11,7 +11,7 @@ internal sealed class PlatformHosts(AgentOptions options)
 {
     private const int MaxUnmetSettings = 5;
 
-    private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.Load().Get(name) : null;
+    private readonly Flavor? _flavor = options.Flavor is { } name ? FlavorCatalog.BuiltIn.Get(name) : null;
     private readonly HostsDirectory _hosts = new(options.HostsDirectory!, options.StatePath);
     private readonly Uri _agent = HostsTarget.AgentUrl(options.RegistryAddress);
 

@@ -43,7 +43,7 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(Span<byte> buffer) => !_unread.IsEmpty ? Take(buffer) : base.Read(buffer);
+    public override int Read(Span<byte> buffer) => !_unread.IsEmpty ? Take(buffer) : Receive(buffer);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -62,7 +62,7 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
     {
         // A connection that waits holds no memory.
         _ = await base.ReadAsync(Memory<byte>.Empty, cancellationToken);
-        var wide = memory.TryRent(Width);
+        var wide = Socket.Available > buffer.Length ? memory.TryRent(Width) : null;
         if (wide is null)
         {
             return await base.ReadAsync(buffer, cancellationToken);
@@ -71,7 +71,8 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
         // The socket writes into the buffer, so Dispose must not know of it before the read has ended.
         try
         {
-            var read = await base.ReadAsync(wide.Memory, cancellationToken);
+            // The bytes are there. After an asynchronous read, an idle socket would keep the budget's whole array alive.
+            var read = Receive(wide.Memory.Span);
             lock (_lock)
             {
                 ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -84,6 +85,12 @@ internal sealed class WideReadStream(Socket socket, MemoryBudget memory) : Netwo
         }
 
         return Take(buffer.Span);
+    }
+
+    private int Receive(Span<byte> buffer)
+    {
+        var read = Socket.Receive(buffer, SocketFlags.None, out var error);
+        return error == SocketError.Success ? read : throw new IOException("The connection failed.", new SocketException((int)error));
     }
 
     private int Take(Span<byte> buffer)

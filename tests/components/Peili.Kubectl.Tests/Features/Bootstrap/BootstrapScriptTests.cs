@@ -15,7 +15,7 @@ public sealed class BootstrapScriptTests
     private const string Version2 = "io.containerd.grpc.v1.cri";
     private const string Version3 = "io.containerd.cri.v1.images";
 
-    private static readonly FlavorCatalog s_flavors = FlavorCatalog.Load();
+    private static readonly FlavorCatalog s_flavors = FlavorCatalog.BuiltIn;
     private static readonly string s_digest = $"sha256:{new string('a', 64)}";
     private static readonly string s_sandbox = $"registry.k8s.io/pause@{s_digest}";
     private static readonly RegistryMirrorSpec s_spec = new()

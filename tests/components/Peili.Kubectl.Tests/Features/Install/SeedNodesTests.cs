@@ -31,7 +31,7 @@ public sealed class SeedNodesTests
 
     private static string[] Choose(params Node[] nodes) =>
     [
-        .. SeedNodes.Choose(nodes, Manifests.OperatorPodOf(Manifests.For("v1.34.1", "peili-system")), FlavorCatalog.Load())
+        .. SeedNodes.Choose(nodes, Manifests.OperatorPodOf(Manifests.For("v1.34.1", "peili-system")), FlavorCatalog.BuiltIn)
             .Select(group => string.Join(' ', group.Select(node => node.Name))),
     ];
 

@@ -10,7 +10,7 @@ public sealed class PlannerTests : IDisposable
 {
     private const string Root = "/etc/containerd/config.toml";
     private const string DropInFile = "/etc/containerd/conf.d/99.toml";
-    private static readonly FlavorCatalog Flavors = FlavorCatalog.Load();
+    private static readonly FlavorCatalog Flavors = FlavorCatalog.BuiltIn;
 
     private readonly DirectoryInfo _host = Directory.CreateTempSubdirectory("peili-planner-");
 

@@ -11,7 +11,7 @@ namespace Peili.Operator.Tests.Features.Bootstrap;
 /// <summary><c>spec.bootstrap</c> in the agents' pods and in the status.</summary>
 public sealed class BootstrapTests
 {
-    private static readonly FlavorCatalog s_flavors = FlavorCatalog.Load();
+    private static readonly FlavorCatalog s_flavors = FlavorCatalog.BuiltIn;
     private static readonly string s_digest = $"sha256:{new string('a', 64)}";
     private static readonly string s_agent = $"registry.test/peili-agent:1@{s_digest}";
     private static readonly RegistryMirrorSpec s_on = new()

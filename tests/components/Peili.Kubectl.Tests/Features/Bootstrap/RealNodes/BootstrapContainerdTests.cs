@@ -75,7 +75,7 @@ public sealed class BootstrapContainerdTests
                 Bootstrap = new BootstrapSpec { Address = $"{address}", SandboxImage = sandbox.ByDigest },
                 Containerd = new ContainerdSpec { ConfigPath = config, HostsPath = hosts },
             };
-            var script = BootstrapScript.Render(FlavorCatalog.Load().Get("kubeadm"), spec, agent.ByDigest);
+            var script = BootstrapScript.Render(FlavorCatalog.BuiltIn.Get("kubeadm"), spec, agent.ByDigest);
 
             // A fake systemctl, so that the script never reaches the systemd of this machine.
             var output = await RunAsync(

@@ -1,0 +1,33 @@
+using Peili.NodeAgent.Hosting;
+
+namespace Peili.NodeAgent.Tests.Hosting;
+
+public sealed class RestingMemoryTests
+{
+    /// <summary>A period has five seconds. Pooled connections close within 150.</summary>
+    [Theory]
+    [InlineData(new[] { 1, 2 }, new[] { 3, 32, 33 })]
+    [InlineData(new[] { 1, 20 }, new[] { 2, 21, 50, 51 })]
+    public void It_collects_when_work_ends_and_again_after_idle_connections_have_closed(int[] busyPeriods, int[] expected)
+    {
+        var used = TimeSpan.Zero;
+        var period = 0;
+        var collections = new List<int>();
+        var memory = new RestingMemory(TimeProvider.System, () => used, Collect);
+
+        for (period = 1; period <= 200; period++)
+        {
+            used += TimeSpan.FromMilliseconds(busyPeriods.Contains(period) ? 500 : 10);
+            memory.EndPeriod();
+        }
+
+        collections.ShouldBe(expected);
+
+        // A collection's own processor time is no work.
+        void Collect()
+        {
+            collections.Add(period);
+            used += TimeSpan.FromMilliseconds(100);
+        }
+    }
+}
