@@ -24,6 +24,9 @@ if (args is not [LoadClient.Command, ..] && Array.Find(programs, program => !Che
     return 1;
 }
 
+// The agent's image has no configuration of OpenSSL. This machine's could choose dearer curves or ciphers.
+Environment.SetEnvironmentVariable("OPENSSL_CONF", "/dev/null");
+
 if (args is not [LoadClient.Command, ..])
 {
     await MachineLoad.BeginAsync();

@@ -6,11 +6,12 @@ using Peili.Reporting;
 namespace Peili.Bench.Measurements;
 
 /// <summary>
-/// What an agent takes of its node: alone, as one of three that know each other under mutual TLS, and with 20 transfers.
+/// What an agent takes of its node: alone, as one of three that know each other under mutual TLS, with 20 transfers, and after them.
 /// </summary>
 internal static class LightMeasurement
 {
     private const double MaxIdleMebibytes = 56;
+    private const double MaxIdlePrivateMebibytes = 23;
 
     /// <summary>
     /// What the design allows: 56 MiB idle, 10 of the memory budget, 4 for 20 connections, and one window of 16.
@@ -20,6 +21,9 @@ internal static class LightMeasurement
 
     /// <summary>An agent gives back what its start took once it has come to rest, some 15 s later.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(40);
+
+    /// <summary>After transfers it also waits for their connections to close.</summary>
+    private static readonly TimeSpan s_rest = TimeSpan.FromMinutes(3);
 
     /// <summary>Leaves no agent running.</summary>
     public static async Task<IReadOnlyList<Figure>> RunAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)
@@ -50,6 +54,10 @@ internal static class LightMeasurement
         await Task.Delay(Idle, cancellationToken);
         var three = bench.Cluster.Nodes.Max(node => ReadResident(node.Agent));
         var busy = await MemoryMeasurement.RunAsync(bench, screen, cancellationToken);
+        screen.Step("resting for three minutes");
+        await Task.Delay(s_rest, cancellationToken);
+        var rested = bench.Cluster.Nodes.Max(node => ReadResident(node.Agent));
+        var restedPrivate = bench.Cluster.Nodes.Max(node => node.Agent.Process.ReadUsage().PrivateBytes) / Units.Mebibyte;
         foreach (var node in bench.Cluster.Nodes)
         {
             await node.Agent.StopAsync(cancellationToken);
@@ -59,12 +67,15 @@ internal static class LightMeasurement
         table.Add("idle and alone", $"{alone:0} MiB");
         table.Add("idle, the largest of three", $"{three:0} MiB");
         table.Add("during 20 transfers of 1 GiB at once", $"{busy:0} MiB");
+        table.Add("three minutes after them", $"{rested:0} MiB, of which {restedPrivate:0} MiB private");
         PerformancePage.Table = table;
         return
         [
             new Figure("agent.idle.rss.mib", "memory, idle", alone, "MiB", Target.AtMost(MaxIdleMebibytes)),
             new Figure("agent.idle.three.rss.mib", "memory, idle, largest of three", three, "MiB", Target.AtMost(MaxIdleMebibytes)),
             new Figure("agent.rss.mib", "memory, 20 x 1 GiB, larger agent", busy, "MiB", Target.AtMost(MaxBusyMebibytes)),
+            new Figure("agent.rested.rss.mib", "memory, after the transfers", rested, "MiB", Target.AtMost(MaxIdleMebibytes)),
+            new Figure("agent.rested.private.mib", "of which private", restedPrivate, "MiB", Target.AtMost(MaxIdlePrivateMebibytes)),
             new Figure("agent.start.cpu.ms", "processor to start", start, "ms"),
             new Figure("agent.start.three.cpu.ms", "processor to start, and join two others", joined, "ms"),
         ];
