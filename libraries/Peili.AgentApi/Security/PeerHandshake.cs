@@ -18,6 +18,7 @@ public static class PeerHandshake
         return new SslClientAuthenticationOptions
         {
             EnabledSslProtocols = SslProtocols.Tls13,
+            CipherSuitesPolicy = CipherOrder.OfThisMachine,
             ClientCertificateContext = credentials.Context,
             CertificateChainPolicy = CreateOfflinePolicy(),
             AllowRenegotiation = false,
@@ -36,6 +37,7 @@ public static class PeerHandshake
         return new SslServerAuthenticationOptions
         {
             EnabledSslProtocols = SslProtocols.Tls13,
+            CipherSuitesPolicy = CipherOrder.OfThisMachine,
             ServerCertificateContext = credentials.Context,
             ClientCertificateRequired = true,
             CertificateChainPolicy = CreateOfflinePolicy(),
