@@ -19,9 +19,6 @@ internal sealed class Route(VirtualClock clock, Link[] links, Func<bool> isCut)
     /// <summary>Returns the route of one connection, which can lose all its packets while others work.</summary>
     public Route CutWhile(Func<bool> condition) => new(clock, links, () => isCut() || condition());
 
-    /// <summary>Returns a route that crosses one more link.</summary>
-    public Route Through(Link link) => new(clock, [.. links, link], isCut);
-
     /// <summary>Takes the time of a request's or a response's headers.</summary>
     public async Task CrossAsync(CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
 using Peili.Containerd.Unpacking;
@@ -93,10 +94,10 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
 
     public void ResetSocketBytes() => _countedSocketBytes = UpstreamBytes;
 
-    public Func<long> BeginDownloadCount(int peerPort)
+    public Func<long> BeginLinkCount(IPAddress address)
     {
-        var before = node.DownloadedBytes;
-        return () => node.DownloadedBytes - before;
+        var before = node.Receiving.Bytes;
+        return () => node.Receiving.Bytes - before;
     }
 
     public void Dispose() => _running.Dispose();

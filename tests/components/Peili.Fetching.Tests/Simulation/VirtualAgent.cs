@@ -187,7 +187,7 @@ internal sealed class VirtualAgent : IDisposable
                 throw new HttpRequestException("Connection refused");
             }
 
-            var upload = cluster.RouteBetween(agent._node, peer).Through(peer.Posted);
+            var upload = cluster.RouteBetween(agent._node, peer);
             return await peer.Agent.PeerListener.SendAsync(request, route, cancellationToken, upload);
         }
     }

@@ -48,12 +48,6 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
     /// <summary>The part of its way from the registry that neither its peers nor their downloads share.</summary>
     public Link FromRegistry { get; } = new(LinkRate);
 
-    /// <summary>Counts the part of <see cref="Receiving"/> that peers have posted.</summary>
-    public Link Posted { get; } = new(double.MaxValue);
-
-    /// <summary>The bytes that it has received from the registry and from peers, on its own connections.</summary>
-    public long DownloadedBytes => Receiving.Bytes - Posted.Bytes;
-
     public Route Loopback { get; }
 
     /// <summary>While true, all its packets are lost.</summary>

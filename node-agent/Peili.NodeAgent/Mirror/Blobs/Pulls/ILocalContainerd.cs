@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
@@ -39,6 +40,7 @@ internal interface ILocalContainerd
     /// <summary>Makes the next call of <see cref="ReadNewSocketBytes"/> begin a new count.</summary>
     void ResetSocketBytes();
 
-    /// <summary>Returns a count of the bytes that the node's outgoing connections receive from now on, also from peers.</summary>
-    Func<long> BeginDownloadCount(int peerPort);
+    /// <summary>Returns a count of all bytes that the node's link receives from now on.</summary>
+    /// <param name="address">The address at which peers reach this node.</param>
+    Func<long> BeginLinkCount(IPAddress address);
 }

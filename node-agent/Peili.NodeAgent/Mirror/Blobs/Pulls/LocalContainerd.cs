@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
@@ -6,7 +7,7 @@ using Peili.NodeAgent.Mirror.Upstream.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 
-/// <summary>The real containerd: its API, its content store on disk, and the node's sockets.</summary>
+/// <summary>The real containerd: its API, its content store on disk, and the node's sockets and link.</summary>
 internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher images, GrowingBlobs ingests) : ILocalContainerd
 {
     private readonly OutgoingSockets _sockets = new();
@@ -38,5 +39,5 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
 
     public void ResetSocketBytes() => _sockets.Reset();
 
-    public Func<long> BeginDownloadCount(int peerPort) => OutgoingSockets.BeginCount(peerPort);
+    public Func<long> BeginLinkCount(IPAddress address) => LinkCounters.OfThisNode.BeginCount(address);
 }

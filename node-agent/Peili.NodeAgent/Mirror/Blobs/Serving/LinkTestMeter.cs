@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Peers.Membership;
@@ -11,7 +12,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost overlay, TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private Func<long> _countDownloaded = () => 0;
+    private Func<long> _countReceived = () => 0;
     private int _running;
     private long _testBytes;
     private long _startedAt;
@@ -21,12 +22,12 @@ internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost ov
     public void Begin()
     {
         var startedAt = time.GetTimestamp();
-        var countDownloaded = containerd.BeginDownloadCount(overlay.AdvertisedAddress?.Port ?? 0);
+        var countReceived = containerd.BeginLinkCount(overlay.AdvertisedAddress?.Address ?? IPAddress.None);
         lock (_lock)
         {
             if (_running == 0)
             {
-                _countDownloaded = countDownloaded;
+                _countReceived = countReceived;
                 _testBytes = 0;
                 _startedAt = startedAt;
             }
@@ -52,16 +53,16 @@ internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost ov
         }
     }
 
-    /// <summary>Returns the bytes a second of the latest tests and the downloads together; 0 without a usable measurement.</summary>
+    /// <summary>Returns the bytes a second of the latest tests and all other traffic together; 0 without a usable measurement.</summary>
     public long ReadRate()
     {
-        Func<long> countDownloaded;
+        Func<long> countReceived;
         long testBytes;
         TimeSpan testTime;
         TimeSpan age;
         lock (_lock)
         {
-            countDownloaded = _countDownloaded;
+            countReceived = _countReceived;
             testBytes = _testBytes;
             age = time.GetElapsedTime(_startedAt);
             testTime = _running > 0 ? age : time.GetElapsedTime(_startedAt, _endedAt);
@@ -73,6 +74,7 @@ internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost ov
             return 0;
         }
 
-        return (long)((testBytes / testTime.TotalSeconds) + (countDownloaded() / age.TotalSeconds));
+        var otherBytes = Math.Max(0, countReceived() - testBytes);
+        return (long)((testBytes / testTime.TotalSeconds) + (otherBytes / age.TotalSeconds));
     }
 }

@@ -21,18 +21,6 @@ internal sealed partial class OutgoingSockets
 
     private Dictionary<ulong, long>? _received;
 
-    private delegate bool PortFilter(int localPort, int remotePort);
-
-    /// <summary>Returns a count of the bytes received from now on, also from peers. Any thread may call it.</summary>
-    /// <param name="peerPort">The port of the agents. Connections that they have opened to this node do not count.</param>
-    public static Func<long> BeginCount(int peerPort)
-    {
-        var before = Read(Counts);
-        return () => SumGrowth(before, Read(Counts));
-
-        bool Counts(int localPort, int remotePort) => localPort != peerPort;
-    }
-
     /// <summary>Forgets the last reading.</summary>
     public void Reset() => _received = null;
 
@@ -41,7 +29,7 @@ internal sealed partial class OutgoingSockets
     public long ReadNewBytes(int peerPort)
     {
         var before = _received;
-        _received = Read((localPort, remotePort) => localPort != peerPort && remotePort != peerPort);
+        _received = Read(peerPort);
         return before is null ? 0 : SumGrowth(before, _received);
     }
 
@@ -49,7 +37,7 @@ internal sealed partial class OutgoingSockets
         after.Sum(socket => Math.Max(0, socket.Value - before.GetValueOrDefault(socket.Key)));
 
     /// <summary>Returns the received bytes of each connection that mostly receives, by its cookie.</summary>
-    private static Dictionary<ulong, long> Read(PortFilter counts)
+    private static Dictionary<ulong, long> Read(int peerPort)
     {
         const int netlink = 16, rawAndCloseOnExec = 0x80003, sockDiag = 4, inet = 2, inet6 = 10;
         Dictionary<ulong, long> sockets = [];
@@ -66,7 +54,7 @@ internal sealed partial class OutgoingSockets
             foreach (var family in (ReadOnlySpan<byte>)[inet, inet6])
             {
                 kernel.Write(CreateRequest(family));
-                while (AddSockets(buffer.AsSpan(0, kernel.Read(buffer)), family == inet ? 4 : 16, counts, sockets))
+                while (AddSockets(buffer.AsSpan(0, kernel.Read(buffer)), family == inet ? 4 : 16, peerPort, sockets))
                 {
                 }
             }
@@ -100,7 +88,7 @@ internal sealed partial class OutgoingSockets
     }
 
     /// <summary>Reads the <c>inet_diag_msg</c> of one datagram. Returns false after the last one, or after an error.</summary>
-    private static bool AddSockets(ReadOnlySpan<byte> datagram, int addressSize, PortFilter counts, Dictionary<ulong, long> sockets)
+    private static bool AddSockets(ReadOnlySpan<byte> datagram, int addressSize, int peerPort, Dictionary<ulong, long> sockets)
     {
         while (datagram.Length >= HeaderSize && BinaryPrimitives.ReadUInt16LittleEndian(datagram[4..]) == SockDiagByFamily)
         {
@@ -109,7 +97,7 @@ internal sealed partial class OutgoingSockets
             var info = FindInfo(message[MessageSize..]);
             var localPort = BinaryPrimitives.ReadUInt16BigEndian(message[4..]);
             var remotePort = BinaryPrimitives.ReadUInt16BigEndian(message[6..]);
-            if (info.Length >= BytesReceivedOffset + sizeof(long) && counts(localPort, remotePort)
+            if (info.Length >= BytesReceivedOffset + sizeof(long) && localPort != peerPort && remotePort != peerPort
                 && !IPAddress.IsLoopback(new IPAddress(message.Slice(24, addressSize)))
                 && BinaryPrimitives.ReadInt64LittleEndian(info[BytesReceivedOffset..]) is var received
                 && received > BinaryPrimitives.ReadInt64LittleEndian(info[BytesAckedOffset..]))
