@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Peili.AgentApi.Security;
 
@@ -109,9 +110,22 @@ public sealed class AgentClient : IDisposable
         UseCookies = false,
         UseProxy = false,
         ActivityHeadersPropagator = null,
-        SslOptions = PeerHandshake.ForClient(
-            credentials, (certificate, intermediates) => credentials.Refuse(certificate, intermediates, _time.GetUtcNow()) is null),
+        SslOptions = PeerHandshake.ForClient(credentials, (certificate, intermediates) => Accepts(credentials, certificate, intermediates)),
     };
+
+    /// <exception cref="CertificateNotYetValidException">Only an exception carries a cause out of the handshake.</exception>
+    private bool Accepts(PeerCredentials credentials, X509Certificate? certificate, X509Certificate2[] intermediates)
+    {
+        var now = _time.GetUtcNow();
+        var refusal = credentials.Refuse(certificate, intermediates, now);
+        var validFrom = (certificate as X509Certificate2)?.NotBefore.ToUniversalTime();
+        if (refusal == RefusalReason.NotTimeValid && now.UtcDateTime < validFrom)
+        {
+            throw new CertificateNotYetValidException(validFrom.Value);
+        }
+
+        return refusal is null;
+    }
 
     private Task<T> CallAsync<T>(IPEndPoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken token)
         where T : IMessage<T> => CallAsync(agent, method, request.ToByteArray(), parser, token);

@@ -19,6 +19,9 @@ public sealed class PeerCredentials
     /// <summary>Its certificate, with its key.</summary>
     public X509Certificate2 Certificate { get; }
 
+    /// <summary>When it begins, UTC.</summary>
+    public DateTime ValidFrom => Certificate.NotBefore.ToUniversalTime();
+
     /// <summary>When it expires, UTC.</summary>
     public DateTime ValidUntil => Certificate.NotAfter.ToUniversalTime();
 

@@ -10,6 +10,8 @@ internal static class StatusAdvice
     /// <summary>Members named in one sentence.</summary>
     private const int MaxNamed = 5;
 
+    private const string NotTimeValid = "notTimeValid";
+
     /// <summary>One sentence for each thing that is wrong; none when all is well.</summary>
     public static IEnumerable<string> For(AgentStatus status)
     {
@@ -50,7 +52,12 @@ internal static class StatusAdvice
             yield return "use the same --cluster-key-file for all agents; datagrams encrypted with other keys were dropped";
         }
 
-        if (overlay.Refused.Count > 0)
+        if (overlay.Refused.ContainsKey(NotTimeValid))
+        {
+            yield return "check the clocks of the nodes, and the dates of --tls-cert; certificates were not yet valid, or had expired";
+        }
+
+        if (overlay.Refused.Keys.Any(reason => reason != NotTimeValid))
         {
             yield return "use certificates of the same CA for all agents (--tls-ca, --tls-cert, --tls-key); the log names the rejected peers";
         }

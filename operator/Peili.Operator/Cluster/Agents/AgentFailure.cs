@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Peili.AgentApi;
+using Peili.AgentApi.Security;
 
 namespace Peili.Operator.Cluster.Agents;
 
@@ -16,6 +17,8 @@ internal static class AgentFailure
             socket.SocketErrorCode == SocketError.ConnectionRefused
                 ? $"nothing listens on {agent}, or a firewall rejects the connection"
                 : $"the operator's pod has no route to {agent}",
+        HttpRequestException { InnerException: CertificateNotYetValidException early } =>
+            $"{early.Message}: set the clocks of the nodes, as by NTP",
         HttpRequestException { InnerException: AuthenticationException } =>
             $"the TLS handshake with {agent} fails: another program has the port (see spec.ports.peer), "
             + "or the agent's certificate has expired or is from another CA (see Secret peili-agent)",

@@ -9,6 +9,9 @@ internal sealed record Authority(string Certificate, string Key)
 {
     private static readonly TimeSpan s_validity = TimeSpan.FromDays(3650);
 
+    /// <summary>A machine without a clock battery may boot with any earlier time than the real one.</summary>
+    private static readonly DateTimeOffset s_notBefore = DateTimeOffset.UnixEpoch;
+
     /// <summary>How long what it issues is valid.</summary>
     public static TimeSpan LeafValidity { get; } = TimeSpan.FromDays(365);
 
@@ -20,7 +23,7 @@ internal sealed record Authority(string Certificate, string Key)
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: true, pathLengthConstraint: 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using var certificate = request.CreateSelfSigned(now - TimeSpan.FromHours(1), now + s_validity);
+        using var certificate = request.CreateSelfSigned(s_notBefore, now + s_validity);
         return new Authority(certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
@@ -43,7 +46,11 @@ internal sealed record Authority(string Certificate, string Key)
         names.AddUri(new Uri(identity));
         names.AddDnsName(NameOf(identity));
         request.CertificateExtensions.Add(names.Build());
-        using var issued = request.Create(issuer, now - TimeSpan.FromHours(1), now + LeafValidity, RandomNumberGenerator.GetBytes(16));
+
+        // By a clock that is behind, the certificate could have expired for all others. It is at least as late as the issuer's creation.
+        var createdAt = CreationOf(issuer);
+        var notAfter = (now > createdAt ? now : createdAt) + LeafValidity;
+        using var issued = request.Create(issuer, new DateTimeOffset(issuer.NotBefore), notAfter, RandomNumberGenerator.GetBytes(16));
         return (issued.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
@@ -81,5 +88,12 @@ internal sealed record Authority(string Certificate, string Key)
             // Somebody wrote something else there: it is replaced.
             return false;
         }
+    }
+
+    /// <summary>Authorities from before 0.8.0 begin when they were created.</summary>
+    private static DateTimeOffset CreationOf(X509Certificate2 authority)
+    {
+        var notBefore = new DateTimeOffset(authority.NotBefore);
+        return notBefore == s_notBefore ? new DateTimeOffset(authority.NotAfter) - s_validity : notBefore;
     }
 }

@@ -55,6 +55,19 @@ public sealed class OperationsCommandsTests
         status.ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData("notTimeValid", "check the clocks", "the same CA")]
+    [InlineData("unknownAuthority", "the same CA", "check the clocks")]
+    public async Task Status_advises_by_the_reason_for_which_peers_were_refused(string reason, string advice, string otherAdvice)
+    {
+        var refusing = s_status with { Overlay = s_status.Overlay with { Refused = new Dictionary<string, long> { [reason] = 1 } } };
+
+        var (_, output, _) = await RunAsync(JsonSerializer.Serialize(refusing, AgentStatusJson.Default.AgentStatus), "status");
+
+        output.ShouldContain(advice);
+        output.ShouldNotContain(otherAdvice);
+    }
+
     [Fact]
     public async Task Locate_says_of_each_node_whether_it_holds_it()
     {

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi.Security;
+using Peili.Hosting;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Peers.Membership;
@@ -166,7 +167,8 @@ public sealed class MutualTlsTests : IDisposable
 
     private (ProvenConnections Connections, PeerCredentials Credentials) CreateConnections(TimeProvider time)
     {
-        var credentials = new CredentialsSource(Secure(TestOptions.Default).Tls!, time, NullLogger<CredentialsSource>.Instance);
+        var failures = new FailureTable(time, NullLogger<FailureTable>.Instance);
+        var credentials = new CredentialsSource(Secure(TestOptions.Default).Tls!, failures, time, NullLogger<CredentialsSource>.Instance);
         return (new ProvenConnections(credentials, new Refusals(time, NullLogger<Refusals>.Instance), time), credentials.Current);
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Peili.Hosting;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Peers.Security;
@@ -13,6 +14,7 @@ public sealed class CredentialsSourceTests : IDisposable
     private readonly TestDirectory _directory = new();
     private readonly CertificateAuthority _authority = new();
     private readonly FakeTimeProvider _time = new();
+    private readonly FailureTable _failures = new(TimeProvider.System, NullLogger<FailureTable>.Instance);
     private readonly TlsFiles _files;
 
     public CredentialsSourceTests()
@@ -56,11 +58,31 @@ public sealed class CredentialsSourceTests : IDisposable
         Should.Throw<InvalidDataException>(Create).Message.ShouldEndWith($"{_files.Key}: the key does not belong to the certificate");
     }
 
+    [Fact]
+    public async Task A_clock_before_the_certificate_is_a_failure_until_it_is_set()
+    {
+        var source = Create();
+        using var looked = new SemaphoreSlim(0);
+        using var stopping = new CancellationTokenSource();
+        source.Looked = () => looked.Release();
+        _time.SetUtcNow(new DateTimeOffset(source.Current.ValidFrom) - WatchedFiles.Period);
+        var running = source.RunAsync(stopping.Token);
+
+        var failure = _failures.Read().ShouldHaveSingleItem();
+        failure.Message.ShouldStartWith($"node clock: it is behind the start of the agents' certificate, {source.Current.ValidFrom:u}");
+        failure.Remedy.ShouldContain("NTP");
+
+        _time.Advance(WatchedFiles.Period);
+        await await Task.WhenAny(running, looked.WaitAsync(TestContext.Current.CancellationToken));
+        _failures.Read().ShouldBeEmpty();
+        await stopping.CancelAsync();
+    }
+
     public void Dispose()
     {
         _authority.Dispose();
         _directory.Dispose();
     }
 
-    private CredentialsSource Create() => new(_files, _time, NullLogger<CredentialsSource>.Instance);
+    private CredentialsSource Create() => new(_files, _failures, _time, NullLogger<CredentialsSource>.Instance);
 }

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Peili.AgentApi.Security;
+using Peili.Hosting;
 using Peili.LocalCluster.Security;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
@@ -40,7 +41,8 @@ public sealed class PeerTlsTests : IAsyncDisposable
         _listener.Start();
         var (certificate, key) = _authority.Issue();
         var files = new TlsFiles(_directory.Write("ca.crt", _authority.Pem), _directory.Write("tls.crt", certificate), _directory.Write("tls.key", key));
-        var credentials = new CredentialsSource(files, TimeProvider.System, NullLogger<CredentialsSource>.Instance);
+        var failures = new FailureTable(TimeProvider.System, NullLogger<FailureTable>.Instance);
+        var credentials = new CredentialsSource(files, failures, TimeProvider.System, NullLogger<CredentialsSource>.Instance);
         var refusals = new Refusals(TimeProvider.System, NullLogger<Refusals>.Instance);
         _connections = new ProvenConnections(credentials, refusals, TimeProvider.System);
         _tls = new MutualTls(credentials, _connections, refusals, TimeProvider.System);

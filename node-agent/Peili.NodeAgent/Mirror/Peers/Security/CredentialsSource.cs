@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Peili.AgentApi.Security;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Mirror.Peers.Security;
@@ -9,7 +10,10 @@ namespace Peili.NodeAgent.Mirror.Peers.Security;
 /// </summary>
 internal sealed partial class CredentialsSource
 {
+    private const string ClockJob = "node clock";
+
     private readonly string[] _paths;
+    private readonly FailureTable _failures;
     private readonly TimeProvider _time;
     private readonly ILogger<CredentialsSource> _logger;
     private volatile PeerCredentials _current;
@@ -18,9 +22,10 @@ internal sealed partial class CredentialsSource
     /// <summary>Reads the files for the first time.</summary>
     /// <exception cref="InvalidDataException">They do not make credentials; the message names them.</exception>
     /// <exception cref="IOException">One cannot be read.</exception>
-    public CredentialsSource(TlsFiles files, TimeProvider time, ILogger<CredentialsSource> logger)
+    public CredentialsSource(TlsFiles files, FailureTable failures, TimeProvider time, ILogger<CredentialsSource> logger)
     {
         _paths = [files.Authorities, files.Certificate, files.Key];
+        _failures = failures;
         _time = time;
         _logger = logger;
         var texts = WatchedFiles.Read(_paths);
@@ -44,12 +49,28 @@ internal sealed partial class CredentialsSource
     /// <summary>Follows the files until <paramref name="cancellationToken"/> fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        CheckClock();
         using var timer = new PeriodicTimer(WatchedFiles.Period, _time);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             Follow();
+            CheckClock();
             Looked?.Invoke();
         }
+    }
+
+    /// <summary>Agents share their certificate, so one that finds its own not yet valid rejects all peers.</summary>
+    private void CheckClock()
+    {
+        var validFrom = _current.ValidFrom;
+        if (_time.GetUtcNow().UtcDateTime >= validFrom)
+        {
+            _failures.Clear(ClockJob);
+            return;
+        }
+
+        var cause = $"it is behind the start of the agents' certificate, {validFrom:u}, so this node shares no images";
+        _failures.Record(new Failure(ClockJob, "", cause, "Set the node's clock, as by NTP."));
     }
 
     private void Follow()
