@@ -32,56 +32,66 @@ public sealed class AgentClient : IDisposable
 
     /// <summary>What the agent says of itself and of its node.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public Task<StatusReply> StatusAsync(IPEndPoint agent, CancellationToken cancellationToken) =>
+    public Task<StatusReply> StatusAsync(AgentEndpoint agent, CancellationToken cancellationToken) =>
         StatusAsync(agent, new StatusRequest(), cancellationToken);
 
     /// <summary>The same with a request that may ask for the node's inventory.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public Task<StatusReply> StatusAsync(IPEndPoint agent, StatusRequest request, CancellationToken cancellationToken) =>
-        CallAsync(agent, AgentMethods.Status, request, StatusReply.Parser, cancellationToken);
+    public async Task<StatusReply> StatusAsync(AgentEndpoint agent, StatusRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await CallAsync(agent, AgentMethods.Status, request, StatusReply.Parser, cancellationToken);
 
-    /// <summary>The members that the agent knows.</summary>
-    /// <param name="agent">Its peer endpoint.</param>
+        // Agents before 0.8.0 answer a call for any node.
+        return reply.NodeName == agent.Node ? reply : throw DescribeOtherNode(agent, reply.NodeName);
+    }
+
+    /// <summary>The members that the agent knows. The connection stays open for the next call.</summary>
+    /// <param name="agent">The agent.</param>
     /// <param name="known">The hash of the last reply, 0 for none: the members are left out where it is still the same.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public Task<MembersReply> MembersAsync(IPEndPoint agent, ulong known, CancellationToken cancellationToken) =>
+    public Task<MembersReply> MembersAsync(AgentEndpoint agent, ulong known, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Members, new MembersRequest { Known = known }, MembersReply.Parser, cancellationToken);
 
-    /// <summary>Tells the agent its node's zone.</summary>
+    /// <summary>Tells the agent its node's zone and address.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public Task SetNodeAsync(IPEndPoint agent, string zone, CancellationToken cancellationToken) =>
-        CallAsync(agent, AgentMethods.SetNode, new SetNodeRequest { Zone = zone }, SetNodeReply.Parser, cancellationToken);
+    public Task SetNodeAsync(AgentEndpoint agent, SetNodeRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.SetNode, request, SetNodeReply.Parser, cancellationToken);
 
     /// <summary>Has the agent write containerd's hosts, and keep them.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public Task AcquireAsync(IPEndPoint agent, CancellationToken cancellationToken) =>
+    public Task AcquireAsync(AgentEndpoint agent, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Acquire, new AcquireRequest(), AcquireReply.Parser, cancellationToken);
 
     /// <summary>Has the agent put containerd's hosts back, and leave them alone until <see cref="AcquireAsync"/>.</summary>
     /// <returns>Files that could not be put back, each with the reason.</returns>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public async Task<IReadOnlyList<string>> ReleaseAsync(IPEndPoint agent, CancellationToken cancellationToken) =>
-        (await CallAsync(agent, AgentMethods.Release, new ReleaseRequest(), ReleaseReply.Parser, cancellationToken)).Left;
+    public async Task<IReadOnlyList<string>> ReleaseAsync(AgentEndpoint agent, CancellationToken cancellationToken)
+    {
+        // An agent before 0.8.0 would release another node than the one meant. Only its status names its node.
+        await StatusAsync(agent, cancellationToken);
+        var reply = await CallAsync(agent, AgentMethods.Release, new ReleaseRequest(), ReleaseReply.Parser, cancellationToken);
+        return reply.Left;
+    }
 
     /// <summary>Has the agent report in its status whether images are on its node.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
-    public Task WatchAsync(IPEndPoint agent, WatchRequest request, CancellationToken cancellationToken) =>
+    public Task WatchAsync(AgentEndpoint agent, WatchRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
     /// <summary>The same with a <see cref="WatchRequest"/> that was serialized once for thousands of agents.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
-    public Task WatchAsync(IPEndPoint agent, byte[] request, CancellationToken cancellationToken) =>
+    public Task WatchAsync(AgentEndpoint agent, byte[] request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
     /// <summary>Replaces the images that the agent is to stage. Its status tells how far they are.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
-    public Task StageAsync(IPEndPoint agent, StageRequest request, CancellationToken cancellationToken) =>
+    public Task StageAsync(AgentEndpoint agent, StageRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Stage, request, StageReply.Parser, cancellationToken);
 
     /// <summary>Replaces the loaded images that the agent knows. Its status reports its copies.</summary>
     /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
-    public Task LoadAsync(IPEndPoint agent, LoadRequest request, CancellationToken cancellationToken) =>
+    public Task LoadAsync(AgentEndpoint agent, LoadRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Load, request, LoadReply.Parser, cancellationToken);
 
     /// <inheritdoc/>
@@ -127,39 +137,69 @@ public sealed class AgentClient : IDisposable
         return refusal is null;
     }
 
-    private Task<T> CallAsync<T>(IPEndPoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken token)
+    private Task<T> CallAsync<T>(AgentEndpoint agent, string method, IMessage request, MessageParser<T> parser, CancellationToken token)
         where T : IMessage<T> => CallAsync(agent, method, request.ToByteArray(), parser, token);
 
     private async Task<T> CallAsync<T>(
-        IPEndPoint agent, string method, byte[] request, MessageParser<T> parser, CancellationToken cancellationToken)
+        AgentEndpoint agent, string method, byte[] request, MessageParser<T> parser, CancellationToken cancellationToken)
         where T : IMessage<T>
     {
-        using var limit = new CancellationTokenSource(_timeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        using var post = new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{agent}{method}")) { Content = new ByteArrayContent(request) };
-        post.Content.Headers.ContentType = s_protobuf;
+        // One agent gives the member table every few seconds. Thousands are asked for the rest now and then: connections that wait for
+        // that cost more than handshakes do.
+        var keepsConnection = method == AgentMethods.Members;
 
-        // Thousands of agents are asked now and then: connections that wait for that cost more than handshakes do.
-        post.Headers.ConnectionClose = true;
+        // An open connection does not notice that its node has lost power. That must not take longer than a new one's failure.
+        var timeout = keepsConnection ? s_connectTimeout : _timeout;
+        using var limit = new CancellationTokenSource(timeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var post = new HttpRequestMessage(HttpMethod.Post, new Uri($"https://{agent.Address}{method}"));
+        post.Content = new ByteArrayContent(request);
+        post.Content.Headers.ContentType = s_protobuf;
+        post.Headers.Add(AgentMethods.NodeHeader, Uri.EscapeDataString(agent.Node));
+        post.Headers.ConnectionClose = !keepsConnection;
         try
         {
             using var answer = await Http().SendAsync(post, either.Token);
             if (answer.StatusCode != HttpStatusCode.OK)
             {
-                throw new AgentUnreachableException($"{agent} answers {method} with {(int)answer.StatusCode}") { IsUnknownMethod = answer.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound };
+                throw DescribeRefusal(agent, method, answer);
             }
 
-            return parser.ParseFrom(await ReadAsync(answer, $"{agent}{method}", either.Token));
+            if (keepsConnection)
+            {
+                timeout = _timeout;
+                limit.CancelAfter(timeout);
+            }
+
+            return parser.ParseFrom(await ReadAsync(answer, $"{agent.Address}{method}", either.Token));
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new AgentUnreachableException($"{agent} does not answer within {(limit.IsCancellationRequested ? _timeout : s_connectTimeout).TotalSeconds:0.#} s", exception);
+            var waited = limit.IsCancellationRequested ? timeout : s_connectTimeout;
+            throw new AgentUnreachableException($"{agent.Address} does not answer within {waited.TotalSeconds:0.#} s", exception);
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException or IOException or InvalidProtocolBufferException)
         {
-            throw new AgentUnreachableException($"{agent} does not answer: {(exception.InnerException ?? exception).Message}", exception);
+            var cause = (exception.InnerException ?? exception).Message;
+            throw new AgentUnreachableException($"{agent.Address} does not answer: {cause}", exception);
         }
     }
+
+    private static AgentUnreachableException DescribeRefusal(AgentEndpoint agent, string method, HttpResponseMessage answer)
+    {
+        if (answer.StatusCode == HttpStatusCode.Conflict && answer.Headers.TryGetValues(AgentMethods.NodeHeader, out var names))
+        {
+            return DescribeOtherNode(agent, Uri.UnescapeDataString(names.First()));
+        }
+
+        return new AgentUnreachableException($"{agent.Address} answers {method} with {(int)answer.StatusCode}")
+        {
+            IsUnknownMethod = answer.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound,
+        };
+    }
+
+    private static AgentUnreachableException DescribeOtherNode(AgentEndpoint agent, string other) =>
+        new($"the agent at {agent.Address} belongs to another node, {other}");
 
     private static async Task<byte[]> ReadAsync(HttpResponseMessage answer, string what, CancellationToken cancellationToken)
     {

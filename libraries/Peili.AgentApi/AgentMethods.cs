@@ -27,6 +27,15 @@ public static class AgentMethods
     /// <summary>Of <see cref="LoadRequest"/>.</summary>
     public const string Load = "/peili/v1/Load";
 
+    /// <summary>
+    /// The header that names the node which a call is for. The agent of another node answers 409, with its own name in this header.
+    /// Operators before 0.8.0 do not send it, and agents before 0.8.0 ignore it. The name is percent-encoded.
+    /// </summary>
+    public const string NodeHeader = "Peili-Node";
+
+    /// <summary>The most seeds of a <see cref="StatusRequest"/>: more than any start needs to meet one that lives.</summary>
+    public const int MaxSeeds = 20;
+
     /// <summary>The most images of a <see cref="StageRequest"/>.</summary>
     public const int MaxStagedImages = 1000;
 

@@ -11,4 +11,7 @@ internal sealed record Container
 
     /// <summary>The operator's cache keeps only those that it reads.</summary>
     public IReadOnlyList<string>? Args { get; init; }
+
+    /// <summary>The operator's cache keeps only those that it reads.</summary>
+    public IReadOnlyList<ContainerVariable>? Env { get; init; }
 }

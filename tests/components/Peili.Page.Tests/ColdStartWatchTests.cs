@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -84,14 +83,14 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
         var node = await StartAsync("a");
         using var client = Client();
         await node.ReceiveAsync(s_content, 1000);
-        (await client.StatusAsync(node.Peer, TestContext.Current.CancellationToken)).ColdStart.ShouldBeEmpty();
+        (await client.StatusAsync(new("a", node.Peer), TestContext.Current.CancellationToken)).ColdStart.ShouldBeEmpty();
 
         for (var number = 0; number < 12; number++)
         {
             await node.ReceiveAsync(new byte[3000 + number], 0, "b");
         }
 
-        var status = await client.StatusAsync(node.Peer, TestContext.Current.CancellationToken);
+        var status = await client.StatusAsync(new("a", node.Peer), TestContext.Current.CancellationToken);
         status.ColdStart.Count.ShouldBe(8);
         status.ColdStart.ShouldAllBe(blob => blob.Parent == "b");
         status.LeadsColdStart.ShouldBeFalse();
@@ -113,12 +112,13 @@ public sealed class ColdStartWatchTests : IAsyncDisposable
         parent.Services.GetRequiredService<Admission>().TryAdmit(child, AnnouncedKeys.Of(s_blob), 0, () => 1000, []).Verdict.ShouldBe(AdmissionVerdict.Admitted);
 
     private static async Task<uint> VersionAsync(AgentClient client, PageNode node) =>
-        (await client.MembersAsync(node.Peer, 0, TestContext.Current.CancellationToken)).Members.Single(member => member.Name == "a").StatusVersion;
+        (await client.MembersAsync(new("a", node.Peer), 0, TestContext.Current.CancellationToken)).Members
+            .Single(member => member.Name == "a").StatusVersion;
 
-    private Dictionary<string, IPEndPoint> ReadAgents()
+    private Dictionary<string, AgentEndpoint> ReadAgents()
     {
         Interlocked.Increment(ref _rounds);
-        return _nodes.Select((node, place) => (Name: "abc"[place].ToString(), node.Peer)).ToDictionary(node => node.Name, node => node.Peer);
+        return _nodes.Select((node, place) => new AgentEndpoint("abc"[place].ToString(), node.Peer)).ToDictionary(agent => agent.Node);
     }
 
     /// <summary>Looks, and has the clock go on, until so many rounds more have begun.</summary>

@@ -36,6 +36,17 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public string Zone { get; set; } = "";
 
+    /// <summary>The address that it was given or told; null as in agents before 0.8.0, which ignore it.</summary>
+    public string? NodeAddress { get; set; } = $"{address}";
+
+    /// <summary>False as in agents before 0.8.0, which take a call for any node.</summary>
+    public bool ChecksNode { get; set; } = true;
+
+    public ConcurrentQueue<SetNodeRequest> Moves { get; } = [];
+
+    /// <summary>Those of the last query.</summary>
+    public IReadOnlyList<string> Seeds { get; private set; } = [];
+
     /// <summary>What it has got from peers since it started, in bytes.</summary>
     public long FromPeers { get; set; } = 1000;
 
@@ -122,6 +133,17 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         Interlocked.Increment(ref _version);
     }
 
+    public void SetNode(SetNodeRequest request)
+    {
+        Zone = request.Zone;
+        if (NodeAddress is not null && request.Address.Length > 0)
+        {
+            NodeAddress = request.Address;
+        }
+
+        Moves.Enqueue(request);
+    }
+
     public void Load(LoadRequest request)
     {
         var copies = request.Images.Where(image => image.Keep).Select(image => image.Digest).Distinct()
@@ -133,6 +155,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     public StatusReply Answer(StatusRequest request, Loaded loaded, int alive)
     {
         Asked++;
+        Seeds = request.Seeds;
         var reply = new StatusReply
         {
             Version = "0.1.0",
@@ -149,6 +172,11 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
             Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
+        if (NodeAddress is { } nodeAddress)
+        {
+            reply.NodeAddress = nodeAddress;
+        }
+
         ReportImages(reply);
         if (request.WantsInventory && KnowsImages && HasInventory)
         {

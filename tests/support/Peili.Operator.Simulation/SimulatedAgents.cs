@@ -165,6 +165,13 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
+        if (agent.ChecksNode && http.Request.Headers[AgentMethods.NodeHeader] is [var meant] && meant != agent.Node)
+        {
+            http.Response.StatusCode = 409;
+            http.Response.Headers[AgentMethods.NodeHeader] = agent.Node;
+            return;
+        }
+
         if (http.Request.Path == AgentMethods.Watch && !agent.KnowsImages)
         {
             // As 0.1.0, which takes it for a request for an image.
@@ -202,7 +209,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             case AgentMethods.Members:
                 return Members(MembersRequest.Parser.ParseFrom(body).Known);
             case AgentMethods.SetNode:
-                agent.Change(each => each.Zone = SetNodeRequest.Parser.ParseFrom(body).Zone);
+                agent.Change(each => each.SetNode(SetNodeRequest.Parser.ParseFrom(body)));
                 return new SetNodeReply();
             case AgentMethods.Watch:
                 agent.Watch(Shared(body));

@@ -1,13 +1,15 @@
 using System.Net;
 using Google.Protobuf;
+using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Status.Control;
 
 /// <summary>What the operator asks and orders, on the peer listener. Nobody else may: not other agents, and nobody at all with --insecure.</summary>
 internal sealed partial class ControlEndpoint(
-    NodeControl node, IEnumerable<ControlMethod> featureMethods, TimeProvider time, ILogger<ControlEndpoint> logger)
+    AgentOptions options, NodeControl node, IEnumerable<ControlMethod> featureMethods, TimeProvider time, ILogger<ControlEndpoint> logger)
 {
     private readonly Dictionary<string, ControlMethod> _methods =
         node.ListMethods().Concat(featureMethods).ToDictionary(method => method.Path, StringComparer.Ordinal);
@@ -20,6 +22,13 @@ internal sealed partial class ControlEndpoint(
         if (http.Connection.ClientCertificate is not { } certificate || PeerIdentity.RoleOf(certificate) != PeerRole.Operator)
         {
             http.Response.StatusCode = (int)HttpStatusCode.Forbidden;
+            return;
+        }
+
+        if (IsForOtherNode(http.Request))
+        {
+            http.Response.StatusCode = (int)HttpStatusCode.Conflict;
+            http.Response.Headers[AgentMethods.NodeHeader] = Uri.EscapeDataString(options.NodeName);
             return;
         }
 
@@ -48,6 +57,12 @@ internal sealed partial class ControlEndpoint(
             LogFailed(method.Path, exception.Message);
             http.Response.StatusCode = (int)HttpStatusCode.InternalServerError;
         }
+    }
+
+    private bool IsForOtherNode(HttpRequest request)
+    {
+        var name = request.Headers[AgentMethods.NodeHeader].ToString();
+        return name.Length > 0 && Uri.UnescapeDataString(name) != options.NodeName;
     }
 
     [LoggerMessage(EventId = 140, Level = LogLevel.Error, Message = "{Method} failed: {Reason}")]

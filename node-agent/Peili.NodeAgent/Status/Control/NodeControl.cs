@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
@@ -7,18 +8,25 @@ using Peili.NodeAgent.Mirror.Peers.Membership;
 
 namespace Peili.NodeAgent.Status.Control;
 
-/// <summary>The operator's methods that every agent has: status, members, zone, and the acquisition and release of the node.</summary>
+/// <summary>The operator's methods that every agent has: status, members, zone and address, acquisition and release.</summary>
 internal sealed class NodeControl(
-    NodeStatus status, ClusterOverlay overlay, LayerKeeper layers, IEnumerable<ReleaseStep> releaseSteps, HostsKeeper? hosts = null)
+    NodeStatus status, ClusterOverlay overlay, Seeds seeds, LayerKeeper layers, IEnumerable<ReleaseStep> releaseSteps,
+    HostsKeeper? hosts = null)
 {
     public IEnumerable<ControlMethod> ListMethods() =>
     [
-        ControlMethod.Create(AgentMethods.Status, AgentMethods.MaxRequest, StatusRequest.Parser, status.Read),
+        ControlMethod.Create(AgentMethods.Status, AgentMethods.MaxRequest, StatusRequest.Parser, Status),
         ControlMethod.Create(AgentMethods.Members, AgentMethods.MaxRequest, MembersRequest.Parser, Members),
         ControlMethod.Create(AgentMethods.SetNode, AgentMethods.MaxRequest, SetNodeRequest.Parser, SetNode),
         new(AgentMethods.Acquire, AgentMethods.MaxRequest, _ => Task.FromResult<IMessage>(Acquire())),
         new(AgentMethods.Release, AgentMethods.MaxRequest, async _ => await ReleaseAsync()),
     ];
+
+    private StatusReply Status(StatusRequest request)
+    {
+        seeds.Offer(request.Seeds);
+        return status.Read(request);
+    }
 
     private MembersReply Members(MembersRequest request)
     {
@@ -48,8 +56,24 @@ internal sealed class NodeControl(
             throw new ArgumentException($"\"{request.Zone}\" is no zone", nameof(request));
         }
 
+        var address = request.Address.Length > 0 ? ParseAddress(request.Address) : null;
         overlay.MoveTo(request.Zone);
+        if (address is not null)
+        {
+            overlay.MoveTo(address);
+        }
+
         return new SetNodeReply();
+    }
+
+    private static IPAddress ParseAddress(string text)
+    {
+        if (!IPAddress.TryParse(text, out var address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
+        {
+            throw new ArgumentException($"\"{text}\" is no address of a node", nameof(text));
+        }
+
+        return address;
     }
 
     private AcquireReply Acquire()

@@ -130,6 +130,11 @@ internal sealed class NodeStatus(
             feature.AddEssentials(status);
         }
 
+        if (overlay.Node is not null)
+        {
+            status.NodeAddress = overlay.NodeAddress?.ToString() ?? string.Empty;
+        }
+
         status.UnreachablePeers.AddRange(overlay.Node?.GetUnreachable() ?? []);
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);
         if (credentials?.Current is { } current)

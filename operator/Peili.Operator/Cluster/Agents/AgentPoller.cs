@@ -1,5 +1,5 @@
-using System.Net;
 using Peili.AgentApi;
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Polly;
 using Polly.Retry;
@@ -80,17 +80,17 @@ internal sealed partial class AgentPoller(
     }
 
     /// <summary>Asks one agent now.</summary>
-    public async Task AskAsync(string node, IPEndPoint agent, CancellationToken cancellationToken) =>
-        Store(node, await QueryAsync(node, agent, cancellationToken));
+    public async Task AskAsync(AgentEndpoint agent, CancellationToken cancellationToken) =>
+        Store(agent.Node, await QueryAsync(agent, cancellationToken));
 
     /// <summary>Asks an agent that is starting. Only a ready agent's answer is stored: each step before it would cost a write.</summary>
     /// <returns>True if it answered at all.</returns>
-    public async Task<bool> AskIfReadyAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
+    public async Task<bool> AskIfReadyAsync(AgentEndpoint agent, CancellationToken cancellationToken)
     {
-        var report = await QueryAsync(node, agent, cancellationToken);
+        var report = await QueryAsync(agent, cancellationToken);
         if (report.IsReady)
         {
-            Store(node, report);
+            Store(agent.Node, report);
         }
 
         return report.IsReachable;
@@ -117,19 +117,26 @@ internal sealed partial class AgentPoller(
         }
     }
 
-    private async Task<AgentReport> QueryAsync(string node, IPEndPoint agent, CancellationToken cancellationToken)
+    private async Task<AgentReport> QueryAsync(AgentEndpoint agent, CancellationToken cancellationToken)
     {
-        var before = reports.Of(node);
-        var member = reports.Members.GetValueOrDefault(node);
+        var before = reports.Of(agent.Node);
+        var member = reports.Members.GetValueOrDefault(agent.Node);
         var request = new StatusRequest
         {
             WantsInventory = WantsInventories,
             KnownInventory = before?.Inventory?.Version ?? 0,
             CountsBytes = true,
         };
+        if (before is not { HasPeer: true })
+        {
+            // When a whole site boots with new addresses, kubelet takes more than a minute to update the file of seeds.
+            request.Seeds.AddRange(addresses.Seeds.Take(AgentMethods.MaxSeeds));
+        }
+
         var report = new AgentReport
         {
             Sequence = Interlocked.Increment(ref _queries),
+            Address = agent.Address.Address,
             AskedAt = time.GetUtcNow(),
             Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
             Inventory = before?.Inventory,
@@ -144,18 +151,13 @@ internal sealed partial class AgentPoller(
 
             // Old when it would be read, and much of it in the middle of a cold start; who looks at the page has it asked for.
             reply.ColdStart.Clear();
-            report = reply.NodeName == node
-                ? WithReply(report, reply)
-                : report with { Reply = before?.Reply, UnreachableSince = Since(), Error = $"the agent at {agent} belongs to another node, {reply.NodeName}" };
+            return WithReply(report, reply);
         }
         catch (AgentUnreachableException exception)
         {
-            report = report with { Reply = before?.Reply, UnreachableSince = Since(), Error = AgentFailure.Describe(exception, agent) };
+            var since = before?.UnreachableSince ?? report.AskedAt;
+            return report with { Reply = before?.Reply, UnreachableSince = since, Error = AgentFailure.Describe(exception, agent.Address) };
         }
-
-        return report;
-
-        DateTimeOffset Since() => before?.UnreachableSince ?? report.AskedAt;
     }
 
     private AgentReport WithReply(AgentReport report, StatusReply reply) => report with
@@ -170,8 +172,9 @@ internal sealed partial class AgentPoller(
 
     private async Task ReadTableAsync(CancellationToken cancellationToken)
     {
-        foreach (var (name, agent) in Tellers())
+        foreach (var agent in Tellers())
         {
+            var name = agent.Node;
             try
             {
                 var table = await agents.MembersAsync(agent, name == _teller ? _tableHash : 0, cancellationToken);
@@ -192,18 +195,18 @@ internal sealed partial class AgentPoller(
     }
 
     /// <summary>The one that told last, and a few others in case it does not.</summary>
-    private IEnumerable<(string Name, IPEndPoint Agent)> Tellers() =>
+    private IEnumerable<AgentEndpoint> Tellers() =>
         reports.All.Where(report => report.Value.IsReachable).OrderBy(report => report.Key == _teller ? -1 : Random.Shared.Next()).Take(3)
-            .Select(report => (report.Key, cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, report.Key)) is { } node ? addresses.Of(node) : null))
-            .Where(teller => teller.Item2 is not null).Select(teller => (teller.Key, teller.Item2!));
+            .Select(report => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, report.Key))).OfType<Node>()
+            .Select(addresses.Of).OfType<AgentEndpoint>();
 
-    private Task AskAsync(IEnumerable<(string Node, IPEndPoint Agent)> agents, CancellationToken cancellationToken) => Parallel.ForEachAsync(
+    private Task AskAsync(IEnumerable<AgentEndpoint> agents, CancellationToken cancellationToken) => Parallel.ForEachAsync(
         agents,
         new ParallelOptions { MaxDegreeOfParallelism = AskedAtOnce, CancellationToken = cancellationToken },
-        async (agent, token) => await AskAsync(agent.Node, agent.Agent, token));
+        async (agent, token) => await AskAsync(agent, token));
 
     /// <summary>Those whose time it is. What is known of nodes without agent is forgotten.</summary>
-    private IEnumerable<(string Node, IPEndPoint Agent)> Due()
+    private IEnumerable<AgentEndpoint> Due()
     {
         var nodes = cache.Nodes.Items.Values.Where(node => node.Mirror is not null).ToArray();
         foreach (var (gone, _) in reports.All.Where(report => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, report.Key))?.Mirror is null))
@@ -212,20 +215,18 @@ internal sealed partial class AgentPoller(
         }
 
         var wantsInventories = WantsInventories;
-        return nodes.Where(node => IsDue(node.Name, nodes.Length, wantsInventories))
-            .Select(node => (node.Name, Agent: addresses.Of(node))).Where(node => node.Agent is not null)
-            .Select(node => (node.Name, node.Agent!));
+        return nodes.Where(node => IsDue(node, nodes.Length, wantsInventories)).Select(addresses.Of).OfType<AgentEndpoint>();
     }
 
-    private bool IsDue(string node, int nodes, bool wantsInventory)
+    private bool IsDue(Node node, int nodes, bool wantsInventory)
     {
-        if (reports.Of(node) is not { } report)
+        if (reports.Of(node.Name) is not { } report || !Equals(report.Address, node.Address))
         {
             return true;
         }
 
         var age = time.GetUtcNow() - report.AskedAt;
-        var member = reports.Members.GetValueOrDefault(node);
+        var member = reports.Members.GetValueOrDefault(node.Name);
         return (member is not null && (member.Epoch, member.StatusVersion) != report.Version)
             || (wantsInventory && !report.WasAskedForInventory)
             || (!report.IsReachable && age >= s_retry)

@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.AgentApi;
 
 namespace Peili.Operator.Cluster.Agents;
@@ -19,6 +20,9 @@ internal sealed record AgentReport
 
     /// <summary>Orders the queries by their start, whatever the clock does.</summary>
     public long Sequence { get; init; }
+
+    /// <summary>Where it was asked last. The report says nothing about who answers at a new address of the Node.</summary>
+    public IPAddress? Address { get; init; }
 
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }

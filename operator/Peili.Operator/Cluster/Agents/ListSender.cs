@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.AgentApi;
 using Peili.Crds.BuiltIn;
 
@@ -15,8 +14,8 @@ namespace Peili.Operator.Cluster.Agents;
 /// <param name="time">The clock.</param>
 internal sealed class ListSender<TList>(
     AgentReports reports,
-    Func<Node, IPEndPoint?> addressOf,
-    Func<IPEndPoint, TList, CancellationToken, Task> send,
+    Func<Node, AgentEndpoint?> addressOf,
+    Func<AgentEndpoint, TList, CancellationToken, Task> send,
     TimeSpan retryInterval,
     TimeProvider time)
 {

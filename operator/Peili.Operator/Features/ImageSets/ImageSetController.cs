@@ -229,7 +229,7 @@ internal sealed class ImageSetController(
     {
         if (addresses.Of(node) is { } agent)
         {
-            await poller.AskAsync(node.Name, agent, cancellationToken);
+            await poller.AskAsync(agent, cancellationToken);
         }
     }
 

@@ -153,7 +153,7 @@ internal sealed class WatchedImages(
         where reports.Of(node.Name) is { IsReachable: true, Inventory: not null }
         let agent = addresses.Of(node)
         where agent is not null
-        select poller.AskAsync(node.Name, agent, cancellationToken));
+        select poller.AskAsync(agent, cancellationToken));
 
     /// <summary>Agents report an image by the reference in their list, or else by containerd's name.</summary>
     private bool UpdateNotFound(Node[] nodes)

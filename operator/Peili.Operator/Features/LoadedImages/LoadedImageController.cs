@@ -157,7 +157,7 @@ internal sealed class LoadedImageController(
     {
         if (addresses.Of(node) is { } agent)
         {
-            await poller.AskAsync(node.Name, agent, cancellationToken);
+            await poller.AskAsync(agent, cancellationToken);
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Threading.Channels;
 using Peili.AgentApi;
 
@@ -85,7 +84,7 @@ internal sealed class ColdStartWatch(ReadAgents read, AgentClient agents, TimePr
     }
 
     /// <summary>From the agent that told last, or another one when it does not answer.</summary>
-    private async Task ReadVersionsAsync(IReadOnlyDictionary<string, IPEndPoint> there, CancellationToken cancellationToken)
+    private async Task ReadVersionsAsync(IReadOnlyDictionary<string, AgentEndpoint> there, CancellationToken cancellationToken)
     {
         foreach (var node in there.Keys.OrderBy(node => node == _teller ? -1 : Random.Shared.Next()).Take(Tellers).ToArray())
         {
@@ -137,12 +136,17 @@ internal sealed class ColdStartWatch(ReadAgents read, AgentClient agents, TimePr
     }
 
     /// <summary>One lost answer is no news; after a second one the node is taken for gone.</summary>
-    private async Task AskAsync(string node, IReadOnlyDictionary<string, IPEndPoint> there, CancellationToken cancellationToken)
+    private async Task AskAsync(string node, IReadOnlyDictionary<string, AgentEndpoint> there, CancellationToken cancellationToken)
     {
         var version = _versions.GetValueOrDefault(node);
         var before = _answers.GetValueOrDefault(node);
         var reply = await AnswerAsync(agents.StatusAsync(there[node], cancellationToken));
-        IReadOnlyList<FetchedBlob> blobs = reply?.NodeName == node ? [.. reply.ColdStart.Where(IsSound).Take(MostBlobs).Select(Shared)] : reply is null && before is { IsLost: false } ? before.Blobs : [];
+        IReadOnlyList<FetchedBlob> blobs = before is { IsLost: false } ? before.Blobs : [];
+        if (reply is not null)
+        {
+            blobs = [.. reply.ColdStart.Where(IsSound).Take(MostBlobs).Select(Shared)];
+        }
+
         _answers[node] = new Answer(time.GetTimestamp(), version, blobs, reply is null);
     }
 

@@ -1,5 +1,5 @@
 using System.Collections.ObjectModel;
-using System.Net;
+using Peili.AgentApi;
 using Peili.Hosting;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
@@ -26,7 +26,7 @@ internal static class PageServices
         services.AddSingleton<ReadAgents>(provider => () =>
             provider.GetRequiredService<OperatorCredentials>().Follow(provider.GetRequiredService<ClusterCache>(), options.Namespace)
                 ? provider.GetRequiredService<AgentAddresses>().All
-                : ReadOnlyDictionary<string, IPEndPoint>.Empty);
+                : ReadOnlyDictionary<string, AgentEndpoint>.Empty);
         services.AddSingleton<ColdStartWatch>();
         services.AddSingleton<ReadColdStarts>(provider => provider.GetRequiredService<ColdStartWatch>().Look);
         services.AddJob<ColdStartWatch>("cold starts", watch => watch.RunAsync);

@@ -172,21 +172,21 @@ internal sealed partial class InstallationController(
 
     private async Task KeepSeedsAsync(CancellationToken cancellationToken)
     {
-        var standing = cache.ConfigMaps.Items.GetValueOrDefault(new NamespacedName(options.Namespace, "peili-seeds")) is { } map ? map.Metadata.Annotations?.GetValueOrDefault("peili.dev/seeds") ?? "" : "";
-        var candidates = cache.Nodes.Items.Values.Select(node => (node, Address: addresses.Of(node)?.ToString())).Where(node => node.Address is not null);
+        var candidates = cache.Nodes.Items.Values.Select(node => (node, Address: addresses.Of(node)?.Address.ToString()))
+            .Where(node => node.Address is not null);
         if (candidates.Where(candidate => running.Contains(candidate.node)).ToList() is [_, ..] withAgent)
         {
             candidates = withAgent;
         }
 
-        var seeds = Seeds.Choose(candidates.Select(candidate => (candidate.node, candidate.Address!)), standing.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var seeds = Seeds.Choose(candidates.Select(candidate => (candidate.node, candidate.Address!)), addresses.Seeds);
         var rendered = new JsonObject
         {
             ["apiVersion"] = "v1",
             ["kind"] = "ConfigMap",
             ["data"] = new JsonObject { ["seeds"] = string.Concat(seeds.Select(seed => seed + "\n")) },
-        }.Named(options.Namespace, "peili-seeds");
-        rendered["metadata"]!["annotations"] = new JsonObject { ["peili.dev/seeds"] = string.Join(' ', seeds) };
+        }.Named(options.Namespace, AgentAddresses.SeedsConfigMap);
+        rendered["metadata"]!["annotations"] = new JsonObject { [AgentAddresses.SeedsAnnotation] = string.Join(' ', seeds) };
         await applied.KeepAsync(Kinds.ConfigMap, rendered, cache.ConfigMaps, cancellationToken);
     }
 

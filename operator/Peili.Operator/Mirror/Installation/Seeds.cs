@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Crds.BuiltIn;
 
 namespace Peili.Operator.Mirror.Installation;
@@ -5,9 +6,6 @@ namespace Peili.Operator.Mirror.Installation;
 /// <summary>Chooses the nodes through which agents meet: few, spread over the zones, and not others at every change.</summary>
 internal static class Seeds
 {
-    /// <summary>More than any start needs to meet one that lives.</summary>
-    public const int Most = 20;
-
     /// <summary>The seeds, one HOST:PORT each.</summary>
     /// <param name="candidates">Nodes with an agent, and where it is reached.</param>
     /// <param name="standing">The seeds there were: those that are still good stay.</param>
@@ -23,7 +21,7 @@ internal static class Seeds
                 .SelectMany(zone => zone.OrderBy(candidate => kept.Contains(candidate.Address) ? 0 : 1).ThenBy(candidate => candidate.Node.Name, StringComparer.Ordinal)
                     .Select((candidate, index) => (candidate.Address, index)))
                 .OrderBy(candidate => candidate.index).ThenBy(candidate => kept.Contains(candidate.Address) ? 0 : 1).ThenBy(candidate => candidate.Address, StringComparer.Ordinal)
-                .Take(Most).Select(candidate => candidate.Address).Order(StringComparer.Ordinal),
+                .Take(AgentMethods.MaxSeeds).Select(candidate => candidate.Address).Order(StringComparer.Ordinal),
         ];
     }
 }

@@ -5,6 +5,7 @@ using Peili.Kubernetes.Events;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
+using Peili.Operator.Cluster.Manifests;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Mirror.Installation;
 
@@ -85,7 +86,7 @@ internal sealed partial class NodeReassignment(
         return null;
     }
 
-    /// <summary>Tells the agent that its node is to be mirrored, and in which zone it is.</summary>
+    /// <summary>Tells the agent that its node is to be mirrored, in which zone it is, and which address it has.</summary>
     public async Task InstructAsync(Node node, AgentReport? report, CancellationToken cancellationToken)
     {
         // The agent of the flavor before may still be there, and be about to go.
@@ -94,22 +95,28 @@ internal sealed partial class NodeReassignment(
             return;
         }
 
-        var isElsewhere = node.Zone.Length > 0 && reply.Zone != node.Zone;
+        // The poller is about to find out who has the Node's new address.
+        if (!Equals(report.Address, node.Address))
+        {
+            return;
+        }
+
+        var move = FindMove(node, reply);
         if (reply.Released)
         {
             await agents.AcquireAsync(agent, cancellationToken);
             LogAcquired(node.Name, node.Mirror!);
         }
 
-        if (isElsewhere)
+        if (move is not null)
         {
-            await agents.SetNodeAsync(agent, node.Zone, cancellationToken);
+            await agents.SetNodeAsync(agent, move, cancellationToken);
         }
 
         // What is known of it is no longer so, and nothing is to be told twice.
-        if (reply.Released || isElsewhere)
+        if (reply.Released || move is not null)
         {
-            await poller.AskAsync(node.Name, agent, cancellationToken);
+            await poller.AskAsync(agent, cancellationToken);
         }
     }
 
@@ -118,6 +125,23 @@ internal sealed partial class NodeReassignment(
     {
         _leavingSince.TryRemove(node, out _);
         _labelled.TryRemove(node, out _);
+    }
+
+    /// <summary>Returns the request that brings an agent up to date with its Node; null if it is.</summary>
+    private SetNodeRequest? FindMove(Node node, StatusReply reply)
+    {
+        // An empty zone would remove the one that the agent has.
+        var request = new SetNodeRequest { Zone = node.Zone.Length > 0 ? node.Zone : reply.Zone };
+
+        // The pod has status.hostIP from its start, which a cloud controller may have updated since. Old agents report none, and take none.
+        var address = node.Address!.ToString();
+        var hasOwnAddress = cache.AgentPodOn(node.Name) is { } pod && AgentFlags.HasOwnAddress(pod);
+        if (reply.HasNodeAddress && reply.NodeAddress != address && !hasOwnAddress)
+        {
+            request.Address = address;
+        }
+
+        return request.Zone != reply.Zone || request.Address.Length > 0 ? request : null;
     }
 
     /// <summary>Has the agent restore the hosts files. Returns why it cannot be reached, or null.</summary>
@@ -137,7 +161,7 @@ internal sealed partial class NodeReassignment(
         }
         catch (AgentUnreachableException exception)
         {
-            return AgentFailure.Describe(exception, agent);
+            return AgentFailure.Describe(exception, agent.Address);
         }
 
         // What it reported before is outdated, and is not about the next owner.

@@ -49,7 +49,7 @@ internal sealed partial class StartupPoller(
         var hasAnswered = false;
         if (cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, name)) is { } node && addresses.Of(node) is { } agent)
         {
-            hasAnswered = await poller.AskIfReadyAsync(name, agent, cancellationToken);
+            hasAnswered = await poller.AskIfReadyAsync(agent, cancellationToken);
         }
 
         _awaited.TryUpdate(name, hasAnswered, comparisonValue: !hasAnswered);

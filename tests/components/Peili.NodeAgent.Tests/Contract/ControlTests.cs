@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
@@ -52,11 +53,11 @@ public sealed class ControlTests : IDisposable
 
         foreach (var call in new Func<Task>[]
         {
-            () => client.StatusAsync(agent.Peer, Cancellation),
-            () => client.MembersAsync(agent.Peer, 0, Cancellation),
-            () => client.SetNodeAsync(agent.Peer, "z", Cancellation),
-            () => client.AcquireAsync(agent.Peer, Cancellation),
-            () => client.ReleaseAsync(agent.Peer, Cancellation),
+            () => client.StatusAsync(One(agent), Cancellation),
+            () => client.MembersAsync(One(agent), 0, Cancellation),
+            () => client.SetNodeAsync(One(agent), new SetNodeRequest { Zone = "z" }, Cancellation),
+            () => client.AcquireAsync(One(agent), Cancellation),
+            () => client.ReleaseAsync(One(agent), Cancellation),
         })
         {
             (await Should.ThrowAsync<AgentUnreachableException>(call)).Message.ShouldEndWith("with 403");
@@ -79,7 +80,8 @@ public sealed class ControlTests : IDisposable
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
         var status = new StatusReply();
-        await Eventually.IsTrueAsync(async () => (status = await client.StatusAsync(agent.Peer, Cancellation)).Check is not null, "the first check ends");
+        await Eventually.IsTrueAsync(
+            async () => (status = await client.StatusAsync(One(agent), Cancellation)).Check is not null, "the first check ends");
 
         status.NodeName.ShouldBe("one");
         status.NotReady.ShouldBeEmpty();
@@ -99,22 +101,22 @@ public sealed class ControlTests : IDisposable
     {
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
-        var first = await client.MembersAsync(agent.Peer, 0, Cancellation);
+        var first = await client.MembersAsync(One(agent), 0, Cancellation);
         first.Members.ShouldHaveSingleItem().Name.ShouldBe("one");
 
         // The table changes once more when the first check ends.
         await Eventually.IsTrueAsync(
             async () =>
             {
-                first = await client.MembersAsync(agent.Peer, 0, Cancellation);
-                return (await client.MembersAsync(agent.Peer, first.Hash, Cancellation)).Members.Count == 0;
+                first = await client.MembersAsync(One(agent), 0, Cancellation);
+                return (await client.MembersAsync(One(agent), first.Hash, Cancellation)).Members.Count == 0;
             },
             "a known table is left out");
 
-        await client.SetNodeAsync(agent.Peer, "rack-7", Cancellation);
-        var moved = await client.MembersAsync(agent.Peer, first.Hash, Cancellation);
+        await client.SetNodeAsync(One(agent), new SetNodeRequest { Zone = "rack-7" }, Cancellation);
+        var moved = await client.MembersAsync(One(agent), first.Hash, Cancellation);
         moved.Members.ShouldHaveSingleItem().Epoch.ShouldBeGreaterThan(first.Members[0].Epoch);
-        (await client.StatusAsync(agent.Peer, Cancellation)).Zone.ShouldBe("rack-7");
+        (await client.StatusAsync(One(agent), Cancellation)).Zone.ShouldBe("rack-7");
         (await File.ReadAllTextAsync(Path.Combine(agent.StatePath, "overlay.json"), Cancellation)).ShouldContain("rack-7");
     }
 
@@ -123,8 +125,97 @@ public sealed class ControlTests : IDisposable
     {
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
-        (await Should.ThrowAsync<AgentUnreachableException>(() => client.SetNodeAsync(agent.Peer, new string('z', 64), Cancellation))).Message.ShouldEndWith("with 400");
-        (await Should.ThrowAsync<AgentUnreachableException>(() => client.SetNodeAsync(agent.Peer, "a\nb", Cancellation))).Message.ShouldEndWith("with 400");
+        foreach (var zone in new[] { new string('z', 64), "a\nb" })
+        {
+            var call = client.SetNodeAsync(One(agent), new SetNodeRequest { Zone = zone }, Cancellation);
+            (await Should.ThrowAsync<AgentUnreachableException>(call)).Message.ShouldEndWith("with 400");
+        }
+    }
+
+    [Fact]
+    public async Task A_call_for_another_node_is_refused_and_one_without_a_name_is_not()
+    {
+        var hosts = Directory.CreateDirectory(_directory.PathOf("certs.d")).FullName;
+        await using var agent = await StartAsync(options => options with { HostsDirectory = hosts });
+        using var http = new HttpClient(new SocketsHttpHandler
+        {
+            UseProxy = false,
+            SslOptions = PeerHandshake.ForClient(CredentialsOf(PeerIdentity.Operator), (_, _) => true),
+        });
+        string[] methods =
+        [
+            AgentMethods.Status, AgentMethods.Members, AgentMethods.SetNode, AgentMethods.Acquire, AgentMethods.Release,
+            AgentMethods.Watch, AgentMethods.Stage, AgentMethods.Load,
+        ];
+
+        foreach (var method in methods)
+        {
+            (await PostAsync(method, "two")).ShouldBe(HttpStatusCode.Conflict, method);
+        }
+
+        using var client = ClientAs(PeerIdentity.Operator);
+        var refusal = await Should.ThrowAsync<AgentUnreachableException>(client.AcquireAsync(new("two", agent.Peer), Cancellation));
+        refusal.Message.ShouldBe($"the agent at {agent.Peer} belongs to another node, one");
+        (await client.StatusAsync(One(agent), Cancellation)).Released.ShouldBeFalse();
+
+        // As operators before 0.8.0 call.
+        (await PostAsync(AgentMethods.Release, node: null)).ShouldBe(HttpStatusCode.OK);
+        (await client.StatusAsync(One(agent), Cancellation)).Released.ShouldBeTrue();
+
+        async Task<HttpStatusCode> PostAsync(string method, string? node)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"https://{agent.Peer}{method}");
+            request.Content = new ByteArrayContent([]) { Headers = { ContentType = new(AgentMethods.ContentType) } };
+            if (node is not null)
+            {
+                request.Headers.Add(AgentMethods.NodeHeader, node);
+            }
+
+            using var response = await http.SendAsync(request, Cancellation);
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_lone_agent_joins_through_the_operators_seeds_and_is_known_by_the_address_that_it_is_told()
+    {
+        // The agent takes it for the address of a NAT. Nothing is sent there, because no peer knows of this agent yet.
+        var former = new IPEndPoint(IPAddress.Parse("192.0.2.7"), 0);
+        await using var agent = await StartAsync(options => options with { AdvertiseAddress = former });
+        await using var other = await TestAgent.StartInOverlayAsync(await _nodes.EmptyAsync(), "two", [], Secure);
+        using var client = ClientAs(PeerIdentity.Operator);
+        (await client.StatusAsync(One(agent), Cancellation)).NodeAddress.ShouldBe("192.0.2.7");
+
+        await client.SetNodeAsync(One(agent), new SetNodeRequest { Zone = "rack-7", Address = $"{agent.Peer.Address}" }, Cancellation);
+        var status = await client.StatusAsync(One(agent), new StatusRequest { Seeds = { "no seed", $"{other.Peer}" } }, Cancellation);
+
+        status.NodeAddress.ShouldBe($"{agent.Peer.Address}");
+        status.Address.ShouldBe($"{agent.Peer}");
+        await Eventually.IsTrueAsync(
+            async () => (await client.MembersAsync(new("two", other.Peer), 0, Cancellation)).Members
+                .Any(member => member is { Name: "one", State: "Alive" } && member.Address == $"{agent.Peer}"),
+            "the other agent knows the new address");
+
+        // As operators before 0.8.0 call.
+        await client.SetNodeAsync(One(agent), new SetNodeRequest(), Cancellation);
+        status = await client.StatusAsync(One(agent), Cancellation);
+        status.Zone.ShouldBeEmpty();
+        status.Address.ShouldBe($"{agent.Peer}");
+    }
+
+    [Theory]
+    [InlineData("node-1")]
+    [InlineData("0.0.0.0")]
+    [InlineData("::")]
+    public async Task An_invalid_address_is_refused_with_its_zone(string address)
+    {
+        await using var agent = await StartAsync();
+        using var client = ClientAs(PeerIdentity.Operator);
+
+        var call = client.SetNodeAsync(One(agent), new SetNodeRequest { Zone = "rack-7", Address = address }, Cancellation);
+
+        (await Should.ThrowAsync<AgentUnreachableException>(call)).Message.ShouldEndWith("with 400");
+        (await client.StatusAsync(One(agent), Cancellation)).Zone.ShouldBeEmpty();
     }
 
     [Fact]
@@ -144,19 +235,19 @@ public sealed class ControlTests : IDisposable
         (await File.ReadAllTextAsync(theirs, Cancellation)).ShouldContain($"ca = [\"{authority}\"]");
         (await File.ReadAllTextAsync(authority, Cancellation)).ShouldBe(_authority.Pem);
 
-        (await client.ReleaseAsync(agent.Peer, Cancellation)).ShouldBeEmpty();
+        (await client.ReleaseAsync(One(agent), Cancellation)).ShouldBeEmpty();
         (await File.ReadAllTextAsync(theirs, Cancellation)).ShouldBe(Before);
         Directory.GetFileSystemEntries(hosts).ShouldHaveSingleItem();
         Directory.Exists(authorities).ShouldBeFalse();
         (await StateAsync()).ShouldBe("Released");
-        await client.ReleaseAsync(agent.Peer, Cancellation);
+        await client.ReleaseAsync(One(agent), Cancellation);
 
-        await client.AcquireAsync(agent.Peer, Cancellation);
+        await client.AcquireAsync(One(agent), Cancellation);
         (await StateAsync()).ShouldBe("Mirrored");
         (await File.ReadAllTextAsync(theirs, Cancellation)).ShouldContain("peili: begin");
         (await File.ReadAllTextAsync(authority, Cancellation)).ShouldBe(_authority.Pem);
 
-        async Task<string> StateAsync() => (await client.StatusAsync(agent.Peer, Cancellation)).Registries.ShouldHaveSingleItem().State;
+        async Task<string> StateAsync() => (await client.StatusAsync(One(agent), Cancellation)).Registries.ShouldHaveSingleItem().State;
     }
 
     [Fact]
@@ -165,11 +256,13 @@ public sealed class ControlTests : IDisposable
         var hosts = Directory.CreateDirectory(_directory.PathOf("certs.d")).FullName;
         await using var agent = await StartAsync(options => options with { HostsDirectory = hosts });
         using var client = ClientAs(PeerIdentity.Operator);
-        await Eventually.IsTrueAsync(async () => (await client.StatusAsync(agent.Peer, Cancellation)).Registries[0].State == "Mirrored", "the hosts are written");
-        var before = (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion;
-        await client.ReleaseAsync(agent.Peer, Cancellation);
         await Eventually.IsTrueAsync(
-            async () => (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion > before, "the change is told of");
+            async () => (await client.StatusAsync(One(agent), Cancellation)).Registries[0].State == "Mirrored", "the hosts are written");
+        var before = (await client.MembersAsync(One(agent), 0, Cancellation)).Members[0].StatusVersion;
+        await client.ReleaseAsync(One(agent), Cancellation);
+        await Eventually.IsTrueAsync(
+            async () => (await client.MembersAsync(One(agent), 0, Cancellation)).Members[0].StatusVersion > before,
+            "the change is told of");
     }
 
     [Fact]
@@ -177,16 +270,16 @@ public sealed class ControlTests : IDisposable
     {
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
-        var before = (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion;
+        var before = (await client.MembersAsync(One(agent), 0, Cancellation)).Members[0].StatusVersion;
         var closed = $"{FreePort.Find()}";
 
         await agent.Services.GetRequiredService<RegistryHealth>().IsUpAsync(closed, null, Cancellation);
 
         await Eventually.IsTrueAsync(
-            async () => (await client.StatusAsync(agent.Peer, Cancellation))
+            async () => (await client.StatusAsync(One(agent), Cancellation))
                 .Upstreams is [{ Down: true, Reason: "Unreachable" }], "it is down");
         await Eventually.IsTrueAsync(
-            async () => (await client.MembersAsync(agent.Peer, 0, Cancellation)).Members[0].StatusVersion > before, "it is announced");
+            async () => (await client.MembersAsync(One(agent), 0, Cancellation)).Members[0].StatusVersion > before, "it is announced");
         var report = (await agent.ReadStatusAsync()).Upstreams.ShouldHaveSingleItem();
         (report.Registry, report.IsUp).ShouldBe((closed, false));
         report.Message.ShouldNotBeEmpty();
@@ -197,17 +290,17 @@ public sealed class ControlTests : IDisposable
     {
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
-        (await client.StatusAsync(agent.Peer, Cancellation)).Inventory.ShouldBeNull();
+        (await client.StatusAsync(One(agent), Cancellation)).Inventory.ShouldBeNull();
 
-        var inventory = (await client.StatusAsync(agent.Peer, new StatusRequest { WantsInventory = true }, Cancellation)).Inventory;
+        var inventory = (await client.StatusAsync(One(agent), new StatusRequest { WantsInventory = true }, Cancellation)).Inventory;
         var held = inventory.Images.Single(image => image.Name == Held);
         held.Digest.ShouldBe($"{_nodes.Image.Target}");
         var again = new StatusRequest { WantsInventory = true, KnownInventory = inventory.Version };
-        (await client.StatusAsync(agent.Peer, again, Cancellation)).Inventory.ShouldBe(new Inventory { Version = inventory.Version });
+        (await client.StatusAsync(One(agent), again, Cancellation)).Inventory.ShouldBe(new Inventory { Version = inventory.Version });
 
         // As operators before 0.5.0 ask.
-        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 1, Images = { "absent:1", Held } }, Cancellation);
-        var whole = await client.StatusAsync(agent.Peer, Cancellation);
+        await client.WatchAsync(One(agent), new WatchRequest { Version = 1, Images = { "absent:1", Held } }, Cancellation);
+        var whole = await client.StatusAsync(One(agent), Cancellation);
         whole.Watched.ShouldBe(1ul);
         Convert.ToHexStringLower(whole.WatchedDigests.Span).ShouldBe(new string('0', 64) + held.Digest["sha256:".Length..]);
         whole.WatchedSizes.ShouldBe([0, _nodes.Image.Blobs.Values.Sum(blob => blob.Length)]);
@@ -220,9 +313,9 @@ public sealed class ControlTests : IDisposable
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
 
-        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 2, Partial = true, Images = { Held } }, Cancellation);
+        await client.WatchAsync(One(agent), new WatchRequest { Version = 2, Partial = true, Images = { Held } }, Cancellation);
 
-        var status = await client.StatusAsync(agent.Peer, Cancellation);
+        var status = await client.StatusAsync(One(agent), Cancellation);
         (status.Watched, status.WatchedDigests.Length).ShouldBe((2ul, 0));
         agent.Services.GetRequiredService<NodeStatus>().ReadEssentials().Watched.ShouldBe(0ul);
     }
@@ -263,29 +356,38 @@ public sealed class ControlTests : IDisposable
         await using var agent = await StartAsync();
         using var client = ClientAs(PeerIdentity.Operator);
         var kept = agent.Services.GetRequiredService<KeptImages>();
-        await client.WatchAsync(agent.Peer, new WatchRequest { Version = 1, Images = { "redis:7" } }, Cancellation);
+        await client.WatchAsync(One(agent), new WatchRequest { Version = 1, Images = { "redis:7" } }, Cancellation);
         kept.ReportNotFound(ContentRequest.Parse("docker.io/library/redis:7")!);
         kept.ReportNotFound(ContentRequest.Parse("registry.test/before:1")!);
 
-        await client.StatusAsync(agent.Peer, new StatusRequest { WantsInventory = true }, Cancellation);
+        await client.StatusAsync(One(agent), new StatusRequest { WantsInventory = true }, Cancellation);
         kept.ReportNotFound(ContentRequest.Parse("registry.test/after:1")!);
 
-        (await client.StatusAsync(agent.Peer, Cancellation)).NotFound.ShouldBe(["redis:7", "registry.test/after:1"]);
+        (await client.StatusAsync(One(agent), Cancellation)).NotFound.ShouldBe(["redis:7", "registry.test/after:1"]);
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    private static AgentEndpoint One(TestAgent agent) => new("one", agent.Peer);
+
     private async Task<TestAgent> StartAsync(Func<AgentOptions, AgentOptions>? change = null) =>
-        await TestAgent.StartInOverlayAsync(await _nodes.HoldingAsync(), "one", [], options => (change ?? (same => same))(options with
-        {
-            Tls = new TlsFiles(_directory.PathOf("ca.crt"), _directory.PathOf("tls.crt"), _directory.PathOf("tls.key")),
-            ClusterKeyFile = _directory.PathOf("keys"),
-        }));
+        await TestAgent.StartInOverlayAsync(await _nodes.HoldingAsync(), "one", [], options => (change ?? (same => same))(Secure(options)));
+
+    private AgentOptions Secure(AgentOptions options) => options with
+    {
+        Tls = new TlsFiles(_directory.PathOf("ca.crt"), _directory.PathOf("tls.crt"), _directory.PathOf("tls.key")),
+        ClusterKeyFile = _directory.PathOf("keys"),
+    };
+
+    private PeerCredentials CredentialsOf(string identity)
+    {
+        var (certificate, key) = _authority.Issue(identity);
+        return PeerCredentials.Parse(_authority.Pem, certificate, key);
+    }
 
     private AgentClient ClientAs(string identity)
     {
-        var (certificate, key) = _authority.Issue(identity);
-        var credentials = PeerCredentials.Parse(_authority.Pem, certificate, key);
+        var credentials = CredentialsOf(identity);
         return new AgentClient(() => credentials, TimeProvider.System, TimeSpan.FromSeconds(30));
     }
 }

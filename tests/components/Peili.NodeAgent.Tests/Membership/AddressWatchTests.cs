@@ -26,4 +26,17 @@ public sealed class AddressWatchTests
 
         string.Join(' ', advertised).ShouldBe(expected);
     }
+
+    [Fact]
+    public void A_told_address_behind_a_nat_replaces_one_that_the_node_had()
+    {
+        var own = IPAddress.Parse("10.0.0.1");
+        var told = IPAddress.Parse("203.0.113.1");
+        var watch = new AddressWatch(own, own.Equals, _ => own);
+        watch.Refresh().ShouldBe(own);
+
+        watch.Configure(told);
+
+        watch.Refresh().ShouldBe(told);
+    }
 }

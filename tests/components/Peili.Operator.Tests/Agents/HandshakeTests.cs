@@ -25,7 +25,8 @@ public sealed class HandshakeTests
         using var client = new AgentClient(credentials.ForAgents, TimeProvider.System, TimeSpan.FromMinutes(1));
         var serving = ServeAsync(agent, certificate);
 
-        await Should.ThrowAsync<AgentUnreachableException>(() => client.StatusAsync((IPEndPoint)agent.LocalEndpoint, Cancellation));
+        var endpoint = new AgentEndpoint("a", (IPEndPoint)agent.LocalEndpoint);
+        await Should.ThrowAsync<AgentUnreachableException>(() => client.StatusAsync(endpoint, Cancellation));
 
         // The server's end of a rejected handshake may fail too.
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -21,7 +21,8 @@ public sealed class ListSenderTests
     public ListSenderTests()
     {
         _time.Stop();
-        _sender = new ListSender<string>(_reports, _ => new IPEndPoint(IPAddress.Loopback, 1), CallFakeAgentAsync, s_retryInterval, _time);
+        var address = new IPEndPoint(IPAddress.Loopback, 1);
+        _sender = new ListSender<string>(_reports, node => new(node.Name, address), CallFakeAgentAsync, s_retryInterval, _time);
         Report();
     }
 
@@ -99,7 +100,7 @@ public sealed class ListSenderTests
         [new NodeList<string>(new Node { Metadata = new ObjectMeta { Name = "a" } }, $"a{version}", version, reported)],
         TestContext.Current.CancellationToken);
 
-    private Task CallFakeAgentAsync(IPEndPoint agent, string list, CancellationToken cancellationToken)
+    private Task CallFakeAgentAsync(AgentEndpoint agent, string list, CancellationToken cancellationToken)
     {
         _sent.Enqueue(list);
         return _reply();

@@ -26,7 +26,7 @@ public sealed class AgentFailureTests
         var agent = (IPEndPoint)socket.LocalEndPoint!;
         var serving = listener == "nothing" ? Task.CompletedTask : ServeAsync();
 
-        var failure = await Should.ThrowAsync<AgentUnreachableException>(() => client.StatusAsync(agent, Cancellation));
+        var failure = await Should.ThrowAsync<AgentUnreachableException>(() => client.StatusAsync(new("a", agent), Cancellation));
 
         AgentFailure.Describe(failure, agent).ShouldContain(cause);
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

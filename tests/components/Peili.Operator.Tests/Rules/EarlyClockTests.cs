@@ -59,14 +59,14 @@ public sealed class EarlyClockTests
         credentials.Follow(trust);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var agent = (IPEndPoint)listener.LocalEndpoint;
+        var agent = new AgentEndpoint("a", (IPEndPoint)listener.LocalEndpoint);
         using var client = new AgentClient(credentials.ForAgents, time, TimeSpan.FromMinutes(1));
 
         var call = client.StatusAsync(agent, Cancellation);
         await using var tls = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(Cancellation), ownsSocket: true));
         var serving = tls.AuthenticateAsServerAsync(PeerHandshake.ForServer(Issue(trust.Authority, s_now), (_, _) => true), Cancellation);
 
-        AgentFailure.Describe(await Should.ThrowAsync<AgentUnreachableException>(call), agent).ShouldBe(
+        AgentFailure.Describe(await Should.ThrowAsync<AgentUnreachableException>(call), agent.Address).ShouldBe(
             "its certificate is valid only from 2030-06-01 11:00:00Z, and the operator's clock is behind that: "
             + "set the clocks of the nodes, as by NTP");
 

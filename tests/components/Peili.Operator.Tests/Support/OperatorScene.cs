@@ -301,7 +301,10 @@ internal sealed class OperatorScene : IAsyncDisposable
     public Task HoldPodAsync(string name, string reason) => SetPodAsync(name, "Pending", new JsonObject { ["waiting"] = new JsonObject { ["reason"] = reason } });
 
     /// <summary>A pod such as the DaemonSet controller makes, which waits on a node for this reason.</summary>
-    public async Task AddAgentPodAsync(string node, string reason)
+    /// <param name="node">The node.</param>
+    /// <param name="reason">As kubelet reports it.</param>
+    /// <param name="fields">Of its container, as JSON without the braces.</param>
+    public async Task AddAgentPodAsync(string node, string reason, string fields = "\"args\": []")
     {
         await FeedKubectlAsync(
             $$$"""
@@ -314,7 +317,7 @@ internal sealed class OperatorScene : IAsyncDisposable
                   "peili.dev/mirror": "default", "peili.dev/flavor": "kubeadm"
                 }
               },
-              "spec": {"nodeName": "{{{node}}}", "containers": [{"name": "agent", "image": "registry.test/wrong:1"}]}
+              "spec": {"nodeName": "{{{node}}}", "containers": [{"name": "agent", "image": "registry.test/wrong:1", {{{fields}}} }]}
             }
             """,
             "create",

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.LocalCluster;
@@ -125,13 +124,13 @@ public abstract class KeptLayersTests(DiscardingCluster nodes) : ClusterTest(nod
         return images;
     }
 
-    protected async Task AsOperatorAsync(ClusterNode node, Func<AgentClient, IPEndPoint, Task> call)
+    protected async Task AsOperatorAsync(ClusterNode node, Func<AgentClient, AgentEndpoint, Task> call)
     {
         var (certificate, key) = Nodes.Authority.Issue("spiffe://peili.dev/operator");
         var credentials = PeerCredentials.Parse(Nodes.Authority.Pem, certificate, key);
         using var client = new AgentClient(() => credentials, TimeProvider.System, Patience);
         await using var forward = new PortForward(node.Machine, node.Agent.AdvertisedEndpoint);
-        await call(client, forward.EndPoint);
+        await call(client, new AgentEndpoint(node.Name, forward.EndPoint));
     }
 
     private static async Task CollectAsync(ClusterNode node)

@@ -74,7 +74,8 @@ internal sealed class FieldCluster(Cluster cluster, WideAreaNetwork links, Certi
         {
             await using var forward = new PortForward(node.Machine, node.Agent.AdvertisedEndpoint);
             var zone = string.Create(CultureInfo.InvariantCulture, $"zone{ZoneOf(index)}");
-            await client.SetNodeAsync(forward.EndPoint, zone, cancellationToken);
+            var agent = new AgentEndpoint(node.Name, forward.EndPoint);
+            await client.SetNodeAsync(agent, new SetNodeRequest { Zone = zone }, cancellationToken);
         }
 
         await Task.Delay(s_settling, cancellationToken);

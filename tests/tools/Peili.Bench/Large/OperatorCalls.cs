@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.LocalCluster;
@@ -49,12 +48,12 @@ internal sealed class OperatorCalls(CertificateAuthority authority, Cancellation
 
     private ulong NextVersion() => Interlocked.Increment(ref _version);
 
-    private async Task CallAsync(ClusterNode node, Func<AgentClient, IPEndPoint, Task> call)
+    private async Task CallAsync(ClusterNode node, Func<AgentClient, AgentEndpoint, Task> call)
     {
         var (certificate, key) = authority.Issue(PeerIdentity.Operator);
         var credentials = PeerCredentials.Parse(authority.Pem, certificate, key);
         using var client = new AgentClient(() => credentials, TimeProvider.System, TimeSpan.FromSeconds(30));
         await using var forward = new PortForward(node.Machine, node.Agent.AdvertisedEndpoint);
-        await call(client, forward.EndPoint);
+        await call(client, new AgentEndpoint(node.Name, forward.EndPoint));
     }
 }

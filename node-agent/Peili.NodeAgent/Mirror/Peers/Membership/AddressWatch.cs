@@ -13,16 +13,26 @@ internal sealed class AddressWatch(IPAddress? configured, Func<IPAddress, bool> 
     /// <summary>A configured address that the node never had belongs to a NAT, and stays.</summary>
     private bool _wasConfiguredLocal;
 
+    /// <summary>The address that was given, at the start or by <see cref="Configure"/>.</summary>
+    public IPAddress? Configured { get; private set; } = configured;
+
+    /// <summary>Replaces the configured address.</summary>
+    public void Configure(IPAddress address)
+    {
+        Configured = address;
+        _wasConfiguredLocal = false;
+    }
+
     /// <summary>Returns the address to advertise now. A node without any address keeps its last one, which may return.</summary>
     public IPAddress Refresh()
     {
-        if (configured is not null)
+        if (Configured is not null)
         {
-            var hasConfigured = isLocal(configured);
+            var hasConfigured = isLocal(Configured);
             _wasConfiguredLocal |= hasConfigured;
             if (hasConfigured || !_wasConfiguredLocal)
             {
-                return _current = configured;
+                return _current = Configured;
             }
         }
 

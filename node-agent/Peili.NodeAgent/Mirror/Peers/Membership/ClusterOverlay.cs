@@ -31,6 +31,7 @@ internal sealed partial class ClusterOverlay(
 
     private readonly TaskCompletionSource<OverlayNode> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _leaving = new();
+    private readonly Lock _addressLock = new();
     private UdpTransport? _transport;
     private AddressWatch? _addresses;
     private long _faultsBefore;
@@ -41,6 +42,9 @@ internal sealed partial class ClusterOverlay(
 
     /// <summary>Where other agents reach this one; null until the node has started.</summary>
     public IPEndPoint? AdvertisedAddress { get; private set; }
+
+    /// <summary>The node's address as it was given or told last; null if it never was.</summary>
+    public IPAddress? NodeAddress => _addresses?.Configured;
 
     /// <summary>The zone: what was given or told last, or else that of the last start.</summary>
     public string Zone { get; private set; } = options.Zone ?? state.Current.Zone;
@@ -68,6 +72,19 @@ internal sealed partial class ClusterOverlay(
             Zone = zone;
             Save(node);
             LogMoved(zone);
+        }
+    }
+
+    /// <summary>Advertises this address in place of the given one, which may be from before the node's last boot.</summary>
+    public void MoveTo(IPAddress address)
+    {
+        if (Node is { } node)
+        {
+            lock (_addressLock)
+            {
+                _addresses!.Configure(address);
+                FollowAddress(node);
+            }
         }
     }
 
@@ -111,11 +128,9 @@ internal sealed partial class ClusterOverlay(
                 node.UpdateKeys(keys.Current);
             }
 
-            if (_addresses!.Refresh() is var address && !address.Equals(AdvertisedAddress!.Address))
+            lock (_addressLock)
             {
-                AdvertisedAddress = new IPEndPoint(address, AdvertisedAddress.Port);
-                node.MoveTo(PeerAddress.From(AdvertisedAddress));
-                LogAddressChanged(AdvertisedAddress);
+                FollowAddress(node);
             }
 
             ReportDropped(node.Counters);
@@ -124,6 +139,17 @@ internal sealed partial class ClusterOverlay(
             {
                 Save(node);
             }
+        }
+    }
+
+    private void FollowAddress(OverlayNode node)
+    {
+        var address = _addresses!.Refresh();
+        if (!address.Equals(AdvertisedAddress!.Address))
+        {
+            AdvertisedAddress = new IPEndPoint(address, AdvertisedAddress.Port);
+            node.MoveTo(PeerAddress.From(AdvertisedAddress));
+            LogAddressChanged(AdvertisedAddress);
         }
     }
 

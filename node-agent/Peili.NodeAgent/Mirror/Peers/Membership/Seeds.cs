@@ -8,8 +8,8 @@ using Peili.Overlay;
 namespace Peili.NodeAgent.Mirror.Peers.Membership;
 
 /// <summary>
-/// The addresses behind <c>--seed</c> and <c>--seed-file</c>. Names are resolved, and the file read, whenever the overlay asks: again
-/// and again while this node is alone, and every minute after that.
+/// The addresses behind <c>--seed</c> and <c>--seed-file</c>, and those that the operator offers. Names are resolved, and the file read,
+/// whenever the overlay asks: again and again while this node is alone, and every minute after that.
 /// </summary>
 internal sealed partial class Seeds(AgentOptions options, ILogger<Seeds> logger)
 {
@@ -24,15 +24,32 @@ internal sealed partial class Seeds(AgentOptions options, ILogger<Seeds> logger)
     /// <summary>What was logged last, so that a name that never resolves does not fill the log.</summary>
     private string _problems = string.Empty;
 
+    private volatile HostAndPort[] _offered = [];
+
+    /// <summary>Replaces the operator's seeds. The file will have the same lines, so it is left to report invalid ones.</summary>
+    public void Offer(IEnumerable<string> lines)
+    {
+        var offered = new List<HostAndPort>();
+        foreach (var line in lines)
+        {
+            if (HostAndPort.TryParse(line, out var seed) && seed.Port > 0)
+            {
+                offered.Add(seed);
+            }
+        }
+
+        _offered = [.. offered];
+    }
+
     /// <summary>The seeds that are addresses. It logs no problems, because a resolution runs at the same time.</summary>
     public IReadOnlyList<PeerAddress> ReadAddresses() =>
-        [.. options.Seeds.Concat(ReadFile(problems: [])).Select(ParseAddress).OfType<PeerAddress>()];
+        [.. options.Seeds.Concat(_offered).Concat(ReadFile(problems: [])).Select(ParseAddress).OfType<PeerAddress>()];
 
     /// <summary>Every address of every seed. Bounded by itself; names that do not resolve are logged and left out.</summary>
     public async ValueTask<IReadOnlyList<PeerAddress>> ResolveAsync(CancellationToken cancellationToken)
     {
         var problems = new List<string>();
-        var seeds = options.Seeds.Concat(ReadFile(problems)).Distinct().ToArray();
+        var seeds = options.Seeds.Concat(_offered).Concat(ReadFile(problems)).Distinct().ToArray();
         var resolved = await Task.WhenAll(seeds.Select(seed => ResolveAsync(seed, problems, cancellationToken)));
         Report(string.Join("; ", problems.Order(StringComparer.Ordinal)));
         return [.. resolved.SelectMany(addresses => addresses).Distinct()];

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Peili.Crds;
-using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 
 namespace Peili.Operator.Features.ImageSets.Workloads;
@@ -64,7 +63,9 @@ internal sealed record Workload : ApiObject
     internal sealed record PodTemplate(TemplateSpec? Spec);
 
     internal sealed record TemplateSpec(
-        IReadOnlyList<Container>? InitContainers, IReadOnlyList<Container>? Containers, IReadOnlyList<Volume>? Volumes);
+        IReadOnlyList<TemplateContainer>? InitContainers, IReadOnlyList<TemplateContainer>? Containers, IReadOnlyList<Volume>? Volumes);
+
+    internal sealed record TemplateContainer(string? Image, string? ImagePullPolicy);
 
     internal sealed record Volume(ImageVolume? Image);
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
 using Peili.LocalCluster;
@@ -65,13 +64,13 @@ public abstract class StagingTest(MirroredCluster nodes) : ClusterTest(nodes)
         return long.Parse(value, CultureInfo.InvariantCulture);
     }
 
-    protected async Task AsOperatorAsync(Func<AgentClient, IPEndPoint, Task> call, ClusterNode? node = null)
+    protected async Task AsOperatorAsync(Func<AgentClient, AgentEndpoint, Task> call, ClusterNode? node = null)
     {
         node ??= Node;
         var (certificate, key) = Nodes.Authority.Issue(PeerIdentity.Operator);
         var credentials = PeerCredentials.Parse(Nodes.Authority.Pem, certificate, key);
         using var client = new AgentClient(() => credentials, TimeProvider.System, Patience);
         await using var forward = new PortForward(node.Machine, node.Agent.AdvertisedEndpoint);
-        await call(client, forward.EndPoint);
+        await call(client, new AgentEndpoint(node.Name, forward.EndPoint));
     }
 }
