@@ -199,7 +199,7 @@ public sealed class AgentClient : IDisposable
     }
 
     private static AgentUnreachableException DescribeOtherNode(AgentEndpoint agent, string other) =>
-        new($"the agent at {agent.Address} belongs to another node, {other}");
+        new($"the agent at {agent.Address} belongs to another node, {other}: correct the addresses in the Nodes' status");
 
     private static async Task<byte[]> ReadAsync(HttpResponseMessage answer, string what, CancellationToken cancellationToken)
     {

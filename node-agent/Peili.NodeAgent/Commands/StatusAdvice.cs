@@ -21,7 +21,8 @@ internal static class StatusAdvice
         }
 
         var overlay = status.Overlay;
-        if (overlay.Members.Count == 0)
+        var hasTimeRefusals = overlay.Refused.ContainsKey(NotTimeValid);
+        if (overlay.Members.Count == 0 && !hasTimeRefusals)
         {
             yield return "unless this is the only node, set --seed HOST:PORT or --seed-file to another agent, and open UDP and TCP of the peer port in both directions";
         }
@@ -52,7 +53,7 @@ internal static class StatusAdvice
             yield return "use the same --cluster-key-file for all agents; datagrams encrypted with other keys were dropped";
         }
 
-        if (overlay.Refused.ContainsKey(NotTimeValid))
+        if (hasTimeRefusals)
         {
             yield return "check the clocks of the nodes, and the dates of --tls-cert; certificates were not yet valid, or had expired";
         }

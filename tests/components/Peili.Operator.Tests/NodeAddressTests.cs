@@ -79,6 +79,9 @@ public sealed class NodeAddressTests(SharedControlPlane shared)
         await scene.NodeIsReadyAsync("twin");
         await ShareAddressAsync(scene, "twin", other);
         await Eventually.IsTrueAsync(async () => await ReasonAsync(scene, "twin") == "Unreachable", "the new address is asked");
+        var message = (await scene.StatusAsync("twin"))!.Status!.Conditions.Single(condition => condition.Type == "Ready").Message;
+        message.ShouldContain("belongs to another node, a: correct the addresses");
+        message.ShouldNotContain("firewall");
 
         await scene.KubectlAsync("label", "node", "twin", "pool-");
 

@@ -9,6 +9,11 @@ namespace Peili.Operator.Cluster.Agents;
 /// <summary>Translates a failed call to an agent into a cause that an administrator can act on.</summary>
 internal static class AgentFailure
 {
+    /// <summary>Returns true if the call has failed although something took its connection, which rules out a closed port.</summary>
+    public static bool HasConnected(AgentUnreachableException exception) =>
+        exception.InnerException
+            is not (OperationCanceledException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError });
+
     public static string Describe(AgentUnreachableException exception, IPEndPoint agent) => exception.InnerException switch
     {
         null => exception.Message,

@@ -155,8 +155,13 @@ internal sealed partial class AgentPoller(
         }
         catch (AgentUnreachableException exception)
         {
-            var since = before?.UnreachableSince ?? report.AskedAt;
-            return report with { Reply = before?.Reply, UnreachableSince = since, Error = AgentFailure.Describe(exception, agent.Address) };
+            return report with
+            {
+                Reply = before?.Reply,
+                UnreachableSince = before?.UnreachableSince ?? report.AskedAt,
+                Error = AgentFailure.Describe(exception, agent.Address),
+                IsPortOpen = AgentFailure.HasConnected(exception),
+            };
         }
     }
 

@@ -36,6 +36,9 @@ internal sealed record AgentReport
     /// <summary>Why it does not answer.</summary>
     public string Error { get; init; } = "";
 
+    /// <summary>True if the failed call got a connection, so that no firewall is to blame.</summary>
+    public bool IsPortOpen { get; init; }
+
     /// <summary>Whether it answered when it was asked last.</summary>
     public bool IsReachable => Reply is not null && UnreachableSince is null;
 

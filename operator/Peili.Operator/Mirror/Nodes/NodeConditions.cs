@@ -62,17 +62,17 @@ internal static class NodeConditions
 
         // A pod that does not run explains the silence. The network's symptoms would mislead, and change with each restart.
         var isPodDown = seen.Pod is { Trouble: not null } or { Status.Phase: "Pending" } or { Metadata.DeletionTimestamp: not null };
-        var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member)}";
+        var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member, report.IsPortOpen)}";
         var time = since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         var message = $"The agent has not responded since {time}{cause}.{PodTrouble(seen)}";
         return False(AgentReachable, hasAnswered ? Lost : "NotStarted", message);
     }
 
     /// <summary>A firewall that passes replies keeps a member alive, because its own datagrams open the way back.</summary>
-    private static string HowPeersSeeIt(Member? member) => member?.State switch
+    private static string HowPeersSeeIt(Member? member, bool isPortOpen) => member?.State switch
     {
         null => "No other agent has seen it",
-        "Alive" => "Its datagrams reach other agents, but its TCP port may be closed to them too. "
+        "Alive" when !isPortOpen => "Its datagrams reach other agents, but its TCP port may be closed to them too. "
             + "In the node's firewall, open the peer port for TCP from the other nodes and from the operator's pods",
         var state => $"Other agents report it as {state.ToLowerInvariant()}",
     };

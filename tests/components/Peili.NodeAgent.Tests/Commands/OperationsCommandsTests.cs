@@ -57,10 +57,12 @@ public sealed class OperationsCommandsTests
 
     [Theory]
     [InlineData("notTimeValid", "check the clocks", "the same CA")]
+    [InlineData("notTimeValid", "check the clocks", "--seed")]
     [InlineData("unknownAuthority", "the same CA", "check the clocks")]
     public async Task Status_advises_by_the_reason_for_which_peers_were_refused(string reason, string advice, string otherAdvice)
     {
-        var refusing = s_status with { Overlay = s_status.Overlay with { Refused = new Dictionary<string, long> { [reason] = 1 } } };
+        var refused = new Dictionary<string, long> { [reason] = 1 };
+        var refusing = s_status with { Overlay = s_status.Overlay with { Members = [], Refused = refused } };
 
         var (_, output, _) = await RunAsync(JsonSerializer.Serialize(refusing, AgentStatusJson.Default.AgentStatus), "status");
 

@@ -155,7 +155,7 @@ public sealed class ControlTests : IDisposable
 
         using var client = ClientAs(PeerIdentity.Operator);
         var refusal = await Should.ThrowAsync<AgentUnreachableException>(client.AcquireAsync(new("two", agent.Peer), Cancellation));
-        refusal.Message.ShouldBe($"the agent at {agent.Peer} belongs to another node, one");
+        refusal.Message.ShouldStartWith($"the agent at {agent.Peer} belongs to another node, one:");
         (await client.StatusAsync(One(agent), Cancellation)).Released.ShouldBeFalse();
 
         // As operators before 0.8.0 call.

@@ -59,7 +59,7 @@ public sealed class CredentialsSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_clock_before_the_certificate_is_a_failure_until_it_is_set()
+    public async Task A_clock_outside_the_validity_of_the_certificate_is_a_failure()
     {
         var source = Create();
         using var looked = new SemaphoreSlim(0);
@@ -72,10 +72,19 @@ public sealed class CredentialsSourceTests : IDisposable
         failure.Message.ShouldStartWith($"node clock: it is behind the start of the agents' certificate, {source.Current.ValidFrom:u}");
         failure.Remedy.ShouldContain("NTP");
 
-        _time.Advance(WatchedFiles.Period);
-        await await Task.WhenAny(running, looked.WaitAsync(TestContext.Current.CancellationToken));
+        await NextPeriodAsync();
         _failures.Read().ShouldBeEmpty();
+
+        _time.AdjustTime(new DateTimeOffset(source.Current.ValidUntil));
+        await NextPeriodAsync();
+        _failures.Read().ShouldHaveSingleItem().Message.ShouldStartWith("node clock: it is past the end");
         await stopping.CancelAsync();
+
+        async Task NextPeriodAsync()
+        {
+            _time.Advance(WatchedFiles.Period);
+            await await Task.WhenAny(running, looked.WaitAsync(TestContext.Current.CancellationToken));
+        }
     }
 
     public void Dispose()

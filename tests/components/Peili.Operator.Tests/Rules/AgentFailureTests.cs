@@ -29,6 +29,7 @@ public sealed class AgentFailureTests
         var failure = await Should.ThrowAsync<AgentUnreachableException>(() => client.StatusAsync(new("a", agent), Cancellation));
 
         AgentFailure.Describe(failure, agent).ShouldContain(cause);
+        AgentFailure.HasConnected(failure).ShouldBe(listener != "nothing");
         await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         async Task ServeAsync()

@@ -59,18 +59,25 @@ internal sealed partial class CredentialsSource
         }
     }
 
-    /// <summary>Agents share their certificate, so one that finds its own not yet valid rejects all peers.</summary>
+    /// <summary>Agents share their certificate, so one that finds its own invalid rejects all peers.</summary>
     private void CheckClock()
     {
-        var validFrom = _current.ValidFrom;
-        if (_time.GetUtcNow().UtcDateTime >= validFrom)
+        var credentials = _current;
+        var now = _time.GetUtcNow().UtcDateTime;
+        if (now < credentials.ValidFrom)
+        {
+            var cause = $"it is behind the start of the agents' certificate, {credentials.ValidFrom:u}, so this node shares no images";
+            _failures.Record(new Failure(ClockJob, "", cause, "Set the node's clock, as by NTP."));
+        }
+        else if (now > credentials.ValidUntil)
+        {
+            var cause = $"it is past the end of the agents' certificate, {credentials.ValidUntil:u}, so this node shares no images";
+            _failures.Record(new Failure(ClockJob, "", cause, "Set the node's clock, as by NTP. If it is right, renew the certificate."));
+        }
+        else
         {
             _failures.Clear(ClockJob);
-            return;
         }
-
-        var cause = $"it is behind the start of the agents' certificate, {validFrom:u}, so this node shares no images";
-        _failures.Record(new Failure(ClockJob, "", cause, "Set the node's clock, as by NTP."));
     }
 
     private void Follow()
