@@ -9,7 +9,7 @@ internal static class HealthyTargets
 
     /// <summary>
     /// A pull from a peer needs mostly the processor, and its control mostly waits, so the ratio grows on a slower processor.
-    /// These are the figures of an idle machine with the processor that docs/performance.md names.
+    /// These are the figures of an idle machine with two cores of an Intel Xeon at 2.0 GHz.
     /// </summary>
     private static readonly Dictionary<string, (string What, double Expected)> s_rows = new(StringComparer.Ordinal)
     {

@@ -83,9 +83,10 @@ internal static class HerdCommand
         var rolling = await RollAsync(herd, screen, withAgents: true, cancellationToken);
         var rollingWithout = await RollAsync(herd, screen, withAgents: false, cancellationToken);
 
+        var medianRound = together.OrderBy(pull => pull.Unpacked).ElementAt(Rounds / 2);
         var table = new PageTable("rollout", "without Peili", "with Peili");
         table.Add("one node alone", HerdPull.Describe(alone), "");
-        table.Add("eight nodes at once", HerdPull.Describe([without]), HerdPull.Describe(together));
+        table.Add("eight nodes at once", HerdPull.Describe([without]), HerdPull.Describe([medianRound]));
         breaker.Results.ForEach(row => table.Add($"the same, and midway {row.Fault}", "", row.Result));
         table.Add("two nodes at a time: the median pull", PageTable.Seconds(rollingWithout), PageTable.Seconds(rolling));
         var thin = await ThinLinks.RunAsync(herd, key, table, cancellationToken);
@@ -105,10 +106,12 @@ internal static class HerdCommand
             .. faults,
             .. thin,
         ];
-        var picture = Checkout.PathOf("artifacts", $"herd-{name}.svg");
-        await File.WriteAllTextAsync(
-            picture, HerdPicture.Draw($"{Nodes} nodes pull one image of 4 x 50 MB at once, containerd {name}", together[^1].Samples, without.Samples, without.ImageBytes), cancellationToken);
-        screen.Line($"drawn in {picture}");
+        var title = $"{Nodes} nodes pull one image of 4 x 50 MB at once, containerd {name}";
+        var picture = HerdPicture.Draw(title, medianRound, without);
+        var picturePath = Checkout.PathOf("artifacts", $"herd-{name}.svg");
+        await File.WriteAllTextAsync(picturePath, picture, cancellationToken);
+        screen.Line($"drawn in {picturePath}");
+        table.Pictures["cold-start-herd.svg"] = picture;
         return FigureTable.Report(screen, figures);
     }
 

@@ -3,73 +3,109 @@ using System.Text;
 
 namespace Peili.Bench.Herd;
 
-/// <summary>Draws pulls as an SVG: for each node, the image's bytes over time, by where they came from; with agents above, without below.</summary>
-internal static class HerdPicture
+/// <summary>Draws two rollouts as an SVG, above one time axis. Each node has a lane that shows its bytes by their source.</summary>
+internal sealed class HerdPicture
 {
-    private const int Columns = 4;
-    private const double PanelWidth = 210;
-    private const double PanelHeight = 96;
-    private const double Gap = 26;
-    private const double Left = 54;
-    private const double Top = 74;
-    private const double BlockGap = 56;
-    private const double Megabyte = 1e6;
+    private const double Width = 860;
+    private const double AxisLeft = 64;
+    private const double AxisWidth = 770;
+    private const double LegendHeight = 56;
+    private const double HeadingHeight = 30;
+    private const double LaneHeight = 18;
+    private const double LaneGap = 4;
+    private const double AxisHeight = 30;
+    private const int TickSeconds = 20;
 
     private const string Style =
         """
-        text{font:12px system-ui,sans-serif;fill:#24292f}.t{font-weight:600;font-size:14px}.s{fill:#57606a}.g{stroke:#d0d7de}.u{fill:#bc4c00}.p{fill:#0969da}.f{fill:#fff}
-        @media(prefers-color-scheme:dark){text{fill:#e6edf3}.s{fill:#9198a1}.g{stroke:#3d444d}.u{fill:#db6d28}.p{fill:#4493f8}.f{fill:#0d1117}}
+        text{font:12px system-ui,sans-serif;fill:#24292f}.title{font-weight:600;font-size:14px}.label{fill:#57606a}
+        .axis{stroke:#57606a}.registry{fill:#bc4c00}.peers{fill:#0969da}.page{fill:#fff}
+        @media(prefers-color-scheme:dark){text{fill:#e6edf3}.label{fill:#9198a1}
+        .axis{stroke:#9198a1}.registry{fill:#db6d28}.peers{fill:#4493f8}.page{fill:#0d1117}}
         """;
 
-    /// <summary>The picture of two pulls of images of the same size, on the same axis of time.</summary>
-    public static string Draw(string title, IReadOnlyList<HerdSample> with, IReadOnlyList<HerdSample> without, long imageBytes)
+    private readonly StringBuilder _body = new();
+    private readonly TimeSpan _span;
+    private double _top = LegendHeight;
+
+    private HerdPicture(TimeSpan span) => _span = span;
+
+    /// <summary>Returns the picture. Its headings have the same figures as the rollouts' cells in the manual's table.</summary>
+    public static string Draw(string title, HerdPull withAgents, HerdPull withoutAgents)
     {
-        var rows = (with[0].Nodes.Count + Columns - 1) / Columns;
-        var blockHeight = rows * (PanelHeight + Gap);
-        var width = Left + (Columns * (PanelWidth + Gap));
-        var height = Top + (2 * blockHeight) + BlockGap + 20;
-        var svg = new StringBuilder();
-        Add(svg, $"<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:0} {height:0}\" role=\"img\" aria-label=\"{title}\"><style>{Style}</style>");
-        Add(svg, $"<rect class=\"f\" width=\"{width:0}\" height=\"{height:0}\"/><text class=\"t\" x=\"12\" y=\"20\">{title}</text>");
-        Add(svg, $"<rect class=\"u\" x=\"12\" y=\"30\" width=\"10\" height=\"10\"/><text x=\"27\" y=\"39\">from the registry</text><rect class=\"p\" x=\"142\" y=\"30\" width=\"10\" height=\"10\"/><text x=\"157\" y=\"39\">from other nodes</text>");
-        var span = TimeSpan.FromTicks(Math.Max(with[^1].At.Ticks, without[^1].At.Ticks));
-        DrawBlock(svg, "With Peili", with, span, imageBytes, Top);
-        DrawBlock(svg, "Without Peili", without, span, imageBytes, Top + blockHeight + BlockGap);
-        return svg.Append("</svg>\n").ToString();
+        var picture = new HerdPicture(new[] { withAgents.Unpacked, withoutAgents.Unpacked }.Max());
+        picture.DrawLegend(title);
+        picture.DrawRollout("With Peili", withAgents);
+        picture.DrawRollout("Without Peili", withoutAgents);
+        picture.DrawAxis();
+        return picture.ToSvg(title);
     }
 
-    private static void DrawBlock(
-        StringBuilder svg, string name, IReadOnlyList<HerdSample> samples, TimeSpan span, long imageBytes, double top)
+    private void DrawLegend(string title)
     {
-        Add(svg, $"<text class=\"t\" x=\"12\" y=\"{top - 6:0}\">{name}: done after {samples[^1].At.TotalSeconds:0} s</text>");
-        for (var node = 0; node < samples[0].Nodes.Count; node++)
+        Add($"""<text class="title" x="12" y="20">{title}</text>""");
+        Add($"""<text x="12" y="41">A lane's height is the part of the image that the node has:</text>""");
+        Add($"""<rect class="registry" x="390" y="32" width="10" height="10"/><text x="405" y="41">from the registry</text>""");
+        Add($"""<rect class="peers" x="530" y="32" width="10" height="10"/><text x="545" y="41">from other nodes</text>""");
+    }
+
+    private void DrawRollout(string name, HerdPull rollout)
+    {
+        _top += HeadingHeight;
+        Add($"""<text class="title" x="12" y="{_top - 8:0}">{name}: {HerdPull.Describe([rollout])}</text>""");
+        for (var node = 0; node < rollout.Pulls.Count; node++)
         {
-            var x = Left + (node % Columns * (PanelWidth + Gap));
-            var y = top + (node / Columns * (PanelHeight + Gap));
-            DrawPanel(svg, node, samples, span, imageBytes, x, y);
-            if (node % Columns == 0)
-            {
-                Add(svg, $"<text class=\"s\" text-anchor=\"end\" x=\"{x - 6:0}\" y=\"{y + 10:0}\">{imageBytes / Megabyte:0} MB</text>");
-            }
+            DrawLane(rollout, node);
+            _top += LaneHeight + LaneGap;
         }
     }
 
-    private static void DrawPanel(
-        StringBuilder svg, int node, IReadOnlyList<HerdSample> samples, TimeSpan span, long imageBytes, double x, double y)
+    private void DrawLane(HerdPull rollout, int node)
     {
-        var end = samples[^1].At;
-        string Point(TimeSpan at, double bytes) =>
-            string.Create(CultureInfo.InvariantCulture, $"{x + (at / span * PanelWidth):0.0},{y + PanelHeight - (Math.Min(1, bytes / imageBytes) * PanelHeight):0.0}");
+        Add($"""<text class="label" x="12" y="{_top + LaneHeight - 4:0}">node {node + 1}</text>""");
+        DrawArea("peers", rollout, sample => sample.Nodes[node].Bytes);
 
-        // An agent counts what it has passed on, containerd what it has written: the latter is a moment behind.
-        var upstream = samples.Select(sample => (sample.At, Bytes: (double)Math.Max(0, sample.Nodes[node].Bytes - sample.Nodes[node].FromPeers))).ToList();
-        var all = samples.Select(sample => (sample.At, Bytes: (double)sample.Nodes[node].Bytes)).ToList();
-        Add(svg, $"<path class=\"g\" fill=\"none\" d=\"M{x:0.0},{y:0.0}v{PanelHeight:0}h{PanelWidth:0}\"/>");
-        Add(svg, $"<path class=\"p\" d=\"M{string.Join('L', all.Select(sample => Point(sample.At, sample.Bytes)))}L{Point(end, 0)}L{Point(TimeSpan.Zero, 0)}z\"/>");
-        Add(svg, $"<path class=\"u\" d=\"M{string.Join('L', upstream.Select(sample => Point(sample.At, sample.Bytes)))}L{Point(end, 0)}L{Point(TimeSpan.Zero, 0)}z\"/>");
-        Add(svg, $"<text class=\"s\" x=\"{x:0}\" y=\"{y + PanelHeight + 15:0}\">node {node + 1}</text>");
-        Add(svg, $"<text class=\"s\" text-anchor=\"end\" x=\"{x + PanelWidth:0}\" y=\"{y + PanelHeight + 15:0}\">{span.TotalSeconds:0} s</text>");
+        // An agent counts bytes a moment before containerd has written them, so the difference can be negative.
+        DrawArea("registry", rollout, sample => Math.Max(0, sample.Nodes[node].Bytes - sample.Nodes[node].FromPeers));
     }
 
-    private static void Add(StringBuilder svg, FormattableString part) => svg.Append(part.ToString(CultureInfo.InvariantCulture)).Append('\n');
+    private void DrawArea(string style, HerdPull rollout, Func<HerdSample, long> bytesOf)
+    {
+        var bottom = _top + LaneHeight;
+        var outline = new StringBuilder();
+        foreach (var sample in rollout.Samples)
+        {
+            var share = Math.Min(1, (double)bytesOf(sample) / rollout.ImageBytes);
+            outline.Append(CultureInfo.InvariantCulture, $"L{ToX(sample.At):0.#},{bottom - (share * LaneHeight):0.#}");
+        }
+
+        Add($"""<path class="{style}" d="M{AxisLeft:0},{bottom:0}{outline}V{bottom:0}z"/>""");
+    }
+
+    private void DrawAxis()
+    {
+        Add($"""<path class="axis" d="M{AxisLeft:0},{_top:0}h{AxisWidth:0}"/>""");
+        for (var seconds = 0; seconds <= _span.TotalSeconds; seconds += TickSeconds)
+        {
+            var x = ToX(TimeSpan.FromSeconds(seconds));
+            Add($"""<path class="axis" d="M{x:0.#},{_top:0}v5"/>""");
+            Add($"""<text class="label" text-anchor="middle" x="{x:0.#}" y="{_top + 18:0}">{seconds} s</text>""");
+        }
+
+        _top += AxisHeight;
+    }
+
+    private string ToSvg(string title) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"""
+        <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {Width:0} {_top:0}" role="img" aria-label="{title}">
+        <style>{Style}</style>
+        <rect class="page" width="{Width:0}" height="{_top:0}"/>
+        {_body}</svg>
+
+        """);
+
+    private double ToX(TimeSpan at) => AxisLeft + (at / _span * AxisWidth);
+
+    private void Add(FormattableString element) => _body.Append(element.ToString(CultureInfo.InvariantCulture)).Append('\n');
 }

@@ -7,6 +7,9 @@ internal sealed class PageTable(params string[] header)
 {
     private readonly List<string[]> _rows = [];
 
+    /// <summary>Pictures of the same run, by their file names in docs/pictures.</summary>
+    public Dictionary<string, string> Pictures { get; } = new(StringComparer.Ordinal);
+
     public static string Seconds(double seconds) => $"{seconds.ToString(seconds < 2 ? "0.00" : "0.0", CultureInfo.InvariantCulture)} s";
 
     public static string Rollout(double seconds, double downloads)

@@ -13,7 +13,7 @@ internal static class PerformancePage
     /// <summary>The running benchmark's table; null if it has none for the manual.</summary>
     public static PageTable? Table { get; set; }
 
-    /// <summary>Replaces the table of the running benchmark. Returns false if the page has none for these arguments.</summary>
+    /// <summary>Replaces the running benchmark's table and pictures. Returns false if the page has none for these arguments.</summary>
     public static bool Update()
     {
         var path = Checkout.PathOf("docs", "performance.md");
@@ -28,10 +28,20 @@ internal static class PerformancePage
 
         var source = $"Measured by `{command}` at commit {ReadCommit()}, on {Environment.ProcessorCount} CPUs of an {ReadProcessor()}.";
         var rest = page[page.IndexOf(End, start, StringComparison.Ordinal)..];
-        var temporary = $"{path}.new";
-        File.WriteAllText(temporary, $"{page[..start]}{begin}\n\n{Table.ToMarkdown()}\n{source}\n\n{rest}");
-        File.Move(temporary, path, overwrite: true);
+        Replace(path, $"{page[..start]}{begin}\n\n{Table.ToMarkdown()}\n{source}\n\n{rest}");
+        foreach (var (name, picture) in Table.Pictures)
+        {
+            Replace(Checkout.PathOf("docs", "pictures", name), picture);
+        }
+
         return true;
+    }
+
+    private static void Replace(string path, string text)
+    {
+        var temporary = $"{path}.new";
+        File.WriteAllText(temporary, text);
+        File.Move(temporary, path, overwrite: true);
     }
 
     private static string DescribeCommand(string[] arguments)
