@@ -11,6 +11,12 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
 {
     private const string Name = "default";
 
+    /// <summary>
+    /// <c>kubectl apply</c> warns of an object without this annotation, and removes the fields in it that the user's file lacks.
+    /// So it is empty, and the socket's path stays.
+    /// </summary>
+    private const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+
     private bool HasChanges => options.Mode is not null || options.Socket is not null;
 
     /// <summary>The change, for a dry run; null for none.</summary>
@@ -67,7 +73,7 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
             {
                 ["apiVersion"] = CrdKinds.RegistryMirror.ApiVersion,
                 ["kind"] = CrdKinds.RegistryMirror.Kind,
-                ["metadata"] = new JsonObject { ["name"] = Name },
+                ["metadata"] = new JsonObject { ["name"] = Name, ["annotations"] = new JsonObject { [LastApplied] = "{}" } },
                 ["spec"] = Spec(),
             }).ApplyAsync(client, cancellationToken);
             return null;
