@@ -42,8 +42,19 @@ public sealed partial class QuotationTests
         }
     }
 
-    private static string Section(string anchor) => File.ReadAllText(Checkout.PathOf("docs", "performance.md")).Split("\n### ")
-        .Zip(Page.Of("docs/performance.md").Anchors.SkipWhile(heading => heading != "results"))
+    [Fact]
+    public void The_picture_of_the_herd_shows_the_rollouts_of_its_table()
+    {
+        var picture = File.ReadAllText(Checkout.PathOf("docs", "pictures", "cold-start-herd.svg"));
+        var row = Page.Of("docs/performance.md").Lines.Single(line => line.StartsWith("| eight nodes at once", StringComparison.Ordinal));
+        var cells = row.Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+        picture.ShouldContain($">Without Peili: {cells[1]}<");
+        picture.ShouldContain($">With Peili: {cells[2]}<");
+    }
+
+    private static string Section(string anchor) => File.ReadAllText(Checkout.PathOf("docs", "performance.md")).Split("\n## ")
+        .Zip(Page.Of("docs/performance.md").Anchors)
         .Single(section => section.Second == anchor).First;
 
     [GeneratedRegex("""\[LoggerMessage\([^"]*"(?<text>.*)""", RegexOptions.None, MostMilliseconds)]

@@ -34,7 +34,7 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
     /// <summary>Saves the YAML block of a page that contains a text.</summary>
     public void SaveBlock(string name, string page, string containing) => Save(name, ReplaceNames(FindBlock(page, "yaml", containing)));
 
-    /// <summary>Runs the block of a page that contains a text, and returns its output. Each of its commands must succeed.</summary>
+    /// <summary>Runs the block of a page that contains a text, and returns all that it prints. Each command must succeed.</summary>
     /// <param name="page">The page's path.</param>
     /// <param name="containing">A text that only this block contains.</param>
     /// <param name="machine">Where it runs, if it has to reach the registry.</param>
@@ -63,7 +63,7 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
             Assert.Fail($"{page}: {result.Error}\n{block}\n{result.Output}\n{await cluster.DescribeAsync()}");
         }
 
-        return result.Output;
+        return result.Output + result.Error;
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

@@ -63,8 +63,11 @@ public sealed class ManualTests
         (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
         await reader.RunAsync(Install, "kubectl label nodes");
 
-        (await reader.RunAsync(Readme, "install --mode Mirror")).ShouldNotContain("warning");
+        var applied = await reader.RunAsync(Readme, "kind: RegistryMirror");
+        applied.ShouldNotContain("warning");
+        applied.ShouldMatch("node2 +default +unknown +Compatible +True");
         await AssertMirroringAsync(cluster);
+        (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.nodeSelector.mirror}")).ShouldBe("peili");
         await reader.RunAsync(Install, "install --mode Mirror");
 
         (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch("FROM PEERS[^$]*team/app");
