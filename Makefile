@@ -115,7 +115,7 @@ check: _lint-here ## Before a commit: lint what changed, and run its unit tests,
 	@scripts/setup/fetch-kubectl
 	@scripts/test/check
 
-test: ## Build, and run the short tests that need neither root nor system packages (ONLY=overlay selects suites, ARGS="-method *Seed*" tests)
+test: ## Build, and run the short tests that need neither root nor system packages (ONLY=overlay,toml selects suites, ARGS="-method *Seed*" tests)
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test,$(MAKE) --no-print-directory _test-here)
 
 test-e2e: ## Set up, and run the long and the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*")

@@ -7,7 +7,7 @@ metadata:
   name: base
 spec:
   images:
-  - docker.io/library/redis:7
+  - redis:7
   - registry.example.com/team/app:1.2.3
   imagePullSecrets:
   - name: registry-login

@@ -121,7 +121,7 @@ internal static class MirrorReasons
     public const string BootstrapUnavailable = nameof(BootstrapUnavailable);
 
     /// <summary><c>Degraded</c> is true: the spec is applied, but a registry's name or a cache's path in it cannot work.</summary>
-    /// <remarks>The message names the field and <see href="../configure.md#settings-without-effect">its correction</see>.</remarks>
+    /// <remarks>The message names the <see href="../configure.md#settings-without-effect">setting</see> and its correction.</remarks>
     public const string IneffectiveSetting = nameof(IneffectiveSetting);
 
     /// <summary><c>Degraded</c> is false, but a field belongs to a feature that is turned off.</summary>

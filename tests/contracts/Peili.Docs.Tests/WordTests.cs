@@ -9,11 +9,12 @@ public sealed partial class WordTests
 {
     private const int MostMilliseconds = 60_000;
 
-    // Of others: minikube, k3s, the demo, Helm, Podman, skopeo.
+    // Of others: minikube, k3s, the demo, Helm, Podman, skopeo, kubectl.
     private static readonly string[] s_otherOptions =
     [
         "--container-runtime", "--data-dir", "--disable-default-registry-endpoint", "--keep", "--register-with-taints",
         "--api-versions", "--create-namespace", "--no-hooks", "--set", "--atomic", "--validate", "--tls-verify", "--dest-tls-verify",
+        "--server-side", "--force-conflicts",
     ];
     private static readonly string[] s_otherFields = ["imagePullPolicy", "interactiveMode", "limits"];
 
