@@ -8,6 +8,9 @@ namespace Peili.Kubernetes.Models;
 /// <summary>The metadata of an object; the API reference's ObjectMeta.</summary>
 public sealed record ObjectMeta
 {
+    /// <summary>The annotation in which <c>kubectl apply</c> stores the object that it applied last.</summary>
+    public const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+
     /// <summary>Unique among its kind and namespace.</summary>
     public string? Name { get; init; }
 

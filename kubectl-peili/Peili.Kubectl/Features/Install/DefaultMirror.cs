@@ -11,12 +11,6 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
 {
     private const string Name = "default";
 
-    /// <summary>
-    /// <c>kubectl apply</c> warns of an object without this annotation, and removes the fields in it that the user's file lacks.
-    /// So it is empty, and the socket's path stays.
-    /// </summary>
-    private const string LastApplied = "kubectl.kubernetes.io/last-applied-configuration";
-
     private bool HasChanges => options.Mode is not null || options.Socket is not null;
 
     /// <summary>The change, for a dry run; null for none.</summary>
@@ -69,11 +63,14 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
                 return $"the deletion of the earlier RegistryMirror {Name}";
             }
 
+            // kubectl apply warns of an object without this annotation, and removes the fields in it that the user's file lacks.
+            // So it is empty, and the socket's path stays.
+            var annotations = new JsonObject { [ObjectMeta.LastApplied] = "{}" };
             await new Manifest(new JsonObject
             {
                 ["apiVersion"] = CrdKinds.RegistryMirror.ApiVersion,
                 ["kind"] = CrdKinds.RegistryMirror.Kind,
-                ["metadata"] = new JsonObject { ["name"] = Name, ["annotations"] = new JsonObject { [LastApplied] = "{}" } },
+                ["metadata"] = new JsonObject { ["name"] = Name, ["annotations"] = annotations },
                 ["spec"] = Spec(),
             }).ApplyAsync(client, cancellationToken);
             return null;

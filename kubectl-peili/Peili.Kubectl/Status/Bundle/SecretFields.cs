@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Peili.Kubernetes.Models;
 
 namespace Peili.Kubectl.Status.Bundle;
 
@@ -42,5 +43,5 @@ internal static class SecretFields
     private static bool IsSecret(string name) =>
         s_secrets.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase)) && !s_references.Any(word => name.EndsWith(word, StringComparison.OrdinalIgnoreCase));
 
-    private static bool IsRepetition(string name) => name is "managedFields" or "kubectl.kubernetes.io/last-applied-configuration";
+    private static bool IsRepetition(string name) => name is "managedFields" or ObjectMeta.LastApplied;
 }

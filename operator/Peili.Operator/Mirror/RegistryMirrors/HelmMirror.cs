@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.Kubernetes.Models;
 
 namespace Peili.Operator.Mirror.RegistryMirrors;
 
@@ -21,7 +22,7 @@ internal sealed class HelmMirror(JsonObject json)
     private const string Policy = "helm.sh/resource-policy";
 
     /// <summary>Only on what somebody applied with kubectl: a copy of one of ours, or one that is not Helm's alone any more.</summary>
-    private const string AppliedByHand = "kubectl.kubernetes.io/last-applied-configuration";
+    private const string AppliedByHand = ObjectMeta.LastApplied;
 
     /// <summary>The fields that limit which nodes change, and which images they share with whom.</summary>
     private static readonly string[] s_scopeFields =

@@ -19,10 +19,7 @@ internal static class FigureFile
             document[figure.Key] = Math.Round(figure.Value, Digits);
         }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var temporary = $"{path}.new";
-        File.WriteAllText(temporary, document.ToJsonString(Format) + "\n");
-        File.Move(temporary, path, overwrite: true);
+        ResultFile.Write(path, document.ToJsonString(Format) + "\n");
     }
 
     private static JsonObject Read(string path) =>

@@ -28,20 +28,13 @@ internal static class PerformancePage
 
         var source = $"Measured by `{command}` at commit {ReadCommit()}, on {Environment.ProcessorCount} CPUs of an {ReadProcessor()}.";
         var rest = page[page.IndexOf(End, start, StringComparison.Ordinal)..];
-        Replace(path, $"{page[..start]}{begin}\n\n{Table.ToMarkdown()}\n{source}\n\n{rest}");
+        ResultFile.Write(path, $"{page[..start]}{begin}\n\n{Table.ToMarkdown()}\n{source}\n\n{rest}");
         foreach (var (name, picture) in Table.Pictures)
         {
-            Replace(Checkout.PathOf("docs", "pictures", name), picture);
+            ResultFile.Write(Checkout.PathOf("docs", "pictures", name), picture);
         }
 
         return true;
-    }
-
-    private static void Replace(string path, string text)
-    {
-        var temporary = $"{path}.new";
-        File.WriteAllText(temporary, text);
-        File.Move(temporary, path, overwrite: true);
     }
 
     private static string DescribeCommand(string[] arguments)
