@@ -33,7 +33,14 @@ public sealed partial class ServingTests
         await using var containerd = await ContainerdProcess.StartAsync();
         var image = TestImage.Create("registry.test/team/app:1", layers: 1);
         await containerd.ImportAsync(image);
-        await using var agent = await AgentRun.StartAsync(containerd, state.Path, "--node-name", "node-1", "--zone", "rack-1", "--resolve-tags", "Always");
+
+        // No user can create a directory below a file, so the status has a problem on every machine.
+        await File.WriteAllTextAsync(state.PathOf("file"), "", TestContext.Current.CancellationToken);
+        await using var agent = await AgentRun.StartAsync(
+            containerd,
+            state.Path,
+            ["--node-name", "node-1", "--zone", "rack-1", "--resolve-tags", "Always", "--hosts-dir", state.PathOf("file/certs.d")]);
+        await Eventually.IsTrueAsync(() => HasProblemAsync(agent, "HostsFailed"), "the status reports the failed write");
         await Eventually.IsTrueAsync(async () => (await GetAsync(agent, "/check")).IsSuccessStatusCode, "the first check ends");
 
         var answers = new List<string>();
@@ -52,7 +59,6 @@ public sealed partial class ServingTests
                 // What a check finds depends on the machine.
                 answers.AddRange(MembersOf(body.RootElement, "")
                     .Where(member => !member.StartsWith("findings[]", StringComparison.Ordinal))
-                    .Where(member => !member.StartsWith("problems[]", StringComparison.Ordinal))
                     .Select(member => $"{request} {member}"));
             }
         }
@@ -73,6 +79,9 @@ public sealed partial class ServingTests
             .Select(match => $"{match.Groups["name"].Value} {match.Groups["type"].Value} {match.Groups["labels"].Value.Replace("`", "", StringComparison.Ordinal)}".TrimEnd()));
 
     private static Task<HttpResponseMessage> GetAsync(AgentRun agent, string path) => agent.SendAsync("GET", agent.Addresses.Operations, path);
+
+    private static async Task<bool> HasProblemAsync(AgentRun agent, string reason) =>
+        (await agent.StatusAsync()).GetProperty("problems").EnumerateArray().Any(item => item.GetProperty("reason").ValueEquals(reason));
 
     private static IEnumerable<string> MembersOf(JsonElement element, string path) => element.ValueKind switch
     {
