@@ -7,10 +7,10 @@ namespace Peili.LocalCluster;
 public sealed record PreviousRelease(string Version)
 {
     /// <summary>The version of the last release.</summary>
-    public const string Last = "0.7.0";
+    public const string Last = "0.8.0";
 
     /// <summary>The versions of all earlier releases. scripts/test/run-e2e-tests builds them.</summary>
-    public static IReadOnlyList<string> Versions { get; } = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", Last];
+    public static IReadOnlyList<string> Versions { get; } = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", Last];
 
     /// <summary>The path of its agent.</summary>
     public string Agent => Fetched.At(["releases", Version, "managed-agent", "peili-agent"]);
