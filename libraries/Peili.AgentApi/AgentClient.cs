@@ -66,11 +66,16 @@ public sealed class AgentClient : IDisposable
     /// <summary>Has the agent put containerd's hosts back, and leave them alone until <see cref="AcquireAsync"/>.</summary>
     /// <returns>Files that could not be put back, each with the reason.</returns>
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
-    public async Task<IReadOnlyList<string>> ReleaseAsync(AgentEndpoint agent, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<string>> ReleaseAsync(AgentEndpoint agent, CancellationToken cancellationToken) =>
+        ReleaseAsync(agent, new ReleaseRequest(), cancellationToken);
+
+    /// <summary>The same with a request that may ask for a handover to the node's next agent.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
+    public async Task<IReadOnlyList<string>> ReleaseAsync(AgentEndpoint agent, ReleaseRequest request, CancellationToken cancellationToken)
     {
         // An agent before 0.8.0 would release another node than the one meant. Only its status names its node.
         await StatusAsync(agent, cancellationToken);
-        var reply = await CallAsync(agent, AgentMethods.Release, new ReleaseRequest(), ReleaseReply.Parser, cancellationToken);
+        var reply = await CallAsync(agent, AgentMethods.Release, request, ReleaseReply.Parser, cancellationToken);
         return reply.Left;
     }
 

@@ -34,6 +34,11 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public bool IsReleased { get; set; }
 
+    public bool HandsOver { get; set; }
+
+    /// <summary>False as in agents before 0.9.0, which release their node instead.</summary>
+    public bool KnowsHandover { get; set; } = true;
+
     public string Zone { get; set; } = "";
 
     /// <summary>The address that it was given or told; null as in agents before 0.8.0, which ignore it.</summary>
@@ -164,6 +169,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Since = 1_700_000_000_000,
             RegistryAuth = "header",
             Released = IsReleased,
+            HandsOver = HandsOver,
             Loaded = loaded,
             Loading = Loading,
             Zone = Zone,

@@ -222,8 +222,13 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 return new LoadReply();
             case AgentMethods.Acquire:
                 agent.Orders.Add("Acquire");
+                agent.HandsOver = false;
                 agent.Change(each => each.IsReleased = false);
                 return new AcquireReply();
+            case AgentMethods.Release when agent.KnowsHandover && ReleaseRequest.Parser.ParseFrom(body).HandOver:
+                agent.Orders.Add("HandOver");
+                agent.Change(each => each.HandsOver = true);
+                return new ReleaseReply();
             default:
                 agent.Orders.Add("Release");
                 agent.Change(each => each.IsReleased = true);

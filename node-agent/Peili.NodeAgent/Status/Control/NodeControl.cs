@@ -19,7 +19,7 @@ internal sealed class NodeControl(
         ControlMethod.Create(AgentMethods.Members, AgentMethods.MaxRequest, MembersRequest.Parser, Members),
         ControlMethod.Create(AgentMethods.SetNode, AgentMethods.MaxRequest, SetNodeRequest.Parser, SetNode),
         new(AgentMethods.Acquire, AgentMethods.MaxRequest, _ => Task.FromResult<IMessage>(Acquire())),
-        new(AgentMethods.Release, AgentMethods.MaxRequest, async _ => await ReleaseAsync()),
+        new(AgentMethods.Release, AgentMethods.MaxRequest, async body => await ReleaseAsync(ReleaseRequest.Parser.ParseFrom(body))),
     ];
 
     private StatusReply Status(StatusRequest request)
@@ -82,9 +82,15 @@ internal sealed class NodeControl(
         return new AcquireReply();
     }
 
-    private async Task<ReleaseReply> ReleaseAsync()
+    private async Task<ReleaseReply> ReleaseAsync(ReleaseRequest request)
     {
         var reply = new ReleaseReply();
+        if (request.HandOver)
+        {
+            hosts?.HandOver();
+            return reply;
+        }
+
         reply.Left.AddRange(hosts?.Release() ?? []);
         foreach (var step in releaseSteps.Append(new ReleaseStep("the labels that keep layers", layers.ReleaseAllAsync)))
         {

@@ -117,6 +117,7 @@ internal sealed class NodeStatus(
             Since = SinceWhen(notReady is null).ToUnixTimeMilliseconds(),
             RegistryAuth = options.RegistryAuthentication == RegistryAuthentication.Header ? "header" : "none",
             Released = hosts?.State.Step == HostsStep.Released,
+            HandsOver = hosts?.HandsOver == true,
             Loaded = new Loaded(),
             Address = overlay.AdvertisedAddress?.ToString() ?? string.Empty,
             Zone = overlay.Zone,

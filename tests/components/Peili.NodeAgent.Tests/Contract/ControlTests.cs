@@ -250,6 +250,30 @@ public sealed class ControlTests : IDisposable
         async Task<string> StateAsync() => (await client.StatusAsync(One(agent), Cancellation)).Registries.ShouldHaveSingleItem().State;
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task After_a_handover_the_agent_mirrors_until_it_stops_and_then_restores_only_the_hosts(bool isCancelled)
+    {
+        var hosts = Directory.CreateDirectory(_directory.PathOf("certs.d")).FullName;
+        using var client = ClientAs(PeerIdentity.Operator);
+        var wishes = new HostsWishes { Upstream = false };
+        await using var agent = await StartAsync(options => options with { HostsDirectory = hosts, Hosts = wishes });
+
+        (await client.ReleaseAsync(One(agent), new ReleaseRequest { HandOver = true }, Cancellation)).ShouldBeEmpty();
+
+        var status = await client.StatusAsync(One(agent), Cancellation);
+        (status.HandsOver, status.Released, status.Registries[0].State).ShouldBe((true, false, "Mirrored"));
+        if (isCancelled)
+        {
+            await client.AcquireAsync(One(agent), Cancellation);
+        }
+
+        await agent.StopAsync();
+        Directory.GetFiles(hosts, "hosts.toml", SearchOption.AllDirectories).Length.ShouldBe(isCancelled ? 1 : 0);
+        HostsTarget.IsReleased(agent.StatePath).ShouldBeFalse();
+    }
+
     [Fact]
     public async Task A_change_of_status_raises_the_status_version_in_the_member_table()
     {

@@ -69,7 +69,7 @@ internal sealed partial class ImageStager(
     /// <summary>Gives up all images, after the node was released. Returns the error; null if no lease is left.</summary>
     public async Task<string?> ReleaseAllAsync()
     {
-        var mayHaveLeases = _list.Images.Count > 0 || leases.HasInherited;
+        var mayHaveLeases = _list.Images.Count > 0 || leases.MayHaveInherited;
         Stage(new StageRequest());
         return mayHaveLeases ? await TryInTurnAsync(UpdateHoldsAsync, CancellationToken.None) : null;
     }

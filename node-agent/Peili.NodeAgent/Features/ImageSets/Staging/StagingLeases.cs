@@ -23,6 +23,9 @@ internal sealed class StagingLeases(AgentOptions options, INodeStore store, Time
     /// <summary>True while leases of an earlier process remain. They keep its layers until the images are staged again.</summary>
     public bool HasInherited => _inherited?.Count > 0;
 
+    /// <summary>Also true before the first sweep, if an earlier process has stored anything in containerd.</summary>
+    public bool MayHaveInherited => _inherited is null ? LabelRecord.Read(options.StatePath) is not null : HasInherited;
+
     /// <summary>Returns the longest attempt for an image. Its lease is not renewed during one: the running write names it.</summary>
     public static TimeSpan MaxAttemptOf(ListedImage image) =>
         TimeSpan.FromHours(1) + TimeSpan.FromSeconds(Math.Clamp(image.Size / MinRate, 0, MaxExtraSeconds));

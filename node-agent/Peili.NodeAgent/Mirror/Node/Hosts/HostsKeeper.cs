@@ -47,10 +47,14 @@ internal sealed class HostsKeeper(
     private HostsRevision? _revision;
     private bool _isSuspended;
     private bool _isWithdrawn;
+    private volatile bool _handsOver;
     private bool _ownsBackups;
 
     /// <summary>How containerd's hosts stand.</summary>
     public HostsState State => _state;
+
+    /// <summary>True if <see cref="Withdraw"/> will restore the original files.</summary>
+    public bool HandsOver => _handsOver;
 
     /// <summary>Files of certs.d written since start.</summary>
     public long Written => _log.Written;
@@ -101,13 +105,22 @@ internal sealed class HostsKeeper(
                 {
                     _log.LogWithdrawal(change);
                 }
+
+                // Second, because only the withdrawal is sure to succeed on a full disk.
+                if (_handsOver)
+                {
+                    _log.LogChanges(Restore());
+                }
             }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
             {
                 _log.LogNotWithdrawn(options.HostsDirectory!, exception.Message);
             }
         }
     }
+
+    /// <summary>Has <see cref="Withdraw"/> restore the original files, because the node's next agent cannot go on with these.</summary>
+    public void HandOver() => _handsOver = true;
 
     /// <summary>The node is to be mirrored: containerd's hosts are written now, and kept.</summary>
     /// <exception cref="IOException">The state path takes nothing.</exception>
@@ -116,6 +129,7 @@ internal sealed class HostsKeeper(
         lock (_writing)
         {
             HostsTarget.SetReleased(options.StatePath, released: false);
+            _handsOver = false;
             _settled = null;
             Keep();
         }

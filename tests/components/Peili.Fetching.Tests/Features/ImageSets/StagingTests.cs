@@ -225,6 +225,19 @@ public sealed class StagingTests
         node.Store.Leases.ShouldBeEmpty();
     });
 
+    [Fact]
+    public Task Release_also_deletes_old_leases_that_the_new_agent_has_not_listed_yet() => PlacingNode.RunAsync(async node =>
+    {
+        await StageAndRestartAsync(node);
+
+        await node.RestartAgentAsync(async () =>
+        {
+            (await node.Get<ImageStager>().ReleaseAllAsync()).ShouldBeNull();
+
+            node.Store.Leases.ShouldBeEmpty();
+        });
+    });
+
     private static async Task StageAndRestartAsync(PlacingNode node)
     {
         node.Sources.Offer(s_image);

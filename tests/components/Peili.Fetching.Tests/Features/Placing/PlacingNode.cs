@@ -89,10 +89,11 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
 
     public Task<double> WaitForStagingAsync(params StagingState[] states) => WaitUntilAsync(() => StagingStates.SequenceEqual(states));
 
-    public async Task RestartAgentAsync()
+    /// <param name="beforeJobs">A call that reaches the new agent before its jobs have begun.</param>
+    public async Task RestartAgentAsync(Func<Task>? beforeJobs = null)
     {
         await StopAgentAsync();
-        await StartAgentAsync();
+        await StartAgentAsync(beforeJobs);
     }
 
     ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
@@ -114,7 +115,7 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
         await StopAgentAsync();
     }
 
-    private async Task StartAgentAsync()
+    private async Task StartAgentAsync(Func<Task>? beforeJobs = null)
     {
         var services = new ServiceCollection();
         services.AddDisk();
@@ -142,6 +143,7 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
         _services = services.BuildServiceProvider();
         var failures = Get<FailureTable>();
         failures.Changed = () => _hasJobFailed |= failures.Read().Any(failure => failure.Item.Length == 0);
+        await (beforeJobs?.Invoke() ?? Task.CompletedTask);
         foreach (var loop in _services.GetServices<IHostedService>())
         {
             await loop.StartAsync(CancellationToken.None);
