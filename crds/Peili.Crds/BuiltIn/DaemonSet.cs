@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using k8s.Models;
 using Peili.Kubernetes.Models;
 
@@ -15,6 +16,10 @@ internal sealed record DaemonSet : ApiObject
 
     public DaemonSetStatus? Status { get; init; }
 
+    /// <summary>The API server raises it with each change of the pod template.</summary>
+    [JsonIgnore]
+    public string? TemplateGeneration => Metadata.Annotations?.GetValueOrDefault("deprecated.daemonset.template.generation");
+
     /// <summary>Whether its status is about the newest revision.</summary>
     public bool IsObserved => Status is { } status && status.ObservedGeneration >= Metadata.Generation;
 
@@ -23,4 +28,7 @@ internal sealed record DaemonSet : ApiObject
 
     /// <summary>How many nodes should have a pod, and nobody has made one.</summary>
     public int MissingPods => IsObserved ? Math.Max(0, Status!.DesiredNumberScheduled - Status.CurrentNumberScheduled) : 0;
+
+    /// <summary>Returns true if one of its pods was created from the current template.</summary>
+    public bool HasTemplateOf(Pod pod) => pod.Metadata.Labels?.GetValueOrDefault("pod-template-generation") == TemplateGeneration;
 }

@@ -88,6 +88,11 @@ internal sealed record Node : ApiObject
     /// <summary>Whether its kubelet does not answer, so that no pod would start there.</summary>
     public bool IsUnreachable => Taints.Any(taint => taint.Key == "node.kubernetes.io/unreachable");
 
+    /// <summary>True until a cloud controller, Karpenter or Cluster API has set its labels. Each removes its taint in that write.</summary>
+    [JsonIgnore]
+    public bool AwaitsLabels => Taints.Any(taint => taint.Key
+        is "node.cloudprovider.kubernetes.io/uninitialized" or "karpenter.sh/unregistered" or "node.cluster.x-k8s.io/uninitialized");
+
     /// <summary>Whether it is about to go: cordoned, deleted, or being removed by Karpenter or Cluster Autoscaler, which taint a node and need not cordon it.</summary>
     public bool IsLeaving =>
         Spec?.Unschedulable == true || Metadata.DeletionTimestamp is not null

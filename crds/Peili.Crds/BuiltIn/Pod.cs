@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using k8s.Models;
 using Peili.Kubernetes.Models;
 
@@ -7,12 +8,19 @@ namespace Peili.Crds.BuiltIn;
 [KubernetesEntity(Group = "", ApiVersion = "v1", Kind = "Pod", PluralName = "pods")]
 internal sealed record Pod : ApiObject
 {
+    /// <summary>An agent has 75 seconds to stop, and the scheduler retries within ten more.</summary>
+    private static readonly TimeSpan s_handoverTime = TimeSpan.FromSeconds(90);
+
     public PodSpec? Spec { get; init; }
 
     public PodStatus? Status { get; init; }
 
     /// <summary>Whether it is an agent's, and not a remediation's.</summary>
     public bool IsAgent => Metadata.Labels?.ContainsKey(Node.FlavorLabel) == true;
+
+    /// <summary>The node that it is on, or that its DaemonSet has created it for while it is not scheduled.</summary>
+    [JsonIgnore]
+    public string? TargetNode => Spec?.NodeName ?? Spec?.Affinity?.FindOnlyNode();
 
     public bool IsReady => Status?.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
 
@@ -55,4 +63,9 @@ internal sealed record Pod : ApiObject
             };
         }
     }
+
+    /// <summary>Returns true while its host ports may still belong to the agent of its node's former pool.</summary>
+    public bool AwaitsHandover(DateTimeOffset now) =>
+        Spec?.NodeName is null && now - Metadata.CreationTimestamp < s_handoverTime
+        && Trouble?.Contains("free ports", StringComparison.Ordinal) == true;
 }

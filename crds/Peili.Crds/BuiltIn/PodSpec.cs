@@ -5,6 +5,8 @@ internal sealed record PodSpec
 {
     public string? NodeName { get; init; }
 
+    public Affinity? Affinity { get; init; }
+
     public long? ActiveDeadlineSeconds { get; init; }
 
     public IReadOnlyList<Container>? Containers { get; init; }

@@ -43,4 +43,7 @@ public sealed record LoadedImagesSpec
 
     /// <summary>Returns <see cref="MaxSize"/> in bytes; 0 if it is invalid.</summary>
     public decimal ParseMaxSize() => Quantity.TryParse(MaxSize, out var bytes) ? bytes : 0;
+
+    /// <summary>Returns <see cref="DrainTimeout"/>; zero if it is invalid.</summary>
+    public TimeSpan ParseDrainTimeout() => GoDuration.TryParse(DrainTimeout, out var timeout) ? timeout : TimeSpan.Zero;
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Delivery;
@@ -19,7 +18,6 @@ internal sealed class ClusterCache
 
     private const string OperatorSelector = "app.kubernetes.io/name=peili,app.kubernetes.io/component=operator";
 
-    private readonly ConcurrentDictionary<string, NamespacedName> _agentPods = new(StringComparer.Ordinal);
     private readonly List<(Func<CancellationToken, Task> Run, Func<CancellationToken, Task> WaitForSync, Func<bool> HasSynced)> _informers = [];
     private readonly List<Action> _invalidations = [];
 
@@ -31,7 +29,7 @@ internal sealed class ClusterCache
         Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), TrimNode));
         Statuses = Add(new Informer<NodeMirrorStatus>(client, CrdKinds.NodeMirrorStatus, Of(new ListOptions()), Trim));
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
-        Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), pod => Trim(AgentFlags.DropOthers(pod))));
+        Pods = Add(new Informer<Pod>(client, Kinds.Pod, Of(ours), TrimPod));
         OperatorPods = Add(new Informer<Pod>(client, Kinds.Pod, Of(replicas), Trim));
         Secrets = Add(new Informer<Secret>(client, Kinds.Secret, Of(new ListOptions { Namespace = options.Namespace }), Trim));
         ConfigMaps = Add(new Informer<ApiObject>(client, Kinds.ConfigMap, Of(ours), TrimConfigMap));
@@ -43,7 +41,7 @@ internal sealed class ClusterCache
         ImageSets = new Informer<ImageSet>(client, CrdKinds.ImageSet, Of(new ListOptions()), Trim);
         LoadedImages = new Informer<LoadedImage>(client, CrdKinds.LoadedImage, Of(new ListOptions()), Trim);
 
-        Pods.Subscribe(FindNodeOf);
+        AgentPods = new AgentPods(Pods);
 
         InformerOptions Of(ListOptions objects) => new() { Objects = objects, Failed = log.Followed, Unreadable = log.Skipped };
     }
@@ -62,6 +60,8 @@ internal sealed class ClusterCache
 
     public Informer<Pod> Pods { get; }
 
+    public AgentPods AgentPods { get; }
+
     public Informer<Pod> OperatorPods { get; }
 
     public Informer<Secret> Secrets { get; }
@@ -74,8 +74,9 @@ internal sealed class ClusterCache
 
     public Informer<ApiObject> Namespaces { get; }
 
-    /// <summary>The pod of the agent on a node; null where there is none.</summary>
-    public Pod? AgentPodOn(string node) => _agentPods.TryGetValue(node, out var key) ? Pods.Items.GetValueOrDefault(key) : null;
+    /// <summary>Returns the pod of a node's agent, or null. Of several, a scheduled one counts first, then one that stays.</summary>
+    public Pod? AgentPodOn(string node) => AgentPods.On(node).MaxBy(
+        pod => (pod.Spec?.NodeName is not null, pod.Metadata.DeletionTimestamp is null, pod.Metadata.CreationTimestamp));
 
     /// <summary>Whether every first list is in.</summary>
     public bool HasSynced => _informers.TrueForAll(informer => informer.HasSynced());
@@ -117,20 +118,9 @@ internal sealed class ClusterCache
         return informer;
     }
 
-    private void FindNodeOf(NamespacedName key)
-    {
-        if (Pods.Items.GetValueOrDefault(key) is not { Spec.NodeName: { } node } pod)
-        {
-            foreach (var gone in _agentPods.Where(entry => entry.Value == key))
-            {
-                _agentPods.TryRemove(gone);
-            }
-        }
-        else if (pod.IsAgent && (pod.Metadata.DeletionTimestamp is null || AgentPodOn(node) is null))
-        {
-            _agentPods[node] = key;
-        }
-    }
+    /// <summary>The affinity only names the node of a pod that is not scheduled.</summary>
+    private static Pod TrimPod(Pod pod) =>
+        Trim(AgentFlags.DropOthers(pod.Spec is { NodeName: not null } spec ? pod with { Spec = spec with { Affinity = null } } : pod));
 
     private static Node TrimNode(Node node) => Trim(node with { FieldManagers = node.FieldManagers });
 

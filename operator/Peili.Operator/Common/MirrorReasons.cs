@@ -9,7 +9,8 @@ internal static class MirrorReasons
     public const string Mirroring = nameof(Mirroring);
 
     /// <summary>
-    /// <c>Ready</c> is true, but the nodes in the message do not mirror. In <c>Progressing</c>: all agents run the latest revision.
+    /// <c>Ready</c> is true, but the nodes in the message do not mirror. In <c>Progressing</c>: all agents run the latest revision,
+    /// except on nodes that are down.
     /// </summary>
     /// <remarks><c>kubectl describe nodemirrorstatus</c> has the reason of each node.</remarks>
     public const string RolledOut = nameof(RolledOut);
@@ -19,7 +20,7 @@ internal static class MirrorReasons
     public const string Inspecting = nameof(Inspecting);
 
     /// <summary><c>Ready</c> is true, but no node is selected, or other RegistryMirrors own all selected nodes.</summary>
-    /// <remarks>Check <c>spec.nodeSelector</c> and the condition <c>Conflicted</c>.</remarks>
+    /// <remarks>Unless the pool is scaled to zero, check <c>spec.nodeSelector</c> and the condition <c>Conflicted</c>.</remarks>
     public const string NoNodes = nameof(NoNodes);
 
     /// <summary>
@@ -50,7 +51,7 @@ internal static class MirrorReasons
     /// <remarks>Keep the operator running until it is gone.</remarks>
     public const string Deleting = nameof(Deleting);
 
-    /// <summary><c>Progressing</c> is true: nodes that are no longer selected are being released.</summary>
+    /// <summary><c>Progressing</c> is true: nodes that are no longer selected are being released, or moved to another pool.</summary>
     public const string LeavingNodes = nameof(LeavingNodes);
 
     /// <summary>
@@ -120,9 +121,16 @@ internal static class MirrorReasons
     /// <remarks>The message names a setting or an image, and the remedy (<see href="../outages.md#start-from-peers">setup</see>).</remarks>
     public const string BootstrapUnavailable = nameof(BootstrapUnavailable);
 
-    /// <summary><c>Degraded</c> is true: the spec is applied, but a registry's name or a cache's path in it cannot work.</summary>
+    /// <summary>
+    /// <c>Degraded</c> is true: the spec is applied, but a registry's name or a cache's path in it cannot work, or it opens private images
+    /// that <see href="../configure.md#settings-that-must-agree">another pool</see> protects.
+    /// </summary>
     /// <remarks>The message names the <see href="../configure.md#settings-without-effect">setting</see> and its correction.</remarks>
     public const string IneffectiveSetting = nameof(IneffectiveSetting);
+
+    /// <summary><c>Degraded</c> is false, but a field differs from another pool's, so that pods can get another image, or none.</summary>
+    /// <remarks>Unless that is intended, <see href="../configure.md#settings-that-must-agree">repeat the field</see>.</remarks>
+    public const string PoolsDiffer = nameof(PoolsDiffer);
 
     /// <summary><c>Degraded</c> is false, but a field belongs to a feature that is turned off.</summary>
     /// <remarks>Turn the feature on as the message describes, or remove the field.</remarks>

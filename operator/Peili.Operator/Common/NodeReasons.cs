@@ -47,7 +47,7 @@ internal static class NodeReasons
     /// <remarks>Open TCP and UDP 29951 between all nodes. Sites that cannot reach each other are not supported.</remarks>
     public const string SomePeersUnreachable = nameof(SomePeersUnreachable);
 
-    /// <summary><c>PeersReachable</c> is true: the cluster has no other agent.</summary>
+    /// <summary><c>PeersReachable</c> is true: no other agent runs.</summary>
     public const string Alone = nameof(Alone);
 
     /// <summary><c>PeersReachable</c> is false: the agent reaches no other agent.</summary>

@@ -36,6 +36,7 @@ internal static class MirrorServices
         services.AddController<StartupController, StartupWatches>("startup", workers: 16);
 
         services.AddSingleton<NodeCleanup>();
+        services.AddSingleton<NodeHandover>();
         services.AddSingleton<MissingResolvConf>();
         services.AddSingleton<NodeReassignment>();
         services.AddSingleton<NodeStatusWriter>();

@@ -245,9 +245,9 @@ public sealed class NodeTests(SharedControlPlane shared)
         await scene.Client.PatchAsync(
             Kinds.Node, new NamespacedName(null, "b"), Patch.Merge(new JsonObject { ["status"] = new JsonObject { ["nodeInfo"] = new JsonObject { ["kubeletVersion"] = "v1.30.0+k3s1" } } }), Cancellation, "status");
         await Eventually.IsTrueAsync(async () => (await scene.NodeAsync("b"))!.Flavor == "k3s", "the flavor is another one");
-        b.Orders.ShouldBe(["Release"]);
+        b.Orders.ShouldBe(["HandOver"], "k3s has its hosts files elsewhere");
         b.Change(agent => agent.Flavor = "k3s");
-        await Eventually.IsTrueAsync(() => b.Orders is ["Release", "Acquire"], "its new agent acquires it");
+        await Eventually.IsTrueAsync(() => b.Orders is ["HandOver", "Acquire"], "its new agent acquires it");
         await Eventually.IsTrueAsync(async () => await scene.DaemonSetAsync("peili-default-k3s") is not null, "its DaemonSet is there");
 
         await scene.KubectlAsync("delete", "node", "b");

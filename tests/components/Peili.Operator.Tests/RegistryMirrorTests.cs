@@ -356,7 +356,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
     }
 
     [Fact]
-    public async Task An_older_one_that_is_widened_gets_a_node_once_the_younger_ones_agent_has_released_it()
+    public async Task An_older_one_that_is_widened_gets_the_node_of_a_younger_one_without_a_release()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         await scene.AddNodeAsync("a", labels: ("pool", "one"));
@@ -369,10 +369,8 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
 
         await scene.ApplyAsync("older");
         await Eventually.IsTrueAsync(async () => (await scene.NodeAsync("b"))!.Mirror == "older", "the older has it");
-        b.Orders[0].ShouldBe("Release");
         (await scene.ConditionAsync("Conflicted", "True", "younger")).Message.ShouldContain("b (older)");
         await scene.ConditionAsync("Ready", "True", "younger", reason: "NoNodes");
-        await Eventually.IsTrueAsync(() => b.Orders is ["Release", "Acquire"], "its next agent acquires it");
         await scene.MirrorsAsync("older");
         (await scene.StatusAsync("b"))!.Status!.Mirror.ShouldBe("older");
 
@@ -380,7 +378,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         await Eventually.IsTrueAsync(async () => (await scene.NodeAsync("b"))!.Mirror == "younger", "the younger gets it back");
         await scene.ConditionAsync("Conflicted", "False", "younger");
         await scene.MirrorsAsync("younger");
-        b.Orders.ShouldBe(["Release", "Acquire", "Release", "Acquire"], "ready is what its agent says after that");
+        b.Orders.ShouldBeEmpty();
     }
 
     [Fact]

@@ -17,7 +17,7 @@ internal static class PodStartup
             return now - deadline < SettlingTime;
         }
 
-        if (FaultOf(pod) is not null)
+        if (FaultOf(pod) is not null && !pod.AwaitsHandover(now))
         {
             return false;
         }

@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 
 namespace Peili.Kubectl.Common.Workloads;
 

@@ -8,11 +8,13 @@ namespace Peili.Kubectl.Features.ImageSets;
 /// <summary>The part of ImageSets in <c>kubectl peili status</c>.</summary>
 internal static class ImageSetProblems
 {
-    public static Task<FeatureStatus> ReadStatusAsync(StatusInputs inputs, CancellationToken _) => Task.FromResult(Find(inputs.ImageSets));
+    public static Task<FeatureStatus> ReadStatusAsync(StatusInputs inputs, CancellationToken _) =>
+        Task.FromResult(Find(inputs.ImageSets, inputs.Mirrors));
 
-    public static FeatureStatus Find(IReadOnlyList<ImageSet> sets) => new([.. OfConditions(sets), .. sets.SelectMany(FindGaps)]);
+    public static FeatureStatus Find(IReadOnlyList<ImageSet> sets, IReadOnlyList<RegistryMirror> mirrors) =>
+        new([.. OfConditions(sets, EmptyPools.Find(mirrors)), .. sets.SelectMany(FindGaps)]);
 
-    private static IEnumerable<Problem> OfConditions(IReadOnlyList<ImageSet> sets)
+    private static IEnumerable<Problem> OfConditions(IReadOnlyList<ImageSet> sets, IReadOnlyList<RegistryMirror> emptyPools)
     {
         foreach (var set in sets)
         {
@@ -21,12 +23,21 @@ internal static class ImageSetProblems
             var notReady = conditions.Where(condition => condition is { Type: "Ready", Status: "False" });
             foreach (var condition in degraded.Concat(notReady).DistinctBy(condition => condition.Reason, StringComparer.Ordinal))
             {
+                var awaitsNodes = condition.Reason == "NoNodes" && emptyPools.Any(pool => IsFor(set, pool));
                 yield return new(
-                    condition.Reason != "Pulling",
+                    condition.Reason != "Pulling" && !awaitsNodes,
                     $"ImageSet {set.Metadata.Name}, {condition.Reason}: {condition.Message}",
                     $"kubectl describe imageset {set.Metadata.Name}");
             }
         }
+    }
+
+    /// <summary>Returns true if the set selects nodes as the pool does, or a node with just the labels that the pool requires.</summary>
+    private static bool IsFor(ImageSet set, RegistryMirror pool)
+    {
+        var expressions = set.Spec.NodeSelectorExpressions.Where(own => !pool.Spec.NodeSelectorExpressions.Any(other =>
+            other.Key == own.Key && other.Operator == own.Operator && other.Values.ToHashSet().SetEquals(own.Values)));
+        return NodeSelection.Selects(set.Spec.NodeSelector, [.. expressions], pool.Spec.NodeSelector);
     }
 
     /// <summary>Notes the images and nodes that an ImageSet does not cover, although no condition of it fails.</summary>

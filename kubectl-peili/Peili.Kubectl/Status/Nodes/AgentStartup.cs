@@ -10,7 +10,7 @@ namespace Peili.Kubectl.Status.Nodes;
 /// <param name="now">The time.</param>
 internal sealed class AgentStartup(IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<Pod>? pods, DateTimeOffset now)
 {
-    private readonly ILookup<string?, Pod> _pods = (pods ?? []).ToLookup(pod => pod.Spec?.NodeName);
+    private readonly ILookup<string?, Pod> _pods = (pods ?? []).ToLookup(pod => pod.TargetNode);
     private readonly bool _anyStarts = pods?.Any(pod => PodStartup.IsInProgress(pod, now)) == true;
     private readonly int _established = pods?.Count(pod => pod.IsReady && !PodStartup.IsInProgress(pod, now)) ?? 0;
 

@@ -28,7 +28,7 @@ internal static class ProblemFinder
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. UnreachablePeers.Find(mirrors, nodes),
             .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
             .. SideFindings.OfPlatformHosts(nodes), .. GrantProblems.Find(mirrors, nodes),
-            .. UnusedSettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
+            .. SettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
@@ -87,6 +87,7 @@ internal static class ProblemFinder
             yield return new(true, "There is no RegistryMirror: nothing is mirrored.", Advice.CreateMirror);
         }
 
+        var emptyPools = EmptyPools.Find(mirrors);
         foreach (var mirror in mirrors)
         {
             var name = $"RegistryMirror {mirror.Metadata.Name}";
@@ -116,7 +117,7 @@ internal static class ProblemFinder
 
             if (Of(conditions, "Ready") is { Reason: "NoNodes" or nameof(Verdict.Unsupported) } ready)
             {
-                yield return new(true, $"{name}, {ready.Reason}: {ready.Message}", describe);
+                yield return new(!emptyPools.Contains(mirror), $"{name}, {ready.Reason}: {ready.Message}", describe);
             }
 
             if (Of(conditions, "Progressing") is { Status: "True" } progressing)

@@ -133,10 +133,12 @@ internal sealed partial class AgentPoller(
             request.Seeds.AddRange(addresses.Seeds.Take(AgentMethods.MaxSeeds));
         }
 
+        var node = cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, agent.Node));
         var report = new AgentReport
         {
             Sequence = Interlocked.Increment(ref _queries),
             Address = agent.Address.Address,
+            Pool = node is null ? default : cache.AgentPods.FindServingPool(node),
             AskedAt = time.GetUtcNow(),
             Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
             Inventory = before?.Inventory,
@@ -225,7 +227,8 @@ internal sealed partial class AgentPoller(
 
     private bool IsDue(Node node, int nodes, bool wantsInventory)
     {
-        if (reports.Of(node.Name) is not { } report || !Equals(report.Address, node.Address))
+        if (reports.Of(node.Name) is not { } report || !Equals(report.Address, node.Address)
+            || (report.IsFromFormerAgent(node) && report.Pool != cache.AgentPods.FindServingPool(node)))
         {
             return true;
         }

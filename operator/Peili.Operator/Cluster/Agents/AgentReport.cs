@@ -1,5 +1,6 @@
 using System.Net;
 using Peili.AgentApi;
+using Peili.Crds.BuiltIn;
 
 namespace Peili.Operator.Cluster.Agents;
 
@@ -23,6 +24,9 @@ internal sealed record AgentReport
 
     /// <summary>Where it was asked last. The report says nothing about who answers at a new address of the Node.</summary>
     public IPAddress? Address { get; init; }
+
+    /// <summary>The pool of the agent that was asked. After a node has moved, that is the former one until its agent has ended.</summary>
+    public PoolLabels Pool { get; init; }
 
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }
@@ -48,8 +52,14 @@ internal sealed record AgentReport
     /// <summary>True if it answered that another agent responds to it.</summary>
     public bool HasPeer => IsReachable && Reply!.Overlay is { Alive: > 1, AwaitsPeer: false };
 
+    /// <summary>True if it answered that it knows no other living agent.</summary>
+    public bool IsIsolated => IsReachable && Reply!.Overlay is not { Alive: > 1 };
+
     /// <summary>
     /// The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.
     /// </summary>
     public IEnumerable<UpstreamRegistry> Outages => IsReachable ? Reply!.Upstreams.Where(registry => registry.Down) : [];
+
+    /// <summary>Returns true if the answer came from an agent with other settings than the node's labels ask for.</summary>
+    public bool IsFromFormerAgent(Node node) => IsReachable && Pool != PoolLabels.Of(node.Metadata);
 }

@@ -5,6 +5,7 @@ using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Common;
+using Peili.Operator.Mirror.Nodes;
 
 namespace Peili.Operator.Features.LoadedImages;
 
@@ -15,6 +16,7 @@ internal sealed class LoadPlanner(
     ClusterCache cache,
     AgentReports reports,
     AgentAddresses addresses,
+    NodeAssignments assignments,
     LoadRequests requests,
     AbsentHolders absentHolders,
     TimeProvider time)
@@ -40,7 +42,7 @@ internal sealed class LoadPlanner(
         await requests.SendAsync(plan, nodes, cancellationToken);
         foreach (var node in nodes.Select(node => node.Node).Where(node => requests.ErrorOf(node.Name) is not null))
         {
-            mirrors[node.Mirror!].AddFailure(node, $"its agent has not confirmed the name: {requests.ErrorOf(node.Name)}");
+            FindMirror(node, mirrors)?.AddFailure(node, $"its agent has not confirmed the name: {requests.ErrorOf(node.Name)}");
         }
 
         var untilLost = plan.Images.Select(image => image.ObserveCopies(time.GetUtcNow())).ToList();
@@ -80,7 +82,7 @@ internal sealed class LoadPlanner(
         var nodes = new List<LoadNode>();
         foreach (var node in cache.Nodes.Items.Values.Where(addresses.HasAgent))
         {
-            if (!mirrors.TryGetValue(node.Mirror!, out var mirror))
+            if (FindMirror(node, mirrors) is not { } mirror)
             {
                 continue;
             }
@@ -96,6 +98,10 @@ internal sealed class LoadPlanner(
 
         return nodes;
     }
+
+    /// <summary>A node of a deleted RegistryMirror keeps its copies if another one is about to take it.</summary>
+    private MirrorNodes? FindMirror(Node node, Dictionary<string, MirrorNodes> mirrors) =>
+        mirrors.GetValueOrDefault(node.Mirror!) ?? mirrors.GetValueOrDefault(assignments.Of(node).Mirror ?? "");
 
     private async Task<IEnumerable<string>> ListSystemImagesAsync(CancellationToken cancellationToken)
     {

@@ -16,7 +16,7 @@ internal static class ClusterReport
             mirror.Status?.Conditions ?? [],
             mirror.Status?.Nodes ?? new NodeCounts(),
             mirror.Status?.Flavors ?? [],
-            [.. view.DaemonSets.Where(set => Label(set, Node.MirrorLabel) == mirror.Metadata.Name).Select(RolloutOf)
+            [.. view.DaemonSets.Where(set => Label(set, Node.MirrorLabel) == mirror.Metadata.Name).Select(set => RolloutOf(set, mirror))
                 .OrderBy(rollout => rollout.Flavor, StringComparer.Ordinal)],
             mirror.Status?.Outages ?? [])),
     ];
@@ -46,12 +46,13 @@ internal static class ClusterReport
         };
     }
 
-    private static RolloutReport RolloutOf(DaemonSet set) => new(
+    /// <summary>A DaemonSet also counts the nodes that are down, for which its RegistryMirror does not wait.</summary>
+    private static RolloutReport RolloutOf(DaemonSet set, RegistryMirror mirror) => new(
         Label(set, Node.FlavorLabel) ?? set.Metadata.Name ?? "",
         set.Status?.DesiredNumberScheduled ?? 0,
         set.Status?.UpdatedNumberScheduled ?? 0,
         set.Status?.NumberAvailable ?? 0,
-        set.IsRolledOut);
+        set.IsRolledOut || mirror.Status?.Conditions.Any(one => one is { Type: "Progressing", Reason: MirrorReasons.RolledOut }) == true);
 
     private static string? Label(ApiObject item, string label) => item.Metadata.Labels?.GetValueOrDefault(label);
 }

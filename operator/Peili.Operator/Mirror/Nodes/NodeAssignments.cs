@@ -17,6 +17,10 @@ internal sealed class NodeAssignments(ClusterCache cache, FlavorCatalog flavors)
     /// <summary>The assignment of a node.</summary>
     public NodeAssignment Of(Node node) => Of(node, InOrder(), new Lazy<Flavor>(DetectCluster));
 
+    /// <summary>Returns true if labels that a new node has yet to get can change its assignment.</summary>
+    public bool IsProvisional(Node node) => node.AwaitsLabels
+        && InOrder().Any(entry => entry.Mirror.Spec is { NodeSelector.Count: > 0 } or { NodeSelectorExpressions.Count: > 0 });
+
     /// <summary>The assignments of all nodes.</summary>
     public IEnumerable<(Node Node, NodeAssignment Assignment)> All()
     {
@@ -46,7 +50,7 @@ internal sealed class NodeAssignments(ClusterCache cache, FlavorCatalog flavors)
         var detected = _flavors.GetValue(node, seen => flavors.Detect(seen.Facts));
         if (node.Flavor is null && ReferenceEquals(detected, flavors.Unknown))
         {
-            // Only for a node without an agent: a change of flavor releases a node, and would release all of them at once.
+            // Only for a node without an agent: a change of flavor replaces a node's agent, and would replace all at once.
             return ofCluster.Value;
         }
 

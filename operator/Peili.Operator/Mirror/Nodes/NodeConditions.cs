@@ -81,7 +81,7 @@ internal static class NodeConditions
     {
         null => " The node has no agent pod.",
         { Metadata.DeletionTimestamp: not null } => " Its pod is terminating.",
-        { Trouble: { } trouble } => $" Agent pod: {trouble}.",
+        { Trouble: { } trouble } => $" Agent pod: {trouble.TrimEnd('.')}.",
         { Status.Phase: "Pending", Key: var pod } =>
             $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
         _ => "",
@@ -103,7 +103,7 @@ internal static class NodeConditions
         { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } overlay } =>
             True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond, {overlay.TcpOnly} of them only over TCP."),
         { IsReachable: true, Reply.Overlay: { Alive: > 1 } overlay } => True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond."),
-        { IsReachable: true } when seen.Nodes <= 1 => True(PeersReachable, "Alone", "This is the only agent."),
+        { IsReachable: true } when seen.IsOnlyAgent => True(PeersReachable, "Alone", "No other agent runs."),
         { IsReachable: true } => False(PeersReachable, "NoPeers", "The agent reaches no other agent. Open the peer port between the nodes for TCP."),
         _ => Unknown(PeersReachable, "AgentUnreachable", "The agent does not respond."),
     };

@@ -12,6 +12,9 @@ internal sealed class NodeController(
     ClusterCache cache, NodeAssignments assignments, AgentReports reports, NodeReassignment reassignment,
     MissingResolvConf resolvConf, NodeStatusWriter statuses) : IEntityController<Node>
 {
+    /// <summary>An isolated agent has a problem only while others run, and their changes do not enqueue its node.</summary>
+    private static readonly TimeSpan s_isolationCheckInterval = TimeSpan.FromSeconds(5);
+
     public async Task<ReconciliationResult<Node>> ReconcileAsync(Node node, CancellationToken cancellationToken)
     {
         var assignment = assignments.Of(node);
@@ -36,10 +39,20 @@ internal sealed class NodeController(
         }
 
         reassignment.Forget(node.Name);
+        if (report?.IsFromFormerAgent(node) == true)
+        {
+            // The status stays that of the former pool, whose settings still apply. The next report enqueues the node.
+            return ReconciliationResult<Node>.Success(node);
+        }
+
         TimeSpan? again = null;
         try
         {
             again = await statuses.UpdateAsync(node, assignment, report, cancellationToken);
+            if (report is { IsIsolated: true } && reports.Count > 1)
+            {
+                again = Deadlines.Earliest(again, s_isolationCheckInterval);
+            }
         }
         finally
         {

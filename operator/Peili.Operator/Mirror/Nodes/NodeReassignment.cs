@@ -11,7 +11,10 @@ using Peili.Operator.Mirror.Installation;
 
 namespace Peili.Operator.Mirror.Nodes;
 
-/// <summary>Moves a node to the RegistryMirror that it is assigned to: its agent restores containerd's hosts files before the labels change, which move the pod.</summary>
+/// <summary>
+/// Moves a node to the RegistryMirror that it is assigned to, by the labels that select its pod. If it gets no other agent, its agent
+/// first releases it.
+/// </summary>
 internal sealed partial class NodeReassignment(
     ClusterCache cache,
     ClusterWriter writer,
@@ -21,6 +24,7 @@ internal sealed partial class NodeReassignment(
     AgentPoller poller,
     OperatorCredentials credentials,
     NodeCleanup cleanup,
+    NodeHandover handover,
     EventRecorder events,
     TimeProvider time,
     ILogger<NodeReassignment> logger)
@@ -58,7 +62,8 @@ internal sealed partial class NodeReassignment(
             }
         }
         else if (node.Mirror is { } left && addresses.HasAgent(node) && MayHaveAgent(node)
-            && await TryReleaseAsync(node, cancellationToken) is { } failure)
+            && (!assignment.HasAgent || handover.MustRestoreHosts(node, assignment))
+            && await TryReleaseAsync(node, new ReleaseRequest { HandOver = assignment.HasAgent }, cancellationToken) is { } failure)
         {
             var since = _leavingSince.GetOrAdd(node.Name, time.GetUtcNow());
             if (time.GetUtcNow() - since < s_releasePatience && MayComeBack(node, left))
@@ -83,6 +88,11 @@ internal sealed partial class NodeReassignment(
 
         await NodeLabels.SetAsync(writer, node, assignment.Mirror, assignment.Mirror is null ? null : assignment.Flavor.Name, cancellationToken);
         RememberWrite(node);
+        if (assignment.HasAgent)
+        {
+            LogMoved(node.Name, assignment.Mirror!, assignment.Flavor.Name);
+        }
+
         return null;
     }
 
@@ -102,7 +112,10 @@ internal sealed partial class NodeReassignment(
         }
 
         var move = FindMove(node, reply);
-        if (reply.Released)
+
+        // A node can stay with its agent although a handover has begun.
+        var mustAcquire = reply.Released || reply.HandsOver;
+        if (mustAcquire)
         {
             await agents.AcquireAsync(agent, cancellationToken);
             LogAcquired(node.Name, node.Mirror!);
@@ -114,7 +127,7 @@ internal sealed partial class NodeReassignment(
         }
 
         // What is known of it is no longer so, and nothing is to be told twice.
-        if (reply.Released || move is not null)
+        if (mustAcquire || move is not null)
         {
             await poller.AskAsync(agent, cancellationToken);
         }
@@ -144,8 +157,8 @@ internal sealed partial class NodeReassignment(
         return request.Zone != reply.Zone || request.Address.Length > 0 ? request : null;
     }
 
-    /// <summary>Has the agent restore the hosts files. Returns why it cannot be reached, or null.</summary>
-    private async Task<string?> TryReleaseAsync(Node node, CancellationToken cancellationToken)
+    /// <summary>Has the agent release its node, or hand it over. Returns why it cannot be reached, or null.</summary>
+    private async Task<string?> TryReleaseAsync(Node node, ReleaseRequest request, CancellationToken cancellationToken)
     {
         if (addresses.Of(node) is not { } agent)
         {
@@ -154,7 +167,7 @@ internal sealed partial class NodeReassignment(
 
         try
         {
-            foreach (var file in await agents.ReleaseAsync(agent, cancellationToken))
+            foreach (var file in await agents.ReleaseAsync(agent, request, cancellationToken))
             {
                 events.Record(Kinds.Node, node, isWarning: true, "HostsLeft", "Release", $"Left on the node: {file}");
             }
@@ -164,9 +177,13 @@ internal sealed partial class NodeReassignment(
             return AgentFailure.Describe(exception, agent.Address);
         }
 
-        // What it reported before is outdated, and is not about the next owner.
-        reports.Remove(node.Name);
-        LogReleased(node.Name, node.Mirror!);
+        // After a handover the report stays, because the node keeps its images.
+        if (!request.HandOver)
+        {
+            reports.Remove(node.Name);
+            LogReleased(node.Name, node.Mirror!);
+        }
+
         return null;
     }
 
@@ -200,4 +217,7 @@ internal sealed partial class NodeReassignment(
 
     [LoggerMessage(EventId = 401, Level = LogLevel.Information, Message = "Acquired node {Node} for RegistryMirror {Mirror}")]
     private partial void LogAcquired(string node, string mirror);
+
+    [LoggerMessage(EventId = 402, Level = LogLevel.Information, Message = "Moved node {Node} to RegistryMirror {Mirror}, flavor {Flavor}")]
+    private partial void LogMoved(string node, string mirror, string flavor);
 }

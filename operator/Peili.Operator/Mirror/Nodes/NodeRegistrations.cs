@@ -13,14 +13,14 @@ namespace Peili.Operator.Mirror.Nodes;
 /// </summary>
 internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assignments, OperatorOptions options)
 {
-    /// <summary>Holds pods off a node until Karpenter replaces it with the NodePool's taints. kubelet need not know those.</summary>
-    private const string UnregisteredTaint = "karpenter.sh/unregistered";
-
     /// <summary>By node: those that still exist, and whose pods could go past the mirror.</summary>
     private readonly ConcurrentDictionary<string, Registration> _untainted = new(StringComparer.Ordinal);
 
     /// <summary>By RegistryMirror: the newest other registration. It outlasts its node, because it shows that the pool is set up.</summary>
     private readonly ConcurrentDictionary<string, Registration> _newestOther = new(StringComparer.Ordinal);
+
+    /// <summary>The UIDs of new nodes that had the startup taint while they awaited their labels. It may go before those come.</summary>
+    private readonly Dictionary<string, string?> _taintedEarly = new(StringComparer.Ordinal);
 
     private long _sequence;
 
@@ -39,10 +39,22 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
 
             uids.Remove(key.Name);
             _untainted.TryRemove(key.Name, out _);
-            if (node is not null && !node.Taints.Any(taint => taint.Key == UnregisteredTaint))
+            var wasTainted = _taintedEarly.Remove(key.Name, out var uid) && uid == node?.Metadata.Uid;
+            if (node is null)
+            {
+                return;
+            }
+
+            // Its pool is not known before it has its labels, and Karpenter sets the NodePool's taints only then.
+            var isTainted = wasTainted || node.Taints.Any(HoldsPods);
+            if (!node.AwaitsLabels)
             {
                 uids[key.Name] = node.Metadata.Uid;
-                Record(node);
+                Record(node, isTainted);
+            }
+            else if (isTainted)
+            {
+                _taintedEarly[key.Name] = node.Metadata.Uid;
             }
         });
     }
@@ -61,7 +73,7 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
         return newest?.IsAfter(_newestOther.GetValueOrDefault(mirror.Key.Name)) == true ? newest.Node : null;
     }
 
-    private void Record(Node node)
+    private void Record(Node node, bool isTainted)
     {
         if (assignments.Of(node) is not { HasAgent: true, Mirror: { } name }
             || cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, name)) is not { } mirror)
@@ -74,7 +86,7 @@ internal sealed class NodeRegistrations(ClusterCache cache, NodeAssignments assi
 
         // A RegistryMirror without a status was created together with the node.
         var isMirroring = mirror is { Spec.Mode: MirrorMode.Mirror, Status.Conditions.Count: > 0 };
-        if (isMirroring && !node.Taints.Any(HoldsPods))
+        if (isMirroring && !isTainted)
         {
             _untainted[node.Name] = registration;
         }

@@ -11,7 +11,8 @@ namespace Peili.Operator.Mirror.Nodes;
 
 /// <summary>Writes the NodeMirrorStatus of a node when it says something new.</summary>
 internal sealed class NodeStatusWriter(
-    ClusterCache cache, ClusterWriter writer, AgentReports reports, AgentAddresses addresses, OperatorOptions options, TimeProvider time)
+    ClusterCache cache, ClusterWriter writer, AgentReports reports, AgentAddresses addresses, RunningAgents running,
+    OperatorOptions options, TimeProvider time)
 {
     /// <summary>Counters are metrics. They are written with other changes, and alone this often, for those who read them here.</summary>
     private static readonly TimeSpan s_counterPeriod = TimeSpan.FromHours(1);
@@ -61,8 +62,10 @@ internal sealed class NodeStatusWriter(
         var enforce = cache.Namespaces.Items.GetValueOrDefault(new NamespacedName(null, options.Namespace))?.Metadata.Labels?.GetValueOrDefault(PodSecurity.Enforce) ?? "";
         var remediationKey = new NamespacedName(options.Namespace, HostPod.NameOf(HostPod.Remediate, node.Name));
         var remediation = cache.Pods.Items.GetValueOrDefault(remediationKey);
+        var isOnlyAgent = report is { IsIsolated: true } && !running.AnyBesides(node);
+        var member = reports.Members.GetValueOrDefault(node.Name);
         var seen = new NodeObservation(
-            node, assignment, assignment.HasAgent ? report : null, reports.Members.GetValueOrDefault(node.Name), reports.Count, cache.AgentPodOn(node.Name), enforce)
+            node, assignment, assignment.HasAgent ? report : null, member, isOnlyAgent, cache.AgentPodOn(node.Name), enforce)
         {
             IsRestartDeferred = DeferredRestart.IsRecordedBy(remediation),
         };

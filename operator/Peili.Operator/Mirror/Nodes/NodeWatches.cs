@@ -19,7 +19,7 @@ internal sealed class NodeWatches(
         cache.Statuses.Subscribe(key => queue.Add(key.Name));
         cache.Pods.Subscribe(key =>
         {
-            if (cache.Pods.Items.GetValueOrDefault(key)?.Spec?.NodeName is { } node)
+            if (cache.Pods.Items.GetValueOrDefault(key)?.TargetNode is { } node)
             {
                 queue.Add(node);
             }

@@ -6,9 +6,10 @@ using Peili.Operator.Common;
 
 namespace Peili.Operator.Mirror.Nodes;
 
-/// <summary>Decides when a node's startup taint goes. The node waits for its agent, then for a peer, and then for the gates.</summary>
+/// <summary>Decides when a node's startup taint goes. The node waits for its labels, its pool's agent, a peer, and the gates.</summary>
 internal sealed class StartupReadiness(
-    ClusterCache cache, AgentReports reports, RunningAgents running, StartupPoller poller, IEnumerable<IStartupGate> gates)
+    ClusterCache cache, NodeAssignments assignments, AgentReports reports, RunningAgents running, StartupPoller poller,
+    IEnumerable<IStartupGate> gates)
 {
     /// <summary>Covers several attempts to join, and the fallback to TCP where UDP is blocked.</summary>
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(5);
@@ -20,7 +21,13 @@ internal sealed class StartupReadiness(
     public StartupVerdict Decide(Node node, NodeAssignment assignment, TimeSpan waited)
     {
         var report = reports.Of(node.Name);
-        var isReady = IsReady(node, report);
+        var isReady = NodeLabels.Match(node, assignment) && IsReady(node, report);
+        if (!isReady)
+        {
+            // The agent of its next pool gets its own time to find a peer.
+            _readyAfter.TryRemove(node.Name, out _);
+        }
+
         var lacksPeer = isReady && report is not { HasPeer: true } && running.AnyBesides(node);
         var timeout = lacksPeer ? PeerTimeoutOf(node, waited) : Node.StartupGrace;
         if (assignment.HasAgent && (!isReady || lacksPeer) && waited < timeout)
@@ -30,6 +37,11 @@ internal sealed class StartupReadiness(
         }
 
         poller.Stop(node.Name);
+        if (assignments.IsProvisional(node) && waited < Node.StartupGrace)
+        {
+            return new StartupVerdict(Node.StartupGrace - waited);
+        }
+
         if (assignment.Mirror is null)
         {
             return StartupVerdict.Remove(EventReasons.NotSelected, "no RegistryMirror selects the node");
@@ -67,11 +79,12 @@ internal sealed class StartupReadiness(
     {
         if (report is { IsReachable: true })
         {
-            return report.IsReady;
+            return report.IsReady && !report.IsFromFormerAgent(node);
         }
 
         // A closed peer port keeps the operator out too, but not kubelet's probe. An older pod is of a former node with this name.
-        return cache.AgentPodOn(node.Name) is { IsReady: true } pod && pod.Metadata.CreationTimestamp >= node.Metadata.CreationTimestamp;
+        return cache.AgentPodOn(node.Name) is { IsReady: true } pod && pod.Metadata.CreationTimestamp >= node.Metadata.CreationTimestamp
+            && PoolLabels.Of(pod.Metadata) == PoolLabels.Of(node.Metadata);
     }
 
     /// <summary>Returns the end of the wait for a peer, counted from the taint's start.</summary>

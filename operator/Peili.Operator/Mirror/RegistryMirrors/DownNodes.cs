@@ -23,12 +23,36 @@ internal static class DownNodes
         var unavailable = pass.AgentPods
             .Where(pod => pod.Metadata.Labels![Node.FlavorLabel] == flavor)
             .Where(pod => !pod.IsReady || pod.Metadata.DeletionTimestamp is not null)
-            .ToLookup(pod => pod.Spec?.NodeName);
+            .ToLookup(pod => pod.TargetNode);
         var down = pass.Nodes.Count(node => unavailable[node.Node.Name].Any(pod => IsDown(node.Node, pod, now)));
         if (down > 0)
         {
             var allowed = Resolve(pass.Mirror.Spec.UpdateStrategy.MaxUnavailable, desired);
             rendered["spec"]!["updateStrategy"]!["rollingUpdate"]!["maxUnavailable"] = allowed + down;
+        }
+    }
+
+    /// <summary>Returns the DaemonSets that have yet to start an agent of the latest revision on a node that is up.</summary>
+    public static DaemonSet[] FindUnfinished(MirrorObservation seen, DateTimeOffset now)
+    {
+        var unfinished = seen.DaemonSets.Where(set => !set.IsRolledOut).ToArray();
+        if (unfinished.Length == 0)
+        {
+            return [];
+        }
+
+        var pods = seen.Pods.ToLookup(pod => pod.TargetNode);
+        var down = seen.Nodes.Select(node => node.Node)
+            .Where(node => node.IsUnreachable || pods[node.Name].Any(pod => IsDown(node, pod, now))).ToLookup(node => node.Pool);
+        return Array.FindAll(unfinished, set => !IsRolledOutBesides(set, down[set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel)]));
+
+        bool IsRolledOutBesides(DaemonSet set, IEnumerable<Node> nodes)
+        {
+            var unavailable = nodes.Count(node => !pods[node.Name].Any(pod => pod.IsReady));
+            var outdated = nodes.Count(node => !pods[node.Name].Any(set.HasTemplateOf));
+            return set is { IsObserved: true, Status: { } status }
+                && status.NumberAvailable + unavailable >= status.DesiredNumberScheduled
+                && status.UpdatedNumberScheduled + outdated >= status.DesiredNumberScheduled;
         }
     }
 

@@ -9,10 +9,10 @@ internal static class FailingAgents
     public static Pod[] Find(MirrorObservation seen, DateTimeOffset now)
     {
         var down = seen.Nodes.Where(node => node.Node.IsUnreachable).Select(node => node.Node.Name).ToHashSet(StringComparer.Ordinal);
-        return [.. seen.Pods.Where(HasTrouble).Where(pod => !IsExpected(pod)).OrderBy(pod => pod.Spec?.NodeName, StringComparer.Ordinal)];
+        return [.. seen.Pods.Where(HasTrouble).Where(pod => !IsExpected(pod)).OrderBy(pod => pod.TargetNode, StringComparer.Ordinal)];
 
-        bool IsExpected(Pod pod) =>
-            down.Contains(pod.Spec?.NodeName ?? "") || seen.AwaitingImage.Contains(pod.Key.Name) || IsRestarting(pod, now);
+        bool IsExpected(Pod pod) => down.Contains(pod.TargetNode ?? "") || seen.AwaitingImage.Contains(pod.Key.Name)
+            || pod.AwaitsHandover(now) || IsRestarting(pod, now);
     }
 
     /// <summary>Returns true if kubelet reports an error for a pod that should run. A deleted pod reports its exit status.</summary>

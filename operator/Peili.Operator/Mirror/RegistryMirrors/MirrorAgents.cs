@@ -91,8 +91,7 @@ internal sealed class MirrorAgents(
         MirrorPass pass, AgentPool[] needed, string? configurationHash, CancellationToken cancellationToken)
     {
         // Once agents have mirrored, one that inspects may inherit their changes, and needs the node's state to revert them.
-        var keepsStateInPods = pass.Mirror.Spec.Mode == MirrorMode.Inspect
-            && cache.DaemonSets.Items.Values.All(set => set.Metadata.Annotations?.ContainsKey(DaemonSet.StateInPod) == true);
+        var keepsStateInPods = pass.Mirror.Spec.Mode == MirrorMode.Inspect && !MayHaveMirrored();
         var areAllApplied = true;
         foreach (var pool in needed)
         {
@@ -124,6 +123,11 @@ internal sealed class MirrorAgents(
             pass.Applied[set.Key] = _templates.Track(set);
         }
     }
+
+    /// <summary>The last DaemonSet of a pool that has lost its nodes can be deleted before the next pool has one.</summary>
+    private bool MayHaveMirrored() => cache.DaemonSets.Items.Count > 0
+        ? cache.DaemonSets.Items.Values.Any(set => set.Metadata.Annotations?.ContainsKey(DaemonSet.StateInPod) != true)
+        : cache.Statuses.Items.Values.Any(node => node.Status?.Agent is not null);
 
     private async Task<DaemonSet> ApplyDaemonSetAsync(JsonObject rendered, CancellationToken cancellationToken)
     {

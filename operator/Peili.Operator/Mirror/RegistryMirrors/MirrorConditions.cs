@@ -22,16 +22,18 @@ internal static class MirrorConditions
     {
         IReadOnlyList<Condition> conditions = seen.Mirror.Status?.Conditions ?? [];
         var degraded = DegradedOf(seen, now);
-        var (progressing, conflicted, security) = (ProgressingOf(seen), ConflictedOf(seen), SecurityOf(seen));
+        var (progressing, conflicted, security) = (ProgressingOf(seen, now), ConflictedOf(seen), SecurityOf(seen));
         var upstream = seen is { AreAgentsSilent: true, Outages.Count: 0 }
             ? Make(UpstreamAvailable, "Unknown", MirrorReasons.NoAgentResponds, "No agent responds, so an outage would go unnoticed.")
             : RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
-        degraded = AddSettingsWithoutEffect(degraded, seen.Mirror.Spec);
+        degraded = AddSettingsWithoutEffect(degraded, seen);
         if (seen.Loss is { } loss)
         {
             // The loss of an API server causes other problems, which must not hide it.
-            degraded = Make(Degraded, "True", MirrorReasons.ContainersLost, loss.Describe(seen.Namespace));
+            // The message must end with its command.
+            var message = string.Join(' ', seen.OtherPools.LostProtection.Take(1).Append(loss.Describe(seen.Namespace)));
+            degraded = Make(Degraded, "True", MirrorReasons.ContainersLost, message);
         }
 
         foreach (var condition in new[] { ready, StalledOf(seen), progressing, degraded, conflicted, security, upstream })
@@ -121,14 +123,14 @@ internal static class MirrorConditions
         ? Make(Stalled, "True", "InvalidSpec", string.Join("; ", seen.Errors))
         : Make(Stalled, "False", "Accepted", "The spec is valid.");
 
-    private static Condition ProgressingOf(MirrorObservation seen)
+    private static Condition ProgressingOf(MirrorObservation seen, DateTimeOffset now)
     {
         if (MirrorState.IsPaused(seen.Mirror))
         {
             return Make(Progressing, "False", "Paused", $"Paused by the annotation {MirrorState.PausedAnnotation}.");
         }
 
-        var unfinished = seen.DaemonSets.Where(set => !set.IsRolledOut).ToArray();
+        var unfinished = DownNodes.FindUnfinished(seen, now);
         return seen.Mirror.Metadata.DeletionTimestamp is not null ? Make(Progressing, "True", "Deleting", $"Releasing nodes: {Names.Of(seen.Leaving)}.")
             : seen.Errors.Count > 0 ? Make(Progressing, "False", "InvalidSpec", "The spec is invalid. The agents keep their current settings.")
             : seen.Leaving.Count > 0 ? Make(Progressing, "True", "LeavingNodes", $"Releasing nodes: {Names.Of(seen.Leaving)}.")
@@ -147,7 +149,8 @@ internal static class MirrorConditions
         var pending = seen.Nodes.FirstOrDefault(node => DeferredRestart.IsPending(node.Status)).Node;
         if (pending is null)
         {
-            return Make(Progressing, "False", "RolledOut", "All agents run the latest revision.");
+            var exception = seen.DaemonSets.All(set => set.IsRolledOut) ? "" : ", except on nodes that are down";
+            return Make(Progressing, "False", "RolledOut", $"All agents run the latest revision{exception}.");
         }
 
         var message = $"{pending.Name} is the only control plane. It mirrors after its next reboot, or when you restart its containerd.";
@@ -204,11 +207,9 @@ internal static class MirrorConditions
         var broken = FailingAgents.Find(seen, now);
         if (broken.Length > 0)
         {
-            return Make(
-                Degraded,
-                "True",
-                seen.DaemonSets.Any(set => !set.IsRolledOut) ? "RolloutStopped" : "AgentsFailing",
-                $"Agents do not become ready on {Names.Of([.. broken.Select(pod => pod.Spec?.NodeName ?? $"pod {pod.Metadata.Name}")])}: {broken[0].Trouble}.");
+            var reason = DownNodes.FindUnfinished(seen, now).Length > 0 ? MirrorReasons.RolloutStopped : MirrorReasons.AgentsFailing;
+            var nodes = Names.Of([.. broken.Select(pod => pod.TargetNode ?? $"pod {pod.Metadata.Name}")]);
+            return Make(Degraded, "True", reason, $"Agents do not become ready on {nodes}: {broken[0].Trouble?.TrimEnd('.')}.");
         }
 
         // Progressing reports a remediation that is running.
@@ -221,17 +222,19 @@ internal static class MirrorConditions
         }
 
         // The digest of the agents' image is known only after a node has pulled it.
-        var awaitsDigest = seen.Bootstrap is { AgentImage: "" } && !Rollout.HasReachedNodes(seen, wasRolledOut: false, now);
+        var awaitsDigest = seen.Bootstrap is { AgentImage: "" }
+            && (seen.Nodes.Count == 0 || !Rollout.HasReachedNodes(seen, wasRolledOut: false, now));
         return !awaitsDigest && BootstrapImages.FindProblem(seen.Mirror.Spec, seen.AgentImage, seen.Bootstrap) is { } obstacle
             ? Make(Degraded, "True", "BootstrapUnavailable", $"New nodes cannot start from their peers. {obstacle}")
             : Make(Degraded, "False", "AsExpected", "No problems.");
     }
 
     /// <summary>Another problem keeps its reason, but does not hide these settings: one of them may be its cause.</summary>
-    private static Condition AddSettingsWithoutEffect(Condition degraded, RegistryMirrorSpec spec)
+    private static Condition AddSettingsWithoutEffect(Condition degraded, MirrorObservation seen)
     {
-        var ineffective = IneffectiveSettings.Find(spec).ToArray();
-        var message = string.Join(' ', ineffective.Concat(UnusedSettings.Find(spec)));
+        // The most serious come first, because the message has a limit.
+        string[] ineffective = [.. seen.OtherPools.LostProtection, .. IneffectiveSettings.Find(seen.Mirror.Spec)];
+        var message = string.Join(' ', [.. ineffective, .. seen.OtherPools.Notes, .. UnusedSettings.Find(seen.Mirror.Spec)]);
         if (message.Length == 0 || degraded.Reason == MirrorReasons.InvalidSpec)
         {
             return degraded;
@@ -239,12 +242,17 @@ internal static class MirrorConditions
 
         if (degraded.Status == "True")
         {
-            return Make(Degraded, "True", degraded.Reason, $"{degraded.Message} {message}");
+            // For NeedsConfiguration, kubectl peili status prints the nodes' remedies in place of this message.
+            var isHidden = degraded.Reason == MirrorReasons.NeedsConfiguration && seen.OtherPools.LostProtection.Count > 0;
+            return Make(Degraded, "True", isHidden ? MirrorReasons.IneffectiveSetting : degraded.Reason, $"{degraded.Message} {message}");
         }
 
-        return ineffective.Length > 0
-            ? Make(Degraded, "True", MirrorReasons.IneffectiveSetting, message)
-            : Make(Degraded, "False", MirrorReasons.UnusedSetting, message);
+        if (ineffective.Length > 0)
+        {
+            return Make(Degraded, "True", MirrorReasons.IneffectiveSetting, message);
+        }
+
+        return Make(Degraded, "False", seen.OtherPools.Notes.Count > 0 ? MirrorReasons.PoolsDiffer : MirrorReasons.UnusedSetting, message);
     }
 
     private static Condition ConflictedOf(MirrorObservation seen) =>

@@ -37,6 +37,9 @@ internal sealed record MirrorObservation(
     /// <summary>The loss of containers that has stopped remediation; null for none.</summary>
     public RemediationLoss? Loss { get; init; }
 
+    /// <summary>The settings by which it defeats those of other RegistryMirrors.</summary>
+    public PoolComparison OtherPools { get; init; } = new([], []);
+
     /// <summary>The images for new nodes; null if it serves none.</summary>
     public BootstrapStatus? Bootstrap { get; init; }
 

@@ -83,6 +83,7 @@ internal sealed class MirrorObserver(
         {
             AgentImage = pass.AgentImage,
             Loss = Remediation.FindLoss(cache, pass.Name),
+            OtherPools = PoolComparison.Of(pass.Mirror, cache.Mirrors.Items.Values),
             Bootstrap = pass.Bootstrap,
             AwaitingImage = [.. pass.AgentPods.Where(pod => imageSources.Any(source => source.IsPending(pod))).Select(pod => pod.Key.Name)],
             Refused = [.. refusals.Of(pass.Name), .. refusedPods],

@@ -20,6 +20,7 @@ internal sealed class MirrorWatches(
     public void Subscribe()
     {
         cache.Mirrors.Subscribe(key => queue.Add(key.Name));
+        cache.Mirrors.SubscribeToSpecs(EnqueueAll);
         cache.Nodes.Subscribe(_ => EnqueueAll());
         cache.Statuses.Subscribe(_ => EnqueueAll());
         cache.DaemonSets.Subscribe(_ => EnqueueAll());

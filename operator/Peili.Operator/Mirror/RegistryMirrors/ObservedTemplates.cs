@@ -10,15 +10,12 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// </summary>
 internal sealed class ObservedTemplates
 {
-    /// <summary>The API server raises it with each change of the pod template.</summary>
-    private const string TemplateGeneration = "deprecated.daemonset.template.generation";
-
     private readonly ConcurrentDictionary<NamespacedName, (string? Uid, string Template)> _observed = new();
 
     /// <summary>Returns the DaemonSet, marked as observed if its status describes its current pod template.</summary>
     public DaemonSet Track(DaemonSet set)
     {
-        if (set.Status is not { } status || set.Metadata.Annotations?.GetValueOrDefault(TemplateGeneration) is not { } template)
+        if (set.Status is not { } status || set.TemplateGeneration is not { } template)
         {
             return set;
         }

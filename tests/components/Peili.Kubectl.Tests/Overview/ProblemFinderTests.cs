@@ -188,8 +188,8 @@ public sealed class ProblemFinderTests
     {
         var set = new ImageSet { Metadata = new ObjectMeta { Name = "base" }, Status = new ImageSetStatus { Conditions = [new Condition { Type = "Degraded", Status = "True", Reason = "ErrImagePull", Message = "redis:7: 401" }] } };
 
-        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [ImageSetProblems.Find([set, new ImageSet { Metadata = new ObjectMeta { Name = "new" } }])], [], s_now)
-            .ShouldHaveSingleItem();
+        var sets = ImageSetProblems.Find([set, new ImageSet { Metadata = new ObjectMeta { Name = "new" } }], [s_mirror]);
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [sets], [], s_now).ShouldHaveSingleItem();
 
         (problem.IsWrong, problem.What, problem.Next).ShouldBe((true, "ImageSet base, ErrImagePull: redis:7: 401", "kubectl describe imageset base"));
     }
@@ -202,7 +202,7 @@ public sealed class ProblemFinderTests
         var ready = new Condition { Type = "Ready", Status = "False", Reason = reason, Message = "1 of 2 nodes" };
         var set = new ImageSet { Metadata = new ObjectMeta { Name = "base" }, Status = new ImageSetStatus { Conditions = [ready] } };
 
-        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [ImageSetProblems.Find([set])], [], s_now)
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [ImageSetProblems.Find([set], [s_mirror])], [], s_now)
             .ShouldHaveSingleItem();
 
         (problem.IsWrong, problem.What).ShouldBe((isWrong, $"ImageSet base, {reason}: 1 of 2 nodes"));
@@ -237,7 +237,7 @@ public sealed class ProblemFinderTests
             Status = new() { ObservedGeneration = 1, Conditions = [ready], Images = [new() { Name = "night:1", Reason = imageReason }] },
         };
 
-        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [ImageSetProblems.Find([set])], [], s_now)
+        var problem = ProblemFinder.Find("peili-system", s_operator, [], [s_mirror], [ImageSetProblems.Find([set], [s_mirror])], [], s_now)
             .ShouldHaveSingleItem();
 
         problem.What.ShouldContain(text);

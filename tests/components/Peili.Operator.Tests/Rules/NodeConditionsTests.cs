@@ -35,7 +35,8 @@ public sealed class NodeConditionsTests
     }
 
     [Fact]
-    public void A_node_alone_is_ready() => Reasons(Seen(Report(reply => reply.Overlay.Alive = 1)) with { Nodes = 1 }).ShouldContain("Ready=True/Mirroring");
+    public void A_node_alone_is_ready() =>
+        Reasons(Seen(Report(reply => reply.Overlay.Alive = 1)) with { IsOnlyAgent = true }).ShouldContain("Ready=True/Mirroring");
 
     [Fact]
     public void A_node_alone_among_others_is_not() => Reasons(Seen(Report(reply => reply.Overlay.Alive = 1))).ShouldContain("Ready=False/NoPeers");
@@ -232,7 +233,7 @@ public sealed class NodeConditionsTests
     }
 
     internal static NodeObservation Seen(AgentReport? report) => new(
-        s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, 3, new Pod(), "privileged");
+        s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, false, new Pod(), "privileged");
 
     private static AgentReport Report(Action<StatusReply> change)
     {

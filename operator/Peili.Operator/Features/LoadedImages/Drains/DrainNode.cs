@@ -17,7 +17,7 @@ internal sealed record DrainNode(Node Node, RegistryMirror Mirror, AgentReport? 
     public string Name => Node.Name;
 
     /// <summary>The longest wait of a drain; zero if drains do not wait.</summary>
-    public TimeSpan Timeout => GoDuration.TryParse(Mirror.Spec.LoadedImages.DrainTimeout, out var timeout) ? timeout : TimeSpan.Zero;
+    public TimeSpan Timeout => Mirror.Spec.LoadedImages.ParseDrainTimeout();
 
     public bool IsReachable => Report?.IsReachable == true;
 

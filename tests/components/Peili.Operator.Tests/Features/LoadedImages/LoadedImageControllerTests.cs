@@ -162,7 +162,7 @@ public sealed class LoadedImageControllerTests(SharedControlPlane shared)
             async () => await StatusAsync(scene, image) is { HoldersDeleted: true, AbsentNodes: ["keeper"] }, "no copy can return");
     }
 
-    private static LoadedImage ImageOf(string repository)
+    internal static LoadedImage ImageOf(string repository)
     {
         var image = LoadedImage.Of($"local.peili.invalid/{repository}:1");
         return image with { Spec = image.Spec with { Content = s_content, Copies = 1 } };

@@ -1,10 +1,15 @@
 using System.Globalization;
 
-namespace Peili.Kubectl.Common.Workloads;
+namespace Peili.Crds.BuiltIn;
 
 /// <summary>The affinity of a pod, as far as it excludes nodes.</summary>
 internal sealed record Affinity(Affinity.NodeRules? NodeAffinity)
 {
+    /// <summary>Returns the node that the DaemonSet controller has chosen for a pod; null for any other affinity.</summary>
+    public string? FindOnlyNode() => NodeAffinity?.RequiredDuringSchedulingIgnoredDuringExecution?.NodeSelectorTerms?
+        .SelectMany(term => term.MatchFields ?? [])
+        .FirstOrDefault(field => field is { Key: "metadata.name", Operator: "In", Values.Count: 1 })?.Values![0];
+
     internal sealed record NodeRules(Selector? RequiredDuringSchedulingIgnoredDuringExecution);
 
     internal sealed record Selector(IReadOnlyList<Term>? NodeSelectorTerms);
