@@ -131,14 +131,18 @@ internal sealed class RealCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until <c>locate</c> on a node names the first node, for the image's tag and each of its blobs.</summary>
-    public async Task WaitAnnouncedAsync(int node, PushedImage image, int? operationsPort = null)
+    public Task WaitAnnouncedAsync(int node, PushedImage image, int? operationsPort = null) =>
+        WaitAnnouncedAsync(node, Nodes[0].Name, image.References, operationsPort);
+
+    /// <summary>Waits until <c>locate</c> on a node names a holder, for each tag or digest.</summary>
+    public async Task WaitAnnouncedAsync(int node, string holder, IEnumerable<string> references, int? operationsPort = null)
     {
         using var client = Nodes[node].Machine.CreateHttpClient();
-        foreach (var reference in image.References)
+        foreach (var reference in references)
         {
             var locate = new Uri($"http://127.0.0.1:{operationsPort ?? AgentProcess.OperationsEndpoint.Port}/locate?ref={reference}");
             await IsTrueAsync(
-                async () => JsonElement.Parse(await client.GetStringAsync(locate, Cancellation)).IsAnnouncedBy(Nodes[0].Name),
+                async () => JsonElement.Parse(await client.GetStringAsync(locate, Cancellation)).IsAnnouncedBy(holder),
                 $"{Nodes[node].Name} finds {reference}");
         }
     }
