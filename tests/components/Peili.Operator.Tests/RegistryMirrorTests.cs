@@ -564,6 +564,10 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
         (await ImageAsync()).ShouldBe("registry.test/wrong:1");
         await scene.HoldPodAsync("peili-cleanup-ran", "ErrImagePull");
         await scene.PodIsAsync("peili-cleanup-ran", exists: false);
+
+        // kubelet ends a deleted pod as failed, and then removes it.
+        await scene.EndPodAsync("peili-cleanup-ran", "Failed", 137);
+        await scene.AdvanceAsync(seconds: 5);
         await scene.RemovePodAsync("peili-cleanup-ran");
         await scene.PodIsAsync("peili-cleanup-ran", exists: true);
         (await ImageAsync()).ShouldBe("peili.dev/peili-agent:test");

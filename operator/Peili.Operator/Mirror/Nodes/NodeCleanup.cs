@@ -35,7 +35,10 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
         var (since, wantsOwnImage) = _running.GetOrAdd(node.Name, (time.GetUtcNow(), false));
         var key = new NamespacedName(options.Namespace, HostPod.NameOf("cleanup", node.Name));
         var pod = cache.Pods.Items.GetValueOrDefault(key);
-        if (pod?.Status?.Phase is not ("Succeeded" or "Failed") && time.GetUtcNow() - since < s_patience && !node.IsUnreachable)
+
+        // kubelet also reports a pod as failed that was deleted to be replaced.
+        var hasEnded = pod is { Status.Phase: "Succeeded" } or { Status.Phase: "Failed", Metadata.DeletionTimestamp: null };
+        if (!hasEnded && time.GetUtcNow() - since < s_patience && !node.IsUnreachable)
         {
             var owner = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, mirror))?.Spec.Agent ?? new AgentSpec();
             var image = owner.Image.Length > 0 && !wantsOwnImage ? owner.Image : options.AgentImage;

@@ -66,7 +66,8 @@ internal static class PoolProtection
         }
         else
         {
-            yield return new("spec.upstreamFallback", effect, $"Set it to true in {name}, or set spec.privateImages: Verified there");
+            var correction = $"Set it to true in {name}, or set spec.privateImages: Verified in all pools";
+            yield return new("spec.upstreamFallback", effect, correction);
         }
     }
 
