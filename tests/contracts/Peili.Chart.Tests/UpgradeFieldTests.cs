@@ -49,9 +49,10 @@ public sealed class UpgradeFieldTests(ITestOutputHelper output)
         const string Mirrors = """
             registryMirrors={
               "bad": {"agent": {"image": "mistyped.test/agent:1"}, "nodeSelector": {"pool": "a"}},
+              "cached": {"upstreamFallback": false, "additionalMirrors": [{"url": "http://cache.test"}], "nodeSelector": {"pool": "e"}},
               "moved": {"agent": {"image": "mistyped.test/agent:1"}, "nodeSelector": {"pool": "b"}, "mode": "Inspect"},
               "ports": {"ports": {"registry": 29951, "peer": 30000}, "nodeSelector": {"pool": "c"}},
-              "ready": {"nodeSelector": {"pool": "d"}, "mode": "Inspect"}}
+              "ready": {"nodeSelector": {"pool": "d"}, "mode": "Inspect", "agent": {"image": "own.test/agent:1"}}}
             """;
         await cluster.HelmAsync("install", "peili", ChartCluster.Folder, "--create-namespace", "--set-json", Mirrors);
         const string Ready = """
@@ -60,14 +61,17 @@ public sealed class UpgradeFieldTests(ITestOutputHelper output)
             """;
         await cluster.KubectlAsync("patch", "registrymirror", "ready", "--subresource=status", "--type=merge", "-p", Ready);
         const string Next = """
-            {"bad": {}, "moved": {"nodeSelector": {"zone": "b"}}, "ports": {"ports": {"registry": 30001}}, "ready": {}}
+            {"bad": {}, "moved": {"nodeSelector": {"zone": "b"}}, "ports": {"ports": {"registry": 30001}}, "ready": {},
+             "cached": {"resolveTags": "Never"}}
             """;
 
         await cluster.RunJobAsync("sync", "--prepare", "--helm-release=peili-system/peili", $"--registry-mirrors={Next}");
 
         const string Fields = "{range .items[*]}{.spec.agent.image} {.spec.nodeSelector.*} {.spec.mode} {.spec.ports.peer}|{end}";
         (await cluster.KubectlAsync("get", "registrymirrors", "-o", $"jsonpath={Fields}"))
-            .ShouldBe("  Mirror 29951| b Inspect 29951| c Mirror 30000| d Inspect 29951|");
+            .ShouldBe("  Mirror 29951| e Mirror 29951| b Inspect 29951| c Mirror 30000|own.test/agent:1 d Inspect 29951|");
+        const string Sources = "{.spec.upstreamFallback} {.spec.additionalMirrors[*].url}";
+        (await cluster.KubectlAsync("get", "registrymirror", "cached", "-o", $"jsonpath={Sources}")).ShouldBe("false http://cache.test");
     }
 
     private static async Task CheckFirstUpgradeAsync(ChartCluster cluster, string installedChart)

@@ -31,6 +31,9 @@ internal sealed class HelmMirror(JsonObject json)
         "registries", "filters", "privateImages", "upstreamFallback",
     ];
 
+    /// <summary>The fields that nodes need to reach a registry through a mirror.</summary>
+    private static readonly string[] s_sourceFields = ["additionalMirrors", "existingHosts"];
+
     public JsonObject Json => json;
 
     public string Name => (string)json["metadata"]!["name"]!;
@@ -59,11 +62,17 @@ internal sealed class HelmMirror(JsonObject json)
     }
 
     /// <summary>
-    /// Removes the fields that only former values named, and sets none. The upgrade can still fail, and a RegistryMirror between two
-    /// selectors would take every node. So the scope stays, unless the RegistryMirror is not ready and Helm has nothing more to set.
+    /// Removes the fields that only former values named from a RegistryMirror that is not ready, because Helm may wait for it, and sets
+    /// none. The upgrade can still fail, and a RegistryMirror between two selectors would take every node. So the scope stays, unless
+    /// Helm has nothing more to set.
     /// </summary>
     public void RemoveFormerFields(JsonObject wanted)
     {
+        if (IsReady)
+        {
+            return;
+        }
+
         var spec = json["spec"]?.AsObject() ?? [];
         var wantedSpec = wanted["spec"]!.AsObject();
         var former = FindFormerFields();
@@ -71,9 +80,15 @@ internal sealed class HelmMirror(JsonObject json)
 
         var upgraded = spec.DeepClone().AsObject();
         FieldTree.Merge(upgraded, wantedSpec);
-        if (IsReady || !JsonNode.DeepEquals(upgraded, spec))
+        if (!JsonNode.DeepEquals(upgraded, spec))
         {
             Array.ForEach(s_scopeFields, name => former.Remove(name));
+
+            // Without the registry, the mirrors are the only source of new images.
+            if ((bool?)spec["upstreamFallback"] == false)
+            {
+                Array.ForEach(s_sourceFields, name => former.Remove(name));
+            }
         }
 
         FieldTree.Remove(spec, former);

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Upstream;
 
 namespace Peili.Operator.Tests.RealNodes;
 
@@ -48,6 +49,46 @@ public sealed class ChartTests(EmptyRealCluster shared)
 
         // What the operator made there is left to whoever may want its Secrets again, as the chart's README says.
         await cluster.KubectlAsync("delete", "namespace", "peili-system", "--timeout=180s");
+    }
+
+    /// <summary>The upgrade fails after its first Job, so Helm never runs the second.</summary>
+    [Fact]
+    public async Task Nodes_that_pull_only_through_a_cache_go_on_pulling_after_half_of_the_upgrade_that_retires_it()
+    {
+        Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
+        var cluster = await shared.GetAsync();
+        const string ThroughCache =
+            $$$"""{"default":{"upstreamFallback":false,"additionalMirrors":[{"url":"http://{{{UpstreamRegistry.Host}}}"}]}}""";
+        await cluster.HelmAsync(
+            s_helm, "install", "peili", s_chart, "--create-namespace", "--wait", "--set-json", $"registryMirrors={ThroughCache}");
+        await cluster.WaitUntilReadyAsync();
+        await PullNewImageAsync(seed: 5010);
+
+        const string Unschedulable = """[{"maxSkew":1,"topologyKey":"no.node/has-it","whenUnsatisfiable":"DoNotSchedule"}]""";
+        string[] upgrade =
+        [
+            "upgrade", "peili", s_chart, "--namespace", "peili-system", "--wait", "--timeout", "20s",
+            "--set-json", """registryMirrors={"default":{}}""", "--set-json", $"topologySpreadConstraints={Unschedulable}",
+        ];
+        (await s_helm.RunAsync(upgrade, Cancellation, cluster.Kubernetes.KubeConfig)).ExitCode.ShouldNotBe(0);
+        await RealCluster.IsTrueAsync(IsRolledOutAsync, "the agents have what the upgrade has left");
+        await PullNewImageAsync(seed: 5011);
+
+        await cluster.HelmAsync(s_helm, "uninstall", "peili", "--timeout", "12m");
+        await cluster.KubectlAsync("delete", "namespace", "peili-system", "--timeout=180s");
+
+        async Task PullNewImageAsync(int seed)
+        {
+            var image = await cluster.Machines.PublishAsync(ImageRecipe.OneLayer(seed, 1000), "team/new", $"{seed}", Cancellation);
+            await cluster.PullAsync(0, image.ByTag);
+        }
+
+        async Task<bool> IsRolledOutAsync()
+        {
+            var mirror = JsonNode.Parse(await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "json"))!;
+            var progressing = mirror["status"]!["conditions"]!.AsArray().Single(condition => $"{condition!["type"]}" == "Progressing")!;
+            return $"{progressing["reason"]} {progressing["observedGeneration"]}" == $"RolledOut {mirror["metadata"]!["generation"]}";
+        }
     }
 
     /// <summary>With <c>--validate</c>, the output has the uninstall Job. Applying it must not release the nodes.</summary>
