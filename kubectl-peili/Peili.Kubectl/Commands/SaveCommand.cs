@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Peili.Crds;
 using Peili.Kubectl.Common.Archives;
 using Peili.Kubectl.Features.LoadedImages;
 using Peili.Terminal;
@@ -22,7 +23,8 @@ internal static class SaveCommand
         var command = new HelpfulCommand(
             "save",
             "Write loaded images into an OCI archive. "
-            + "Names and digests stay the same. Exit status 1 if an image is missing.",
+            + "Names and digests stay the same. Exit status 1 if an image is missing. "
+            + "If the former file has an image that no node has any more, it is kept under a name with its date.",
             "kubectl peili save --file backup.tar")
         {
             s_images, s_file,
@@ -61,7 +63,16 @@ internal static class SaveCommand
             await downloader.DownloadAsync(image, cancellationToken);
         }
 
-        var size = await archive.CompleteAsync(cancellationToken);
+        await archive.CloseAsync(cancellationToken);
+
+        // The former file may also have a lost image that was not asked for.
+        LoadedImage[] allLost = [.. all.Where(image => image.Spec.Content is not null && image.Status is not { Nodes.Count: > 0 })];
+        if (await FormerBackup.SetAsideAsync(path, allLost, cancellationToken) is { } dated)
+        {
+            progress.WriteLine($"{dated}: the former {path}, kept because it may have the last copy of an image");
+        }
+
+        var size = archive.Publish();
         progress.WriteLine($"{path}: {ByteCount.Format(size)} with {string.Join(", ", images.Select(image => image.Spec.Image))}");
         return images.Count == wanted.Count
             ? ExitStatus.Success

@@ -9,7 +9,7 @@ internal static class UninstallCommand
 {
     private static readonly Option<bool> s_yes = new("--yes", "-y")
     {
-        Description = "Do not ask before removing loaded images. Without a terminal, the command never asks.",
+        Description = "Do not ask before removing loaded images. Without a terminal as its input, the command never asks.",
     };
 
     public static Command Create()

@@ -40,7 +40,8 @@ internal static class UnloadCommand
     {
         var command = new HelpfulCommand(
             "unload",
-            "Remove loaded images, and warn of workloads that use them. Containers keep running. Exit status 1 if a name is not loaded; "
+            "Remove loaded images, and warn of workloads that use them. It asks nothing: to see these workloads first, add --dry-run. "
+            + "Containers keep running. Exit status 1 if a name is not loaded; "
             + "3 if --prefix cannot read all workloads, and then nothing is removed.",
             """
             kubectl peili unload local.peili.invalid/app:dev
@@ -122,8 +123,9 @@ internal static class UnloadCommand
             Console.WriteLine($"{image.Spec.Image}: {(isDryRun ? "would be unloaded" : "unloaded")}");
             if (ImageUsers.Of(image, workloads).ToList() is [_, ..] users)
             {
+                var effect = isDryRun ? "could not start without it" : "cannot start until it is loaded again";
                 await Console.Error.WriteLineAsync(
-                    $"Warning: {image.Spec.Image} is used by {NameList.Join(users)}. New containers cannot start until it is loaded again");
+                    $"Warning: {image.Spec.Image} is used by {NameList.Join(users)}. New containers {effect}");
             }
         }
     }

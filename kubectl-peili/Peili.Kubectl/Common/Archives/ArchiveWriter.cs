@@ -61,8 +61,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         });
     }
 
-    /// <summary>Writes the indexes, and gives the file its name. Returns its size.</summary>
-    public async Task<long> CompleteAsync(CancellationToken cancellationToken)
+    /// <summary>Writes the indexes. A former file of the name is still there.</summary>
+    public async Task CloseAsync(CancellationToken cancellationToken)
     {
         var index = new JsonObject { ["schemaVersion"] = 2, ["mediaType"] = MediaTypes.OciIndex, ["manifests"] = _index };
         await AddJsonAsync("oci-layout", new JsonObject { ["imageLayoutVersion"] = "1.0.0" }, cancellationToken);
@@ -71,6 +71,11 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         await _tar.DisposeAsync();
         _file.Flush(flushToDisk: true);
         await _file.DisposeAsync();
+    }
+
+    /// <summary>Gives the closed file its name. Returns its size.</summary>
+    public long Publish()
+    {
         File.Move(_temporary, _path, overwrite: true);
         return new FileInfo(_path).Length;
     }

@@ -33,19 +33,24 @@ internal static class LossWarning
         return lines;
     }
 
-    /// <summary>Asks at a terminal. Returns true without a terminal, so that scripts do not wait.</summary>
-    public static async Task<bool> ConfirmAsync(CancellationToken cancellationToken)
+    /// <summary>Asks if standard input is a terminal. Without one it returns, so that scripts do not wait.</summary>
+    /// <exception cref="IOException">The answer is no, or nobody can give one.</exception>
+    public static async Task ConfirmAsync(IReadOnlyList<string> warning, CancellationToken cancellationToken)
     {
-        if (Console.IsInputRedirected || Console.IsOutputRedirected || Console.IsErrorRedirected)
+        if (!Question.HasTerminal)
         {
-            return true;
+            return;
         }
 
-        await Console.Error.WriteAsync("Remove Peili and these images? [y/N] ");
+        if (Question.IsInBackground)
+        {
+            throw new IOException("a background job cannot ask before it removes loaded images; nothing was removed. Add --yes");
+        }
 
-        // The console's reader ignores cancellation.
-        var answer = await Task.Run(Console.ReadLine, CancellationToken.None).WaitAsync(cancellationToken);
-        return answer?.Trim().ToUpperInvariant() is "Y" or "YES";
+        if (!await Question.ConfirmAsync(warning, "Remove Peili and these images?", cancellationToken))
+        {
+            throw new IOException("cancelled; nothing was removed");
+        }
     }
 
     private static string Describe(List<string> users)

@@ -88,10 +88,7 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         if (warning.Count > 0 && asks)
         {
             steps.Progress.Hide();
-            if (!await LossWarning.ConfirmAsync(cancellationToken))
-            {
-                throw new IOException("cancelled; nothing was removed");
-            }
+            await LossWarning.ConfirmAsync(warning, cancellationToken);
         }
     }
 

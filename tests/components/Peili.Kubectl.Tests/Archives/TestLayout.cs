@@ -54,10 +54,13 @@ internal sealed class TestLayout
         return entry;
     }
 
-    public Task<ImageArchive> OpenAsync()
+    public Task<ImageArchive> OpenAsync() =>
+        ImageArchive.OpenAsync(new MemoryStream(Pack()), "test", TestContext.Current.CancellationToken);
+
+    public byte[] Pack()
     {
         _files["index.json"] = Encoding.UTF8.GetBytes(new JsonObject { ["manifests"] = _entries.DeepClone() }.ToJsonString());
-        return ImageArchive.OpenAsync(new MemoryStream(TestArchive.Pack(_files)), "test", TestContext.Current.CancellationToken);
+        return TestArchive.Pack(_files);
     }
 
     private static JsonObject PlatformOf(string platform)

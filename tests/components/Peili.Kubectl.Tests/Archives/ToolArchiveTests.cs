@@ -97,7 +97,8 @@ public sealed class ToolArchiveTests : IDisposable
             using var manifest = new MemoryStream();
             await source.Open(image.Target).CopyToAsync(manifest, Token);
             writer.AddImage(Name, image.Target, ManifestDocument.Parse(manifest.ToArray()));
-            await writer.CompleteAsync(Token);
+            await writer.CloseAsync(Token);
+            writer.Publish();
         }
 
         await SkopeoAsync($"{transport}:{_directory.PathOf("saved.tar")}:{Name}", $"dir:{_directory.PathOf("out")}");

@@ -50,7 +50,10 @@ public sealed class AirGapLifeTests(ITestOutputHelper output)
         (await ReadRecordAsync(node, Dns)).ShouldNotBe(imported);
         await cluster.KubectlAsync("create", "deployment", "checkout", $"--image={Network}");
 
-        (await DeclineAtTerminalAsync(cluster)).ShouldContain("nothing was removed");
+        (await DeclineAtTerminalAsync(cluster, "\"$PLUGIN\" uninstall")).ShouldContain("nothing was removed");
+        (await DeclineAtTerminalAsync(cluster, "set -o pipefail; \"$PLUGIN\" uninstall | cat")).ShouldContain("nothing was removed");
+        (await DeclineAtTerminalAsync(cluster, "\"$PLUGIN\" uninstall >/dev/null 2>&1")).ShouldContain("used by Deployment");
+        (await DeclineAtTerminalAsync(cluster, "timeout 60 \"$PLUGIN\" uninstall; exit $?")).ShouldContain("Add --yes");
         (await RunAsync(0, "uninstall")).ShouldContain($"{Network}, used by Deployment default/checkout");
 
         (await ReadRecordAsync(node, Dns)).ShouldBe(imported);
@@ -94,12 +97,12 @@ public sealed class AirGapLifeTests(ITestOutputHelper output)
         return $"{cells[2]} {cells[^1]}";
     }
 
-    private static async Task<string> DeclineAtTerminalAsync(RealCluster cluster)
+    private static async Task<string> DeclineAtTerminalAsync(RealCluster cluster, string commandLine)
     {
         string[] command =
         [
             $"KUBECONFIG={cluster.Kubernetes.KubeConfig}", $"PLUGIN={Path.Combine(Checkout.Programs, "kubectl-peili")}", "TERM=dumb",
-            "script", "--quiet", "--return", "--command", "\"$PLUGIN\" uninstall", "/dev/null",
+            "SHELL=/bin/bash", "script", "--quiet", "--return", "--command", commandLine, "/dev/null",
         ];
         var result = await Command.RunAsync("env", command, "n\n", Cancellation);
         result.ExitCode.ShouldBe(3, result.Output + result.Error);
