@@ -25,7 +25,8 @@ internal static class MissingLayers
 
         return NodesIn(LayerState.NotKept) is [_, ..] full
             ? (NotKept, $"Layers are not kept on {Names.Of(full)}. Free disk space there, or change the RegistryMirror: "
-                + "mode and keepLayers must allow keeping them, and registries and filters must not exclude the image.")
+                + "mode and keepLayers must allow keeping them, and registries and filters must not exclude the image. "
+                + "keepLayers.maxPercent and keepLayers.releasePercent exempt ImageSets only at their defaults.")
             : null;
 
         string[] NodesIn(LayerState state) => [.. seen.NodesWithName(image).Where(node => seen.LayersOf(node, image) == state)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Peili.AgentApi;
 using Peili.Crds;
+using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Common;
@@ -31,7 +32,7 @@ internal static class NodeConditions
         Condition[] parts = seen.Assignment.HasAgent ? [Agent(seen, before), Peers(seen), containerd] : [containerd];
 
         // Such a node still pulls through its agent, so it stays ready.
-        Condition[] layers = seen.Report?.Reply?.LayerDiskFull == true ? [False(LayersKept, NodeReasons.DiskFull, DiskFullMessage)] : [];
+        Condition[] layers = seen.Report?.Reply?.LayerDiskFull == true ? [DiskFull(seen.KeepLayers)] : [];
         IReadOnlyList<Condition> conditions =
             [.. (before ?? []).Where(old => old.Type == Ready || parts.Concat(layers).Any(part => part.Type == old.Type))];
         foreach (var condition in parts.Concat(layers).Append(Overall(seen, parts)))
@@ -40,6 +41,12 @@ internal static class NodeConditions
         }
 
         return conditions;
+    }
+
+    private static Condition DiskFull(KeepLayersSpec limits)
+    {
+        var note = SwitchedRules.DescribeReleasePercent(limits);
+        return False(LayersKept, NodeReasons.DiskFull, note is null ? DiskFullMessage : $"{DiskFullMessage} Or change the limit: {note}");
     }
 
     private static Condition Agent(NodeObservation seen, IReadOnlyList<Condition>? before) => seen.Report switch
@@ -79,13 +86,21 @@ internal static class NodeConditions
 
     private static string PodTrouble(NodeObservation seen) => seen.Pod switch
     {
-        null => " The node has no agent pod.",
+        null => $" The node has no agent pod.{DescribeTaints(seen.Node)}",
         { Metadata.DeletionTimestamp: not null } => " Its pod is terminating.",
         { Trouble: { } trouble } => $" Agent pod: {trouble.TrimEnd('.')}.",
         { Status.Phase: "Pending", Key: var pod } =>
             $" Its pod has not started: kubectl -n {pod.Namespace} describe pod {pod.Name} shows why.",
         _ => "",
     };
+
+    /// <summary>Kubernetes' own taints come with a state of the node, and are no matter of the pool.</summary>
+    private static string DescribeTaints(Node node)
+    {
+        var keys = node.Taints.Where(taint => taint.Effect != "PreferNoSchedule" && !Node.IsStartupTaint(taint, further: null))
+            .Select(taint => taint.Key).Where(key => !key.StartsWith("node.kubernetes.io/", StringComparison.Ordinal)).ToArray();
+        return keys.Length == 0 ? "" : $" If its RegistryMirror has spec.tolerations, they must allow the taint {Names.Of(keys)}.";
+    }
 
     private static Condition Peers(NodeObservation seen) => seen.Report switch
     {

@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Operator.Cluster.Agents;
 
@@ -17,4 +18,7 @@ internal sealed record NodeObservation(
 {
     /// <summary>True if a remediation has edited containerd's files, and has left the restart to the administrator.</summary>
     public bool IsRestartDeferred { get; init; }
+
+    /// <summary>The limits of its RegistryMirror.</summary>
+    public KeepLayersSpec KeepLayers { get; init; } = new();
 }

@@ -64,10 +64,12 @@ internal sealed class NodeStatusWriter(
         var remediation = cache.Pods.Items.GetValueOrDefault(remediationKey);
         var isOnlyAgent = report is { IsIsolated: true } && !running.AnyBesides(node);
         var member = reports.Members.GetValueOrDefault(node.Name);
+        var owner = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, assignment.Mirror ?? ""));
         var seen = new NodeObservation(
             node, assignment, assignment.HasAgent ? report : null, member, isOnlyAgent, cache.AgentPodOn(node.Name), enforce)
         {
             IsRestartDeferred = DeferredRestart.IsRecordedBy(remediation),
+            KeepLayers = owner?.Spec.KeepLayers ?? new(),
         };
         var status = NodeStatusReport.Of(seen, before, now);
         if (before is null || IsWorthWriting(node.Name, before, status, now))

@@ -235,6 +235,28 @@ public sealed class NodeConditionsTests
     internal static NodeObservation Seen(AgentReport? report) => new(
         s_node, new NodeAssignment("default", s_flavor, []), report, new Member { State = "Alive" }, false, new Pod(), "privileged");
 
+    [Fact]
+    public void A_node_without_an_agent_pod_names_its_taint()
+    {
+        var tainted = s_node with { Spec = new NodeSpec { Taints = [new Taint { Key = "nvidia.com/gpu", Effect = "NoSchedule" }] } };
+
+        var seen = Seen(new AgentReport { UnreachableSince = s_now, Error = "refused" }) with { Node = tainted, Pod = null };
+
+        Conditions(seen)[0].Message.ShouldContain("spec.tolerations, they must allow the taint nvidia.com/gpu.");
+    }
+
+    [Theory]
+    [InlineData(70, false)]
+    [InlineData(71, true)]
+    public void A_node_that_releases_layers_names_the_limit_that_a_user_has_set(int percent, bool isNamed)
+    {
+        var seen = Seen(Report(reply => reply.LayerDiskFull = true)) with { KeepLayers = new KeepLayersSpec { ReleasePercent = percent } };
+
+        var kept = Conditions(seen).Single(condition => condition.Reason == "DiskFull");
+
+        kept.Message.Contains("spec.keepLayers.releasePercent", StringComparison.Ordinal).ShouldBe(isNamed);
+    }
+
     private static AgentReport Report(Action<StatusReply> change)
     {
         var reply = new StatusReply

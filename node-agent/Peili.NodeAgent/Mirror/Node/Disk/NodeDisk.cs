@@ -39,6 +39,11 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     /// <summary>False if the node is only inspected, or was released. Nobody may write then.</summary>
     public bool MayWrite => !options.Inspect && !HostsTarget.IsReleased(options.StatePath);
 
+    /// <summary>Names the limit of layers in use and of loaded images, for messages.</summary>
+    public string LimitInUse => options.Layers.ReleasePercent == LayerOptions.DefaultReleasePercent
+        ? "kubelet's threshold"
+        : $"keepLayers.releasePercent ({options.Layers.ReleasePercent} %)";
+
     /// <summary>Returns the bytes that a use may still write; negative if it is above its limit.</summary>
     /// <param name="use">The use.</param>
     /// <param name="collectable">The bytes that kubelet would free by deleting all unused images.</param>
@@ -86,7 +91,7 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
         if (room < bytes)
         {
             throw new NoRoomException($"the disk is too full: {ByteCount.Format(bytes)} are needed, and {ByteCount.Format(room)} "
-                + "are left below kubelet's threshold. Free space, or unload images");
+                + $"are left below {LimitInUse}. Free space, or unload images");
         }
     }
 
