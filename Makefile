@@ -191,7 +191,7 @@ soak: setup native ## Pull for 20 minutes while agents, containerds, links and t
 simulate: build ## Run the overlay's simulations, an hour and a half of one processor; writes artifacts/simulate.json
 	@dotnet run --project tests/support/Peili.Overlay.Simulation --configuration Release --no-build -- artifacts
 
-fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_FETCH_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_COVERAGE_WORKLOADS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
+fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hosts with each containerd; PEILI_FUZZ_ROUNDS, PEILI_HOSTS_ROUNDS, PEILI_CONFIG_ROUNDS, PEILI_OUTAGE_ROUNDS, PEILI_INDEX_ROUNDS, PEILI_FETCH_ROUNDS, PEILI_IMAGESET_ROUNDS, PEILI_COVERAGE_WORKLOADS, PEILI_TEST_KILLS and PEILI_FUZZ_SEED set how long and repeat a run
 	@export PEILI_FUZZ_ROUNDS=$${PEILI_FUZZ_ROUNDS:-5000000} PEILI_FUZZ_SEED=$${PEILI_FUZZ_SEED:-$$RANDOM}; \
 	echo "PEILI_FUZZ_ROUNDS=$$PEILI_FUZZ_ROUNDS PEILI_FUZZ_SEED=$$PEILI_FUZZ_SEED"; \
 	artifacts/dotnet/bin/Peili.Overlay.Tests/release/Peili.Overlay.Tests -noLogo -noColor -class '*FuzzTests' && \
@@ -202,6 +202,7 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 	PEILI_COVERAGE_WORKLOADS=$${PEILI_COVERAGE_WORKLOADS:-200} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*DrawnClusterTests' && \
 	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \
 	PEILI_OUTAGE_ROUNDS=$${PEILI_OUTAGE_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -class '*DrawnOutageTests'
+	PEILI_INDEX_ROUNDS=$${PEILI_INDEX_ROUNDS:-300} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -class '*DrawnIndexTests'
 
 # White space; the analyzers check the rest of the style, where a warning is an error.
 FORMAT := . scripts/build/compiler-settings && dotnet format whitespace . --folder --exclude artifacts

@@ -13,7 +13,7 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
     }
 
     /// <summary>
-    /// Finds the part of an image that this node has pulled: that of its own platform, or else any, as for an image volume.
+    /// Finds the part of an image that this node has pulled: the most complete of its own platform, or else any, as for an image volume.
     /// An image that cannot be read counts as absent.
     /// </summary>
     public static PlatformImage FindOwn(ContentStore store, ImageStoreSnapshot snapshot, Digest target)
@@ -21,7 +21,7 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
         ArgumentNullException.ThrowIfNull(snapshot);
         try
         {
-            var own = new PlatformContent(store, snapshot.Contains, Platform.Node).Find(target);
+            var own = new PlatformContent(store, snapshot.Contains, Platform.Node).FindMostComplete(target);
             return own == PlatformImage.None ? new PlatformContent(store, snapshot.Contains, platform: null).Find(target) : own;
         }
         catch (IOException)
@@ -47,11 +47,26 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
         }
     }
 
+    /// <summary>Returns <see cref="FindGap"/> for this node's platform. An image that cannot be read has none.</summary>
+    public static EntryGap FindOwnGap(ContentStore store, ImageStoreSnapshot snapshot, Digest target)
+    {
+        ArgumentNullException.ThrowIfNull(snapshot);
+        try
+        {
+            return new PlatformContent(store, snapshot.Contains, Platform.Node).FindGap(target);
+        }
+        catch (IOException)
+        {
+            // The watcher logs manifests that it cannot read.
+            return EntryGap.None;
+        }
+    }
+
     /// <summary>Checks the image of a manifest or index.</summary>
     /// <exception cref="IOException">A blob cannot be read.</exception>
     public ImageCompleteness Check(Digest target) => Find(target).Completeness;
 
-    /// <summary>Finds the part that containerd pulls on the platform. For any platform, it is the most complete part.</summary>
+    /// <summary>Finds the part that containerd runs on the platform. For any platform, it is the most complete part.</summary>
     /// <exception cref="IOException">A blob cannot be read.</exception>
     public PlatformImage Find(Digest target)
     {
@@ -66,6 +81,72 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
             return PlatformImage.None;
         }
     }
+
+    /// <summary>
+    /// Finds the most complete of the entries with the files that containerd runs. It may have taken the layers from the zstd entry, and
+    /// not from the gzip entry before it.
+    /// </summary>
+    /// <exception cref="IOException">A blob cannot be read.</exception>
+    public PlatformImage FindMostComplete(Digest target)
+    {
+        var first = Find(target);
+        if (first.Completeness != ImageCompleteness.Partial || ListFitting(target).Manifests is not [var run, _, ..] manifests)
+        {
+            return first;
+        }
+
+        var files = ReadDiffIds(run);
+        return manifests.Skip(1).Where(other => files is not null && ReadDiffIds(other)?.SequenceEqual(files) == true)
+            .Select(Inspect).Prepend(first)
+            .MaxBy(image => (image.Completeness, image.Layers.Count(layer => contains(layer.Digest))))!;
+    }
+
+    /// <summary>Returns what the store lacks of the entries that fit the platform, although one of them is complete.</summary>
+    /// <exception cref="IOException">A blob cannot be read.</exception>
+    public EntryGap FindGap(Digest target)
+    {
+        var (manifests, lacksManifest) = ListFitting(target);
+        if (!lacksManifest && manifests.TrueForAll(HasAllBlobs))
+        {
+            return EntryGap.None;
+        }
+
+        if (Check(target) == ImageCompleteness.Complete)
+        {
+            return EntryGap.OtherEntry;
+        }
+
+        return FindMostComplete(target).Completeness == ImageCompleteness.Complete ? EntryGap.FirstEntry : EntryGap.None;
+    }
+
+    private (List<ImageManifest> Manifests, bool LacksManifest) ListFitting(Digest target)
+    {
+        var lacksManifest = false;
+        try
+        {
+            var root = new Descriptor("", target, 0);
+            List<ImageManifest> manifests = platform is null ? [] : [.. ImageWalk.FindFitting(root, platform, Read)];
+            return (manifests, lacksManifest);
+        }
+        catch (InvalidDataException)
+        {
+            // An entry is nested too deep to be mirrored.
+            return ([], true);
+        }
+
+        ManifestDocument? Read(Descriptor blob)
+        {
+            var document = ReadManifest(blob.Digest);
+            lacksManifest |= document is null;
+            return document;
+        }
+    }
+
+    private bool HasAllBlobs(ImageManifest manifest) =>
+        !manifest.Document.HasUnreadableDescriptors && manifest.Document.Children.All(blob => contains(blob.Digest));
+
+    private IReadOnlyList<string>? ReadDiffIds(ImageManifest manifest) =>
+        manifest.Document.Config is { } config ? ReadConfig(config.Digest)?.DiffIds : null;
 
     private PlatformImage Inspect(ImageManifest manifest)
     {

@@ -18,6 +18,7 @@ internal static class DescriptorReader
         Digest? digest = null;
         long size = 0;
         Platform? platform = null;
+        var hasFeatures = false;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             if (MoveTo(ref reader, "mediaType"u8))
@@ -34,17 +35,23 @@ internal static class DescriptorReader
             }
             else if (MoveTo(ref reader, "platform"u8) && reader.TokenType == JsonTokenType.StartObject)
             {
-                platform = ReadPlatform(ref reader);
+                platform = ReadPlatform(ref reader, out hasFeatures);
             }
 
             reader.Skip();
         }
 
-        return digest is null ? null : new IndexEntry(new Descriptor(mediaType ?? "", digest.Value, size), platform);
+        if (digest is null)
+        {
+            return null;
+        }
+
+        return new IndexEntry(new Descriptor(mediaType ?? "", digest.Value, size), platform) { NeedsOsFeatures = hasFeatures };
     }
 
-    private static Platform ReadPlatform(ref Utf8JsonReader reader)
+    private static Platform ReadPlatform(ref Utf8JsonReader reader, out bool hasFeatures)
     {
+        hasFeatures = false;
         string? os = null;
         string? architecture = null;
         string? variant = null;
@@ -61,6 +68,11 @@ internal static class DescriptorReader
             else if (MoveTo(ref reader, "variant"u8))
             {
                 variant = ReadText(ref reader);
+            }
+            else if (MoveTo(ref reader, "os.features"u8) && reader.TokenType == JsonTokenType.StartArray)
+            {
+                var ahead = reader;
+                hasFeatures = ahead.Read() && ahead.TokenType != JsonTokenType.EndArray;
             }
 
             reader.Skip();

@@ -3,8 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace Peili.Oci;
 
 /// <summary>
-/// The walk from an image's target through its indexes to its manifests: to all, or to the one that containerd pulls on a platform.
-/// It reads nothing itself, so that files, peers and archives share it. Each document is reached once, depth first.
+/// The walk from an image's target through its indexes to its manifests: to all, to those that fit a platform, or to the one
+/// that containerd runs there. It reads nothing itself, so that files, peers and archives share it. Each document is reached once,
+/// depth first.
 /// <code>
 /// target --> index --Platform.Choose--> index --Platform.Choose--> manifest --> config, layers
 /// </code>
@@ -28,21 +29,22 @@ public sealed class ImageWalk
         _pending.Push(new WalkStep(target, Platform: null, Indexes: []));
     }
 
+    /// <summary>True to follow every entry that fits the platform.</summary>
+    private bool FollowsAllFitting { get; init; }
+
     /// <summary>Lists the manifests. With a platform there is at most one.</summary>
     /// <param name="target">What the image's name refers to.</param>
     /// <param name="platform">Null to follow every entry.</param>
     /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
-    public static IEnumerable<ImageManifest> FindManifests(Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read)
-    {
-        var walk = new ImageWalk(target, platform);
-        while (walk.TryTake(out var step))
-        {
-            if (walk.Visit(step, read(step.Descriptor)) is { } manifest)
-            {
-                yield return manifest;
-            }
-        }
-    }
+    public static IEnumerable<ImageManifest> FindManifests(
+        Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read) => new ImageWalk(target, platform).Run(read);
+
+    /// <summary>Lists the manifests that containerd's transfer service fetches on a platform, the one that it runs first.</summary>
+    /// <param name="target">What the image's name refers to.</param>
+    /// <param name="platform">The node's platform.</param>
+    /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
+    public static IEnumerable<ImageManifest> FindFitting(Descriptor target, Platform platform, Func<Descriptor, ManifestDocument?> read) =>
+        new ImageWalk(target, platform) { FollowsAllFitting = true }.Run(read);
 
     /// <inheritdoc cref="FindManifests"/>
     public static async Task<IReadOnlyList<ImageManifest>> FindManifestsAsync(
@@ -97,7 +99,7 @@ public sealed class ImageWalk
 
         if (_platform is not null)
         {
-            entries = _platform.Choose(entries) is { } chosen ? [chosen] : [];
+            entries = FollowsAllFitting ? _platform.ListFitting(entries) : ListChosen(_platform);
         }
 
         Descriptor[] indexes = [.. step.Indexes, step.Descriptor];
@@ -107,6 +109,8 @@ public sealed class ImageWalk
         }
 
         return true;
+
+        IReadOnlyList<IndexEntry> ListChosen(Platform platform) => platform.Choose(entries) is { } chosen ? [chosen] : [];
     }
 
     /// <summary>Descends into an index, or returns a manifest. An absent document ends its branch.</summary>
@@ -129,5 +133,16 @@ public sealed class ImageWalk
         }
 
         return null;
+    }
+
+    private IEnumerable<ImageManifest> Run(Func<Descriptor, ManifestDocument?> read)
+    {
+        while (TryTake(out var step))
+        {
+            if (Visit(step, read(step.Descriptor)) is { } manifest)
+            {
+                yield return manifest;
+            }
+        }
     }
 }

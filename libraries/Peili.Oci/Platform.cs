@@ -4,7 +4,7 @@ namespace Peili.Oci;
 
 /// <summary>
 /// An operating system and a processor, in containerd's normal form: <c>x86_64</c> is <c>amd64</c>, and the base variant is empty.
-/// <see cref="Choose"/> is the one rule that picks an entry of an index.
+/// <see cref="ListFitting"/> and <see cref="Choose"/> are the only rules that pick entries of an index.
 /// </summary>
 public sealed record Platform
 {
@@ -47,12 +47,15 @@ public sealed record Platform
     };
 
     /// <summary>
-    /// Returns the entry that containerd runs on this platform: the first of exactly this platform, or else the first without one.
-    /// Returns null if there is none.
+    /// Returns the entries that containerd's transfer service fetches: those of exactly this platform, and then those without one.
     /// </summary>
+    /// <remarks>It needs every manifest and config. Of entries that differ only in compression, it takes each layer from either.</remarks>
+    public IReadOnlyList<IndexEntry> ListFitting(IReadOnlyList<IndexEntry> entries) =>
+        [.. entries.Where(entry => entry.Platform == this && !entry.NeedsOsFeatures), .. entries.Where(entry => entry.Platform is null)];
+
+    /// <summary>Returns the entry that containerd runs, and the only one that its older way to pull fetches; null if none fits.</summary>
     /// <remarks>containerd's older way to pull also falls back to 32 bits. Its transfer service does not, and nor does Peili.</remarks>
-    public IndexEntry? Choose(IReadOnlyList<IndexEntry> entries) =>
-        entries.FirstOrDefault(entry => entry.Platform == this) ?? entries.FirstOrDefault(entry => entry.Platform is null);
+    public IndexEntry? Choose(IReadOnlyList<IndexEntry> entries) => ListFitting(entries) is [var first, ..] ? first : null;
 
     /// <summary>Such as <c>linux/amd64</c> or <c>linux/arm/v7</c>.</summary>
     public override string ToString() => Variant.Length == 0 ? $"{Os}/{Architecture}" : $"{Os}/{Architecture}/{Variant}";

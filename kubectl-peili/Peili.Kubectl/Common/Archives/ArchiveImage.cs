@@ -12,11 +12,24 @@ internal sealed record ArchiveImage(ImageReference? Name, Descriptor Target, IRe
     /// <summary>The tag that has left this digest behind, if the archive is a backup of loaded images.</summary>
     public ImageReference? FormerTag { get; init; }
 
-    /// <summary>Each blob of these platforms once.</summary>
-    public IEnumerable<Descriptor> Blobs => Platforms.SelectMany(platform => platform.Content.Blobs).DistinctBy(blob => blob.Digest);
+    /// <summary>The complete entries that containerd 2.1 and later fetch besides the one that they run.</summary>
+    public IReadOnlyList<ArchivePlatform> FurtherEntries { get; init; } = [];
 
-    /// <summary>Each layer of these platforms once.</summary>
-    public IEnumerable<Descriptor> Layers => Platforms.SelectMany(platform => platform.Content.Layers).DistinctBy(layer => layer.Digest);
+    /// <summary>The manifests of such entries that are absent or incomplete.</summary>
+    public IReadOnlyList<Digest> MissingEntries { get; init; } = [];
+
+    /// <summary>The platforms and the further entries, each manifest once.</summary>
+    public IEnumerable<ArchivePlatform> Entries => Platforms.Concat(FurtherEntries).DistinctBy(entry => entry.Content.Manifest.Digest);
+
+    /// <summary>Each blob of these entries once.</summary>
+    public IEnumerable<Descriptor> Blobs => Entries.SelectMany(entry => entry.Content.Blobs).DistinctBy(blob => blob.Digest);
+
+    /// <summary>Each layer of these entries once.</summary>
+    public IEnumerable<Descriptor> Layers => Entries.SelectMany(entry => entry.Content.Layers).DistinctBy(layer => layer.Digest);
+
+    /// <summary>The indexes and manifests of these entries below the target, each once.</summary>
+    public IEnumerable<Digest> Manifests => Entries.SelectMany(entry => entry.Content.Indexes.Append(entry.Content.Manifest))
+        .Select(manifest => manifest.Digest).Except([Target.Digest]);
 
     /// <summary>The platforms of the nodes that can run it.</summary>
     public IEnumerable<Platform> NodePlatforms => Platforms.SelectMany(platform => platform.NodePlatforms);

@@ -27,7 +27,7 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
             .OfType<ArchivePlatform>().ToList();
         if (platforms.Count > 0)
         {
-            return new ArchiveImage(name, target, platforms, blobs);
+            return AddFurtherEntries(new ArchiveImage(name, target, platforms, blobs));
         }
 
         if ((_missingPart ?? _missingManifest) is { } missing)
@@ -41,6 +41,56 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
     private static bool IsContainerImage(Descriptor config, IEnumerable<Descriptor> layers) =>
         config.MediaType is "application/vnd.oci.image.config.v1+json" or "application/vnd.docker.container.image.v1+json"
         && layers.All(layer => layer.MediaType.Contains(".tar", StringComparison.Ordinal));
+
+    private ArchiveImage AddFurtherEntries(ArchiveImage image)
+    {
+        var further = new List<ArchivePlatform>();
+        var missing = new List<Digest>();
+        var chosen = image.Platforms.Where(entry => entry.NodePlatforms.Count > 0).Select(entry => entry.Content.Manifest.Digest);
+        var fitting = image.NodePlatforms.SelectMany(node => ImageWalk.FindFitting(image.Target, node, ReadOrNote));
+        foreach (var manifest in fitting.ExceptBy(chosen, manifest => manifest.Step.Descriptor.Digest))
+        {
+            if (ReadFurtherEntry(manifest, image) is { } entry)
+            {
+                further.Add(entry);
+            }
+            else
+            {
+                missing.Add(manifest.Step.Descriptor.Digest);
+            }
+        }
+
+        return image with { FurtherEntries = further, MissingEntries = [.. missing.Distinct()] };
+
+        ManifestDocument? ReadOrNote(Descriptor blob)
+        {
+            var document = ReadDocument(blob);
+            if (document is null)
+            {
+                missing.Add(blob.Digest);
+            }
+
+            return document;
+        }
+    }
+
+    /// <summary>Returns null if the entry is incomplete or broken. containerd also fetches an artifact that has no platform.</summary>
+    private ArchivePlatform? ReadFurtherEntry(ImageManifest manifest, ArchiveImage image)
+    {
+        var (step, document) = manifest;
+        if (document.HasUnreadableDescriptors || document.Config is not { } config || !IsComplete(config, document.Layers))
+        {
+            return null;
+        }
+
+        if (image.Platforms.FirstOrDefault(platform => platform.Content.Manifest.Digest == step.Descriptor.Digest) is { } unpacked)
+        {
+            return HasLayersOf(unpacked.DiffIds, document.Layers) ? unpacked : null;
+        }
+
+        var content = new ImageContent(step.Indexes, step.Descriptor, config, document.Layers);
+        return new ArchivePlatform(step.Platform ?? Platform.Linux(architecture: ""), content) { DiffIds = [], NodePlatforms = [] };
+    }
 
     private ManifestDocument? ReadDocument(Descriptor blob)
     {
@@ -84,7 +134,7 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
 
         List<Digest> diffIds = [.. (settings.DiffIds ?? []).Select(Digest.ParseOrNull).OfType<Digest>()];
         var nodes = choices.Where(choice => choice.Manifest.Fits(choice.Node, settings)).Select(choice => choice.Node).ToList();
-        if (nodes.Count > 0 && (diffIds.Count != layers.Count || !layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second))))
+        if (nodes.Count > 0 && !HasLayersOf(diffIds, layers))
         {
             throw new InvalidDataException(
                 $"the manifest {digest} and its config list different layers: a diff ID is wrong, so no node could unpack the image");
@@ -107,6 +157,9 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
 
         return true;
     }
+
+    private bool HasLayersOf(IReadOnlyList<Digest> diffIds, IReadOnlyList<Descriptor> layers) =>
+        diffIds.Count == layers.Count && layers.Zip(diffIds).All(pair => MayHave(pair.First, pair.Second));
 
     /// <summary>The diff ID of a compressed layer takes long to compute, and is checked during the upload.</summary>
     private bool MayHave(Descriptor layer, Digest diffId)

@@ -50,6 +50,11 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     /// <summary>For an agent's result.</summary>
     public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)
     {
+        if (OfGap(copies, nodes) is { } ofGap)
+        {
+            return ofGap;
+        }
+
         var finding = OfObstacle(copies, mirror, nodes);
         if (finding.Verdict == CoverageVerdict.Safe && OfLeavingHolders(copies, nodes) is { } leaving)
         {
@@ -95,6 +100,26 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         return $"{keep} "
             + $"While the registry is up, run this on a {nodes.Platform} node that has the image, with --user for a private one:\n"
             + $"    ctr --namespace k8s.io content fetch {image}";
+    }
+
+    /// <summary>
+    /// Returns null if the nodes' containerd needs no missing entry. Even 2.1 pulls the older way under some settings, and otherwise takes
+    /// a layer from whichever entry it reaches first, so its result is unknown.
+    /// </summary>
+    private static CoverageFinding? OfGap(ImageCopies copies, NodeGroup nodes)
+    {
+        var needsLoading = ImageReference.TryParse(copies.Image, out var name) && LoadedImageNames.NeedsLoading(name);
+        var remedy = needsLoading ? "Load it again, from an archive with all entries of its index." : FetchLayers(copies, nodes);
+        return copies switch
+        {
+            { LacksOtherEntry: true } when nodes.MayPullByTransfer => new(
+                CoverageVerdict.Unknown, $"containerd 2.1 and later may fail: no node has all of its entries for {nodes.Platform}", remedy),
+            { LacksFirstEntry: true } => new(
+                nodes.MayPullOneEntry ? CoverageVerdict.Incomplete : CoverageVerdict.Unknown,
+                $"containerd before 2.1 fails, and later ones may: no node has its first entry for {nodes.Platform}",
+                remedy),
+            _ => null,
+        };
     }
 
     /// <summary>Such copies still serve, so they never make a verdict worse than OneCopy. Returns null if two others stay.</summary>

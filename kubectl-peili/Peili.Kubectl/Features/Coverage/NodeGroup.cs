@@ -1,4 +1,6 @@
 using System.Collections.ObjectModel;
+using Peili.Containerd;
+using Peili.Containerd.Configuration;
 using Peili.Crds.BuiltIn;
 using Peili.Flavors;
 
@@ -27,4 +29,14 @@ internal sealed record NodeGroup(string OperatingSystem, string Architecture, Ag
     public Flavor Flavor => FlavorCatalog.BuiltIn.GetOrUnknown(Node.FlavorOfPool(Pool?.Flavor));
 
     public string Platform => $"{OperatingSystem}/{Architecture}";
+
+    /// <summary>False if all of them have a containerd that fetches only one entry of an index.</summary>
+    public bool MayPullByTransfer => Nodes.Count == 0 || Nodes.Any(node => ReleaseOf(node)?.PullsByTransfer != false);
+
+    /// <summary>True if one of them is known to have such a containerd.</summary>
+    public bool MayPullOneEntry => Nodes.Any(node => ReleaseOf(node)?.PullsByTransfer == false);
+
+    private static ReleaseNumber? ReleaseOf(Node node) =>
+        node.Status?.NodeInfo?.ContainerRuntimeVersion?.Split("://") is ["containerd", var version]
+        && ReleaseNumber.TryParse(version, out var release) ? release : null;
 }

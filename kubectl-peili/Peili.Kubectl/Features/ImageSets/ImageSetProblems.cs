@@ -58,7 +58,7 @@ internal static class ImageSetProblems
             yield return new(false, $"{name} is incomplete: {ready.Message}", describe);
         }
 
-        if (conditions.FirstOrDefault(condition => condition.Reason == "PlatformWithoutCopy") is { } uncovered)
+        if (conditions.FirstOrDefault(condition => condition.Reason is "PlatformWithoutCopy" or "EntriesMissing") is { } uncovered)
         {
             yield return new(false, $"{name}, {uncovered.Reason}: {uncovered.Message}", describe);
         }

@@ -103,7 +103,7 @@ internal sealed class BlobTransfer(ArchiveImage image, Task verification, Progre
         }
     }
 
-    private bool IsDiffId(Digest digest) => image.Platforms.Any(platform => platform.DiffIds.Contains(digest));
+    private bool IsDiffId(Digest digest) => image.Entries.Any(entry => entry.DiffIds.Contains(digest));
 
     private void Confirm(Descriptor blob, long offset)
     {

@@ -27,7 +27,7 @@ internal sealed class DiffIdCheck : IDisposable
     /// <exception cref="InvalidDataException">A layer is corrupt, or has another diff ID.</exception>
     public async Task VerifyAsync(ArchiveImage image, LoadedBlobs loaded, CancellationToken cancellationToken)
     {
-        var pairs = image.Platforms.SelectMany(platform => platform.Content.Layers.Zip(platform.DiffIds));
+        var pairs = image.Entries.SelectMany(entry => entry.Content.Layers.Zip(entry.DiffIds));
         foreach (var (layer, stated) in pairs)
         {
             await using var content = image.Source.TryOpen(layer);

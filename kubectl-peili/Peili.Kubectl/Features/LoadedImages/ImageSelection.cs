@@ -53,13 +53,12 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
         MediaType = MediaTypeOf(image),
         TargetSize = (int)image.Target.Size,
         Size = image.Blobs.Sum(blob => blob.Size),
-        Manifests = [.. image.Platforms.SelectMany(platform => platform.Content.Indexes.Append(platform.Content.Manifest))
-            .Select(manifest => manifest.Digest).Except([image.Target.Digest]).Select(digest => digest.ToString())],
+        Manifests = [.. image.Manifests.Select(digest => digest.ToString())],
         Platforms = [.. image.NodePlatforms.Distinct().Select(platform => platform.ToString())],
         Blobs = LoadedContent.ListBlobs(image.Blobs),
     };
 
-    /// <summary>Leaves out the platforms that no node would choose, which would only fill the budget.</summary>
+    /// <summary>Leaves out the platforms that no node would fetch, which would only fill the budget.</summary>
     /// <exception cref="LoadException">None is left.</exception>
     public static ArchiveImage KeepNodePlatforms(ArchiveImage image)
     {
@@ -70,12 +69,24 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
                 $"no node can run {image.Name}: it is built for {platforms}, and Peili's nodes are linux/amd64 or linux/arm64");
         }
 
-        return image with { Platforms = [.. image.Platforms.Where(platform => platform.NodePlatforms.Count > 0)] };
+        return LimitEntries(image with { Platforms = [.. image.Platforms.Where(platform => platform.NodePlatforms.Count > 0)] });
     }
 
     /// <summary>Returns the last part of a name, with its tag or else its digest.</summary>
     public static string ShortNameOf(ImageReference name) =>
         name.Tag is null ? $"{name.BaseName}@{name.Digest}" : $"{name.BaseName}:{name.Tag}";
+
+    /// <summary>Leaves out the further entries if a LoadedImage cannot list them all. Older containerd releases need none.</summary>
+    private static ArchiveImage LimitEntries(ArchiveImage image)
+    {
+        if (image.Manifests.Count() <= LoadedContent.MaxManifests)
+        {
+            return image;
+        }
+
+        var further = image.FurtherEntries.Select(entry => entry.Content.Manifest.Digest);
+        return image with { FurtherEntries = [], MissingEntries = [.. image.MissingEntries, .. further] };
+    }
 
     private static string MediaTypeOf(ArchiveImage image) => image.Target.MediaType switch
     {
@@ -95,7 +106,7 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
 
         // Bundles overlap, and may have one image in different formats or with different platforms. Its config identifies it.
         var distinct = new List<ArchiveImage>();
-        foreach (var image in runnable.OrderByDescending(image => image.Platforms.Count))
+        foreach (var image in runnable.OrderByDescending(image => image.Platforms.Count).ThenBy(image => image.MissingEntries.Count))
         {
             var known = distinct.SelectMany(ConfigsOf);
             if (ConfigsOf(image).Except(known).Any())
@@ -109,7 +120,7 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
             throw new LoadException($"several images would be named {images[0].Name}. Save and load them one by one");
         }
 
-        return distinct.Count == 1 ? distinct[0] : MergedImage.Merge(distinct);
+        return distinct.Count == 1 ? distinct[0] : LimitEntries(MergedImage.Merge(distinct));
 
         static IEnumerable<Digest> ConfigsOf(ArchiveImage image) => image.Platforms.Select(platform => platform.Content.Config.Digest);
     }

@@ -47,6 +47,12 @@ internal sealed class ImageUploader(
         ArchiveImage image, LoadedBlobs loaded, Progress progress, CancellationToken cancellationToken)
     {
         var content = loaded.Widen(ImageSelection.ContentOf(image));
+        if (image.MissingEntries.Select(digest => digest.ToString()).Except(content.Manifests).FirstOrDefault() is { } missing)
+        {
+            writeLine($"warning: {image.Name} is loaded without the entry {missing} of its index, so containerd 2.1 and later may fail to "
+                + $"pull it. Save it with all entries for its platforms ({LoadedContent.MaxManifests} at most), or without its index");
+        }
+
         var retry = CreateRetry(image.Name!.ToString());
         var known = loaded.Find(image.Name);
         var formerTag = FormerDigests.FindRestoredTag(image, known);

@@ -20,7 +20,15 @@ internal sealed class MergedImage(IReadOnlyList<ArchiveImage> parts, Descriptor 
             .OrderBy(platform => platform.NodePlatforms[0].Architecture, StringComparer.Ordinal).ToList();
         if (images.All(image => image.Target.Digest == first.Target.Digest))
         {
-            return first with { Platforms = platforms, Source = new MergedImage(images, first.Target, generated: null) };
+            var further = images.SelectMany(image => image.FurtherEntries).ToList();
+            var present = platforms.Concat(further).Select(entry => entry.Content.Manifest.Digest);
+            return first with
+            {
+                Platforms = platforms,
+                FurtherEntries = further,
+                MissingEntries = [.. images.SelectMany(image => image.MissingEntries).Except(present)],
+                Source = new MergedImage(images, first.Target, generated: null),
+            };
         }
 
         var entries = platforms.SelectMany(platform => platform.NodePlatforms.Select(node => EntryOf(platform.Content.Manifest, node)));

@@ -22,6 +22,12 @@ internal sealed record ImageCopies(
     /// <summary>Who would get the image; null unless <c>--private-images</c> is <c>Verified</c>.</summary>
     public ImageGrant? Grant { get; init; }
 
+    /// <summary>True if the nodes have the files of the index's first entry for the platform only in a later entry.</summary>
+    public bool LacksFirstEntry { get; init; }
+
+    /// <summary>True if the nodes have the first entry, but lack a part of a later one. That is no <see cref="Obstacle"/>.</summary>
+    public bool LacksOtherEntry { get; init; }
+
     /// <summary>The result for an image whose copies were not counted.</summary>
     public static ImageCopies Of(string image, PullObstacle obstacle) => new(image, obstacle, null, [], false, null, 0, []);
 }

@@ -13,4 +13,7 @@ internal sealed record HolderReport(
 {
     /// <summary>True if it is on the node's disk, but a filter or the list of registries keeps it from other nodes.</summary>
     public bool IsWithheld { get; init; }
+
+    /// <summary>True if it lacks a part of a further entry of the index for the platform, which containerd 2.1 and later fetch.</summary>
+    public bool LacksOtherEntry { get; init; }
 }

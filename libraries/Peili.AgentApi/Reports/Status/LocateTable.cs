@@ -39,7 +39,14 @@ internal static class LocateTable
             .. report.Holders.Select(holder =>
                 (Cell[])[holder.Node, holder.Address, holder.Zone, DigestOf(holder, page), Holding(holder, report)]),
         ]);
-        if (report.Holders.All(holder => holder.Holds != true) && report.Holders.Any(holder => holder.Lacks == "layers"))
+        var lacksEntry = report.Holders.Any(holder => holder.LacksOtherEntry);
+        if (lacksEntry)
+        {
+            page.Paragraph("The index has several entries for this platform. containerd 2.1 and later fetch all, and some are incomplete.");
+        }
+
+        var hasWholeCopy = report.Holders.Any(holder => holder is { Holds: true, LacksOtherEntry: false });
+        if (!hasWholeCopy && (lacksEntry || report.Holders.Any(holder => holder.Lacks == "layers")))
         {
             var remedy = tools.WithoutCtr ?? "On one of these nodes, run:";
             page.Paragraph($"What to do: another pull fetches no layer that is already unpacked. {remedy}");
@@ -66,6 +73,7 @@ internal static class LocateTable
     private static Cell Holding(HolderReport holder, LocateReport report) => holder switch
     {
         { IsWithheld: true } => new Cell("yes, but filtered", Tint.Yellow),
+        { LacksOtherEntry: true } => new Cell("only for containerd before 2.1", Tint.Yellow),
         { Holds: true, Announced: true } => new Cell("yes", Tint.Green),
         { Holds: true } => new Cell("yes, not announced yet", Tint.Green),
         { Lacks: { } part } => new Cell($"no, lacks {part}", Tint.Yellow),

@@ -12,19 +12,25 @@ internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness,
     /// <summary>Header of a peer's HEAD request for a tag: the architecture of the node that asks. Older agents ignore it.</summary>
     public const string RequestHeader = "Peili-Architecture";
 
-    /// <summary>Header of the response: completeness and Unix time in milliseconds, such as <c>Complete 1798156800000</c>.</summary>
+    /// <summary>
+    /// Header of the response: completeness, Unix time in milliseconds, and any <see cref="Gap"/>, such as <c>Complete 1798156800000</c>.
+    /// </summary>
     public const string ResponseHeader = "Peili-Tag-Version";
 
+    /// <summary>What the node lacks of the other entries for the platform. It is only reported. Agents before 0.9.0 report none.</summary>
+    public EntryGap Gap { get; init; }
+
     /// <summary>The value of <see cref="ResponseHeader"/>.</summary>
-    public string HeaderValue => string.Create(CultureInfo.InvariantCulture, $"{Completeness} {NamedAt.ToUnixTimeMilliseconds()}");
+    public string HeaderValue => string.Create(
+        CultureInfo.InvariantCulture, $"{Completeness} {NamedAt.ToUnixTimeMilliseconds()}{(Gap == EntryGap.None ? "" : $" {Gap}")}");
 
     /// <summary>Reads a peer's response. Without a valid header, completeness and time are unknown.</summary>
     public static TagVersion Parse(Digest digest, string? header) =>
-        header?.Split(' ') is [var word, var number, ..]
+        header?.Split(' ') is [var word, var number, .. var rest]
         && Enum.TryParse<ImageCompleteness>(word, out var completeness) && Enum.IsDefined(completeness)
         && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
         && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ? new TagVersion(digest, completeness, DateTimeOffset.FromUnixTimeMilliseconds(milliseconds))
+            ? new TagVersion(digest, completeness, DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)) { Gap = ParseGap(rest) }
             : new TagVersion(digest, ImageCompleteness.Unknown, DateTimeOffset.UnixEpoch);
 
     /// <summary>Returns the newest of the most complete versions. The order of the input does not matter.</summary>
@@ -33,4 +39,7 @@ internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness,
         .ThenByDescending(version => version.NamedAt.ToUnixTimeMilliseconds())
         .ThenBy(version => version.Digest.Hex, StringComparer.Ordinal)
         .FirstOrDefault();
+
+    private static EntryGap ParseGap(string[] words) =>
+        words is [var word, ..] && Enum.TryParse<EntryGap>(word, out var gap) && Enum.IsDefined(gap) ? gap : EntryGap.None;
 }

@@ -20,6 +20,9 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     private const int MaxDocumentBytes = 2 * 1024 * 1024;
 
     private readonly SortedSet<string> _silent = new(StringComparer.Ordinal);
+
+    /// <summary>The manifests and configs that were searched for; null for one that no node has delivered.</summary>
+    private readonly Dictionary<Digest, byte[]?> _documents = [];
     private int _remainingBytes = MaxDocumentBytes;
 
     /// <summary>True for an image volume. containerd selects the platform in an index, but takes a single manifest of any.</summary>
@@ -44,10 +47,19 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
             IsSample = !isExhaustive || holders.Exists(entry => entry.Version.Completeness == ImageCompleteness.Unknown),
             OnlyOn = holders is [var only] ? only.Source.Node : null,
         };
+        List<Source> sources = [.. holders.Select(entry => entry.Source)];
         if (complete.Count < Math.Min(2, holders.Count))
         {
-            result = await CheckBlobsAsync(result, digest, [.. holders.Select(entry => entry.Source)], complete, cancellationToken);
+            result = await CheckBlobsAsync(result, digest, sources, complete, cancellationToken);
             result = result with { IsSample = !isExhaustive || (result.IsSample && result.Copies.Count < holders.Count) };
+        }
+
+        var hasWholeCopy = holders.Exists(entry => IsComplete(entry) && entry.Version.Gap == EntryGap.None);
+        var mayHaveGap = holders.Exists(entry => entry.Version.Gap != EntryGap.None) || HasSeveralEntries();
+        if (!hasWholeCopy && mayHaveGap && result.Obstacle is PullObstacle.None or PullObstacle.MissingBlobs)
+        {
+            var gap = await FindGapAsync(digest, sources, cancellationToken);
+            result = result with { LacksFirstEntry = gap == EntryGap.FirstEntry, LacksOtherEntry = gap == EntryGap.OtherEntry };
         }
 
         return result with { Silent = [.. _silent] };
@@ -88,11 +100,11 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     private async Task<ImageCopies> CheckBlobsAsync(
         ImageCopies result, Digest root, List<Source> holders, List<Source> complete, CancellationToken cancellationToken)
     {
-        var (platform, documents, isExhaustive) = await ReadPlatformAsync(root, holders, cancellationToken);
+        var (platform, isExhaustive) = await ReadAsync(holders, read => FindPlatform(root, read), cancellationToken);
         var children = new List<Descriptor>();
-        if (platform == PlatformImage.None || !Manifest.TryReadChildren(documents[platform.Manifest], children))
+        if (platform == PlatformImage.None || !Manifest.TryReadChildren(_documents[platform.Manifest], children))
         {
-            return Fail(documents.ContainsValue(null) ? PullObstacle.PlatformNotHeld : PullObstacle.PlatformNotBuilt);
+            return Fail(_documents.ContainsValue(null) ? PullObstacle.PlatformNotHeld : PullObstacle.PlatformNotBuilt);
         }
 
         var (missing, onlyOn, withAll) = (0, result.OnlyOn, holders.ToHashSet());
@@ -116,25 +128,70 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
             complete.Contains(source) || await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
     }
 
-    /// <summary>Repeats the platform's selection, and fetches the documents that it lacked, until it needs no more.</summary>
-    private async Task<(PlatformImage Platform, Dictionary<Digest, byte[]?> Documents, bool IsExhaustive)> ReadPlatformAsync(
-        Digest root, List<Source> holders, CancellationToken cancellationToken)
+    /// <summary>Returns true if an index that was read has more than one entry for the platform.</summary>
+    private bool HasSeveralEntries() => _documents.Values.OfType<byte[]>().Select(json => ManifestDocument.ParseOrNull(json))
+        .Any(document => document is not null && Platform.Linux(architecture).ListFitting(document.Entries).Count > 1);
+
+    private PlatformImage FindPlatform(Digest root, Func<Digest, byte[]?> read)
     {
-        var documents = new Dictionary<Digest, byte[]?>();
+        var takesAnyPlatform = IsVolume && read(root) is { } document && IsSingleManifest(document);
+        return new PlatformContent(read, _ => true, takesAnyPlatform ? null : Platform.Linux(architecture)).Find(root);
+    }
+
+    /// <summary>Checks the other entries for the platform, of which each node may have another part.</summary>
+    private async Task<EntryGap> FindGapAsync(Digest root, List<Source> holders, CancellationToken cancellationToken)
+    {
+        var isFound = new Dictionary<Digest, bool>();
+        var unasked = new HashSet<Digest>();
+        var platform = Platform.Linux(architecture);
+        while (true)
+        {
+            var (gap, _) = await ReadAsync(holders, read => new PlatformContent(read, MayExist, platform).FindGap(root), cancellationToken);
+            if (unasked.Count == 0)
+            {
+                return gap;
+            }
+
+            foreach (var blob in unasked)
+            {
+                isFound[blob] = (await FindAsync(blob, holders, 1, HasAsync, cancellationToken)).Found.Count > 0;
+            }
+
+            unasked.Clear();
+        }
+
+        bool MayExist(Digest blob)
+        {
+            if (!isFound.TryGetValue(blob, out var exists))
+            {
+                unasked.Add(blob);
+                return true;
+            }
+
+            return exists;
+        }
+
+        async Task<bool> HasAsync(Source source, ContentRequest blob) =>
+            await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
+    }
+
+    /// <summary>Repeats an evaluation of the image, and fetches the documents that it lacked, until it needs no more.</summary>
+    private async Task<(T Result, bool IsExhaustive)> ReadAsync<T>(
+        List<Source> holders, Func<Func<Digest, byte[]?>, T> evaluate, CancellationToken cancellationToken)
+    {
         var wanted = new HashSet<Digest>();
         var isExhaustive = true;
         while (true)
         {
-            var takesAnyPlatform = IsVolume && Read(root) is { } document && IsSingleManifest(document);
-            var platform = new PlatformContent(Read, _ => true, takesAnyPlatform ? null : Platform.Linux(architecture)).Find(root);
-            if (wanted.Count == 0 || documents.Count + wanted.Count > MaxDocuments)
+            var result = evaluate(Read);
+            if (wanted.Count == 0 || _documents.Count + wanted.Count > MaxDocuments)
             {
-                return (platform, documents, isExhaustive && wanted.Count == 0);
+                return (result, isExhaustive && wanted.Count == 0);
             }
 
             foreach (var digest in wanted)
             {
-                documents[digest] = null;
+                _documents[digest] = null;
                 var (found, isAll) = await FindAsync(digest, holders, 1, FetchAsync, cancellationToken);
                 isExhaustive &= (isAll || found.Count > 0) && _remainingBytes > 0;
             }
@@ -144,7 +201,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
 
         byte[]? Read(Digest digest)
         {
-            if (!documents.TryGetValue(digest, out var document))
+            if (!_documents.TryGetValue(digest, out var document))
             {
                 wanted.Add(digest);
             }
@@ -153,7 +210,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
         }
 
         async Task<bool> FetchAsync(Source source, ContentRequest blob) =>
-            (documents[blob.Digest!.Value] = await ReadDocumentAsync(source, blob, cancellationToken)) is not null;
+            (_documents[blob.Digest!.Value] = await ReadDocumentAsync(source, blob, cancellationToken)) is not null;
     }
 
     private async Task<byte[]?> ReadDocumentAsync(Source source, ContentRequest blob, CancellationToken cancellationToken)

@@ -11,10 +11,10 @@ internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
     private Dictionary<string, long> _sizes = [];
 
     /// <summary>Finding a state reads manifests from the disk. It stays valid while the image has the same blobs.</summary>
-    private Dictionary<(Digest Target, long Size), LayerState?> _states = [];
+    private Dictionary<(Digest Target, long Size), (LayerState? Layers, EntryGap Gap)> _states = [];
 
     /// <summary>Returns an image by containerd's name; null if the snapshot does not have it.</summary>
-    public (Digest Target, long Size, LayerState Layers)? Find(ImageStoreSnapshot snapshot, string name)
+    public (Digest Target, long Size, LayerState Layers, EntryGap Gap)? Find(ImageStoreSnapshot snapshot, string name)
     {
         if (!snapshot.TryResolve(name, out var target))
         {
@@ -31,11 +31,13 @@ internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
             var size = _sizes.GetValueOrDefault(name);
             if (!_states.TryGetValue((target, size), out var state))
             {
-                state = watcher.ContentStore is { } store ? StateOf(store, snapshot, target) : null;
+                state = watcher.ContentStore is { } store
+                    ? (StateOf(store, snapshot, target), PlatformContent.FindOwnGap(store, snapshot, target))
+                    : default;
                 _states[(target, size)] = state;
             }
 
-            return (target, size, state ?? filler.StateOf(name));
+            return (target, size, state.Layers ?? filler.StateOf(name), state.Gap);
         }
     }
 
@@ -46,7 +48,7 @@ internal sealed class HeldImages(ImageStoreWatcher watcher, LayerFiller filler)
 
         // An image that cannot be read counts as incomplete, so those are read again.
         var present = snapshot.Targets.Select(image => (image.Value, _sizes.GetValueOrDefault(image.Key))).ToHashSet();
-        _states = _states.Where(state => state.Value is not null && present.Contains(state.Key)).ToDictionary();
+        _states = _states.Where(state => state.Value.Layers is not null && present.Contains(state.Key)).ToDictionary();
     }
 
     private static Dictionary<string, long> SumSizes(ImageStoreSnapshot snapshot)

@@ -98,6 +98,14 @@ internal sealed class InventoryReport(ImageStoreWatcher watcher, HeldImages imag
     private InventoryImage Describe(ImageStoreSnapshot snapshot, string name)
     {
         var image = images.Find(snapshot, name)!.Value;
-        return new InventoryImage { Name = name, Digest = image.Target.ToString(), Size = image.Size, Layers = image.Layers };
+        return new InventoryImage
+        {
+            Name = name,
+            Digest = image.Target.ToString(),
+            Size = image.Size,
+            Layers = image.Layers,
+            LacksFirstEntry = image.Gap == EntryGap.FirstEntry,
+            LacksOtherEntry = image.Gap == EntryGap.OtherEntry,
+        };
     }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Peili.AgentApi;
+using Peili.Containerd;
+using Peili.Containerd.Pinning;
 
 namespace Peili.NodeAgent.Features.LoadedImages;
 
@@ -31,10 +33,18 @@ internal sealed class HeldCopies
 
     public bool HasBlob(Digest blob) => _copies.Values.Any(copy => copy.Blobs?.Contains(blob) == true);
 
-    public LoadedCopy Describe(Digest target)
+    /// <summary>Returns true if the snapshot has the pin and all blobs of a copy with every listed manifest.</summary>
+    public bool IsIntact(LoadedImage image, ImageStoreSnapshot snapshot) =>
+        snapshot.TryResolve(ImagePins.NameOf(image.Digest), out _) && BlobsOf(image.Digest) is { } blobs
+        && blobs.IsSupersetOf(image.Manifests) && blobs.All(snapshot.Contains);
+
+    /// <summary>A copy is held only once the snapshot has it, because peers learn of its blobs from there.</summary>
+    public LoadedCopy Describe(LoadedImage image, ImageStoreSnapshot snapshot)
     {
-        var copy = _copies.GetValueOrDefault(target);
-        return new LoadedCopy { Digest = target.ToString(), State = copy?.State ?? CopyState.Copying, Message = copy?.Message ?? "" };
+        var copy = _copies.GetValueOrDefault(image.Digest);
+        var isCopying = copy is null || (copy.State == CopyState.Held && !IsIntact(image, snapshot));
+        var state = isCopying ? CopyState.Copying : copy!.State;
+        return new LoadedCopy { Digest = image.Digest.ToString(), State = state, Message = copy?.Message ?? "" };
     }
 
     private sealed record Copy(CopyState State, string Message, IReadOnlySet<Digest>? Blobs);

@@ -16,6 +16,10 @@ internal sealed class LoadList
 
     public IReadOnlyList<LoadedImage> Images { get; }
 
+    /// <summary>One image for each digest of which this node keeps a copy: of its names, the one with the most manifests.</summary>
+    public IEnumerable<LoadedImage> Kept =>
+        Images.Where(image => image.Entry.Keep).GroupBy(image => image.Digest, (_, names) => names.MaxBy(name => name.Manifests.Count)!);
+
     /// <summary>The images that may be pinned here.</summary>
     public IEnumerable<LoadedImage> Stored => Images.Where(image => image.Entry.Keep || image.Entry.TokenDigest.Length > 0);
 

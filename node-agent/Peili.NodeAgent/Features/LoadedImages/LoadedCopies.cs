@@ -81,14 +81,13 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
         var list = _names.List;
         if (list != _wantedList && !_options.Inspect)
         {
-            _wanted = list.Images.Where(image => image.Entry.Keep).DistinctBy(image => image.Digest)
-                .ToDictionary(image => image.Digest, TakeOver);
+            _wanted = list.Kept.ToDictionary(image => image.Digest, TakeOver);
             _wantedList = list;
         }
 
         // After a restart, the copies that are only to be verified must not wait for a transfer.
         // In a drain, former digests must not take the room that tags need.
-        var missing = _wanted.Values.Where(copy => copy.Attempt is not null || !IsIntact(copy));
+        var missing = _wanted.Values.Where(copy => copy.Attempt is not null || !_copies.IsIntact(copy.Image, _store.Snapshot));
         return [.. missing.OrderByDescending(IsPinned).ThenBy(copy => copy.Image.Entry.ByDigest)];
     }
 
@@ -142,8 +141,6 @@ internal sealed partial class LoadedCopies : ImageList<WantedCopy>
     }
 
     private bool IsPinned(WantedCopy copy) => _store.Snapshot.TryResolve(ImagePins.NameOf(copy.Image.Digest), out _);
-
-    private bool IsIntact(WantedCopy copy) => IsPinned(copy) && _copies.BlobsOf(copy.Image.Digest)?.All(_store.Snapshot.Contains) == true;
 
     private void RecordFailure(LoadedImage image, CopyState state, string reason)
     {

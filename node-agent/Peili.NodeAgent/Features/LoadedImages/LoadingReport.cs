@@ -22,12 +22,13 @@ internal sealed class LoadingReport(
         }
 
         var list = names.List;
-        var stored = list.Stored.Where(image => image.Entry.Keep || copies.BlobsOf(image.Digest) is not null);
+        var uploaded = list.Stored.Where(image => copies.BlobsOf(image.Digest) is not null);
+        var snapshot = watcher.Current ?? ImageStoreSnapshot.Empty;
         status.Loading = new LoadingStatus
         {
             Version = list.Request.Version,
             MaxRequest = AgentMethods.MaxLoadRequest,
-            Copies = { stored.Select(image => image.Digest).Distinct().Select(copies.Describe) },
+            Copies = { list.Kept.UnionBy(uploaded, image => image.Digest).Select(image => copies.Describe(image, snapshot)) },
             CannotPin = ReleaseNumber.TryParse(watcher.State.Version?.Version, out var release) && !ImagePins.IsSupported(release),
         };
         if (status.Loading is { CannotPin: true, Copies.Count: > 0 })

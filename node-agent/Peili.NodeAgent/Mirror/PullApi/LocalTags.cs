@@ -24,7 +24,7 @@ internal sealed partial class LocalTags(
             if (watcher is { ContentStore: { } store, Current: { } snapshot })
             {
                 var content = new PlatformContent(store, snapshot.Contains, Platform.Linux(architecture));
-                version = version with { Completeness = content.Check(digest) };
+                version = version with { Completeness = content.Check(digest), Gap = content.FindGap(digest) };
             }
 
             return await containerd.GetImageUpdateTimeAsync(name, digest, s_timeout, cancellationToken) is { } pulledAt

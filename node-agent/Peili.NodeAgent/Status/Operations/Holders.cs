@@ -61,7 +61,10 @@ internal sealed class Holders(
             ImageCompleteness.OtherPlatform => Platform.Node.ToString(),
             _ => null,
         };
-        return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks);
+        return new HolderReport(node, address, zone, announced, Holds: lacks is null, version.Digest.ToString(), lacks)
+        {
+            LacksOtherEntry = version.Gap == EntryGap.OtherEntry,
+        };
     }
 
     private static HolderReport Withholding(string node, string address, string zone) =>

@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Oci;
 
 namespace Peili.Operator.Cluster.Agents;
 
@@ -7,4 +8,18 @@ namespace Peili.Operator.Cluster.Agents;
 /// <param name="Digest">The digest that the name stands for on the node.</param>
 /// <param name="Size">Its compressed size in bytes.</param>
 /// <param name="Layers">The state of its layers. Agents before 0.3.0 report none, and count as complete.</param>
-internal sealed record HeldImage(string Name, string Digest, long Size, LayerState Layers);
+internal sealed record HeldImage(string Name, string Digest, long Size, LayerState Layers)
+{
+    /// <summary>What it lacks of the other entries for its platform. Only an inventory reports that.</summary>
+    public EntryGap Gap { get; init; }
+
+    public static HeldImage Of(InventoryImage image) => new(image.Name, image.Digest, image.Size, image.Layers)
+    {
+        Gap = image switch
+        {
+            { LacksFirstEntry: true } => EntryGap.FirstEntry,
+            { LacksOtherEntry: true } => EntryGap.OtherEntry,
+            _ => EntryGap.None,
+        },
+    };
+}

@@ -26,7 +26,6 @@ internal sealed record NodeInventory(ulong Version, HeldImage[] Images)
             return known;
         }
 
-        var images = reported.Images.Select(image => new HeldImage(image.Name, image.Digest, image.Size, image.Layers));
-        return new NodeInventory(reported.Version, [.. images.Select(pool.Share)]);
+        return new NodeInventory(reported.Version, [.. reported.Images.Select(HeldImage.Of).Select(pool.Share)]);
     }
 }

@@ -50,6 +50,13 @@ internal static class ImageSetReasons
     /// <remarks>If pods need it there, use one set for each architecture. Otherwise narrow <c>spec.nodeSelector</c>.</remarks>
     public const string PlatformWithoutCopy = nameof(PlatformWithoutCopy);
 
+    /// <summary>
+    /// <c>Degraded</c> is false, but an index has <see href="../images.md#indexes-with-several-entries">several entries</see> for a
+    /// platform, and no copy has all of them. The message names the containerd releases that may fail in an outage.
+    /// </summary>
+    /// <remarks>While the registry is up, run the command that <c>kubectl peili locate</c> prints.</remarks>
+    public const string EntriesMissing = nameof(EntriesMissing);
+
     /// <summary>The operator may not read workloads.</summary>
     /// <remarks>Grant it the <see href="../images.md#images-of-workloads">optional role</see>.</remarks>
     public const string WorkloadsForbidden = nameof(WorkloadsForbidden);

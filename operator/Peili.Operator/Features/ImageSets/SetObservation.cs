@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using Peili.AgentApi;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Oci;
 using Peili.Operator.Cluster.Agents;
 
 namespace Peili.Operator.Features.ImageSets;
@@ -172,6 +173,9 @@ internal sealed record SetObservation(ImageSet Set, IReadOnlyList<Node> Nodes, I
 
     /// <summary>Returns the state of an image's layers on a node; null if the node does not have the image.</summary>
     public LayerState? LayersOf(Node node, int image) => Wanted(node, image)?.Layers;
+
+    /// <summary>What a node's copy lacks of the other entries for its platform.</summary>
+    public EntryGap GapOf(Node node, int image) => Wanted(node, image)?.Gap ?? EntryGap.None;
 
     /// <summary>Whether a node has an image with all its layers. Only then can other nodes pull it from there.</summary>
     public bool IsCopy(Node node, int image) => LayersOf(node, image) is LayerState.Complete or LayerState.OtherPlatform;

@@ -142,11 +142,15 @@ internal sealed class LoadPlan
         }
     }
 
-    /// <summary>Agents report copies by digest. So all names of an index must have the same manifests, or some would get no copy.</summary>
+    /// <summary>
+    /// Agents report copies by digest. So all names of an index must have the same platforms, or some would get no copy. An upload may
+    /// add further entries for them, which the holders then fetch.
+    /// </summary>
     private LoadRefusal? CheckPlatforms(LoadedContent content)
     {
         if (!_admitted.TryGetValue(content.Digest, out var other)
-            || content.Manifests.ToHashSet(StringComparer.Ordinal).SetEquals(other.Content.Manifests))
+            || (content.Manifests.ToHashSet(StringComparer.Ordinal).IsSupersetOf(other.Content.Manifests)
+                && content.Platforms.ToHashSet(StringComparer.Ordinal).IsSubsetOf(other.Content.Platforms)))
         {
             return null;
         }

@@ -10,6 +10,8 @@ public sealed class PlatformContentTests
 
     private readonly Dictionary<Digest, byte[]> _blobs = [];
 
+    private PlatformContent Content => new(_blobs.GetValueOrDefault, _blobs.ContainsKey, s_node);
+
     [Fact]
     public async Task A_node_with_only_a_higher_variant_of_an_index_is_not_complete()
     {
@@ -73,10 +75,59 @@ public sealed class PlatformContentTests
         reads.ShouldBe(ImageWalk.MaxIndexDepth + 1);
     }
 
+    [Fact]
+    public async Task An_entry_that_needs_a_feature_of_the_system_is_skipped()
+    {
+        var erofs = AddImage("amd64", "erofs");
+        var plain = AddImage("amd64", "");
+        var withFeature = Entry(erofs, "amd64", "").Replace("\"os\":", "\"os.features\":[\"erofs\"],\"os\":", StringComparison.Ordinal);
+        var withNone = Entry(plain, "amd64", "").Replace("\"os\":", "\"os.features\":[],\"os\":", StringComparison.Ordinal);
+        var index = Add($$"""{"manifests":[{{withFeature}},{{withNone}}]}""");
+        _blobs.Remove(erofs);
+
+        Find(index).Manifest.ShouldBe(plain);
+        Content.FindGap(index).ShouldBe(EntryGap.None);
+        (await StageAsync(index)).ShouldHaveSingleItem().Blob.Digest.ShouldBe(Find(index).Layers[0].Digest);
+    }
+
+    [Theory]
+    [InlineData("", EntryGap.None, "gzip")]
+    [InlineData("zstd manifest", EntryGap.OtherEntry, "gzip")]
+    [InlineData("zstd layer", EntryGap.OtherEntry, "gzip")]
+    [InlineData("gzip layer", EntryGap.FirstEntry, "zstd")]
+    public void Of_two_compressions_the_complete_one_counts_and_the_other_is_a_gap(string absent, EntryGap gap, string mostComplete)
+    {
+        var config = Add($$"""{"architecture":"amd64","rootfs":{"diff_ids":["{{Add("files")}}"]} }""");
+        var blobs = new Dictionary<string, Digest>();
+        foreach (var name in new[] { "gzip", "zstd" })
+        {
+            blobs[$"{name} layer"] = Add(name);
+            blobs[$"{name} manifest"] = Add($$"""{"config":{"digest":"{{config}}"},"layers":[{"digest":"{{blobs[$"{name} layer"]}}"}]}""");
+        }
+
+        var entries = $"{Entry(blobs["gzip manifest"], "amd64", "")},{Entry(blobs["zstd manifest"], "amd64", "")}";
+        var index = Add($$"""{"manifests":[{{entries}}]}""");
+        _blobs.Remove(blobs.GetValueOrDefault(absent));
+
+        Content.FindGap(index).ShouldBe(gap);
+        Content.FindMostComplete(index).Manifest.ShouldBe(blobs[$"{mostComplete} manifest"]);
+        Content.FindMostComplete(index).Completeness.ShouldBe(ImageCompleteness.Complete);
+    }
+
+    [Fact]
+    public void A_later_entry_with_other_files_does_not_stand_in_for_the_first()
+    {
+        var first = AddImage("amd64", "");
+        var index = Add($$"""{"manifests":[{{Entry(first, "amd64", "")}},{{Entry(AddImage("x86_64", ""), "amd64", "")}}]}""");
+        _blobs.Remove(Find(first).Layers[0].Digest);
+
+        Content.FindMostComplete(index).Completeness.ShouldBe(ImageCompleteness.Partial);
+    }
+
     private static string Entry(Digest manifest, string architecture, string variant) =>
         $$"""{"digest":"{{manifest}}","platform":{"os":"linux","architecture":"{{architecture}}","variant":"{{variant}}"} }""";
 
-    private PlatformImage Find(Digest target) => new PlatformContent(_blobs.GetValueOrDefault, _blobs.ContainsKey, s_node).Find(target);
+    private PlatformImage Find(Digest target) => Content.Find(target);
 
     private Task<IReadOnlyList<ImageLayer>?> StageAsync(Digest target) => new ImageResolver(ReadAsync, ReadAsync, s_node).ResolveAsync(target);
 

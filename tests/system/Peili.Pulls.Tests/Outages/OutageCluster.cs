@@ -132,6 +132,14 @@ public sealed class OutageCluster : IAsyncLifetime
         return File.Exists(file) ? File.ReadAllText(file, Encoding.Latin1) : null;
     }
 
+    /// <summary>Adds a node with an agent, which the caller stops.</summary>
+    public async Task<ClusterNode> AddHolderAsync(ContainerdRelease release)
+    {
+        var node = await AddAsync(release);
+        await StartAgentsAsync([node], _options);
+        return node;
+    }
+
     /// <summary>Adds a node whose containerd has no CRI plugin, and starts its agent.</summary>
     public async Task<ClusterNode> AddWithoutCriAsync(ContainerdRelease release)
     {

@@ -43,8 +43,9 @@ function table(holders) {
       h('td', { 'data-label': 'Holds it' }, h('span', {}, word(holder)))))));
 }
 
-function word({ holds, announced, lacks }) {
+function word({ holds, announced, lacks, lacksOtherEntry }) {
   if (lacks) return h('span', { class: 'badge warn' }, `no, lacks ${lacks}`);
+  if (lacksOtherEntry) return h('span', { class: 'badge warn' }, 'only for containerd before 2.1');
   if (holds) return h('span', { class: 'badge good' }, announced ? 'yes' : 'yes, not announced yet');
   return h('span', { class: 'badge warn' }, holds === false ? 'no longer' : 'no response');
 }

@@ -70,7 +70,8 @@ internal sealed class PlacingNode : ILoggerProvider, ILogger
 
     public Task LoadAsync(params LoadEntry[] entries) => Get<LoadKeeper>().LoadAsync(new LoadRequest { Images = { entries } });
 
-    public LoadedCopy CopyOf(ScriptedImage image) => Get<HeldCopies>().Describe(image.Index.Digest);
+    public LoadedCopy CopyOf(ScriptedImage image) => Get<HeldCopies>().Describe(
+        Get<LoadedNames>().List.Images.First(listed => listed.Digest == image.Index.Digest), Get<INodeStore>().Snapshot);
 
     public Task WaitAsync(double seconds) => _clock.DelayAsync(TimeSpan.FromSeconds(seconds));
 

@@ -171,6 +171,9 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
 
     HeldImage? INodeImages.Find(string node, string image) => Find(node) is var found && found.Images.GetValueOrDefault(image) is { } held
         ? new HeldImage(image, held.Digest, 3_000_000, found.Runs(image) ? LayerState.Complete : LayerState.PlatformMissing)
+        {
+            Gap = found.Gap,
+        }
         : null;
 
     IReadOnlyList<string> INodeImages.HoldersOf(string image) =>

@@ -1,6 +1,7 @@
 using Peili.AgentApi;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
+using Peili.Oci;
 
 namespace Peili.Operator.Tests.Features.ImageSets;
 
@@ -14,6 +15,9 @@ internal sealed class ModelNode(string name, string architecture = "amd64")
     };
 
     public NodeFault Fault { get; set; }
+
+    /// <summary>What its copies lack of the other entries for its platform.</summary>
+    public EntryGap Gap { get; set; }
 
     public ModelStaging Staging { get; set; }
 

@@ -78,13 +78,16 @@ public sealed class LoadPlanTests
     [Theory]
     [InlineData(App)]
     [InlineData($"{App}b")]
-    public void Loaded_index_is_refused_with_other_manifests(string name)
+    public void Loaded_index_is_refused_with_other_platforms_but_takes_further_entries(string name)
     {
         var upload = Image(name, content: name == App ? 1 : null, upload: 1);
-        var other = upload.Spec.Upload! with { Content = ContentOf(1) with { Manifests = [DigestOf(2)] } };
+        var further = upload.Spec.Upload! with { Content = ContentOf(1) with { Manifests = [DigestOf(2)] } };
+        var other = further with { Content = further.Content with { Platforms = ["linux/amd64", "linux/arm64"] } };
         LoadedImage[] stored = name == App ? [] : [Image(App, 1)];
 
         Plan([.. stored, upload], [NodeOf("a")]).Images.ShouldAllBe(image => image.UploadRefusal == null);
+        Plan([.. stored, upload with { Spec = upload.Spec with { Upload = further } }], [NodeOf("a")]).Images
+            .ShouldAllBe(image => image.UploadRefusal == null);
         Plan([.. stored, upload with { Spec = upload.Spec with { Upload = other } }], [NodeOf("a")]).Images
             .Select(image => image.UploadRefusal?.Reason).OfType<string>().ShouldBe([LoadedImageReasons.OtherPlatforms]);
     }

@@ -124,6 +124,7 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
         var holders = (await scene.ReadAsync()).Status!.Nodes;
         var holder = scene.Cluster.Nodes.First(node => node.Name == holders[0]);
         var image = await scene.Cluster.Machines.BuildAsync(recipe, Cancellation);
+        await scene.PluginAsync(0, "save", "--file", scene.PathOf("backup.tar"));
 
         await LoadScene.CtrAsync(holder, "content", "rm", image.Layers[^1].Digest);
         await RealCluster.IsTrueAsync(
@@ -132,7 +133,26 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
 
         (await scene.PluginAsync(1, "save", "--file", scene.PathOf("backup.tar"))).ShouldContain($"the archive lacks {scene.Name},");
         File.Exists(scene.PathOf("backup.tar")).ShouldBeTrue();
-        (await scene.PluginAsync(0, "load", archive)).ShouldContain("1 of 1 copies");
+
+        // The next night's backup replaces a file that lacks the image already.
+        await scene.PluginAsync(1, "save", "--file", scene.PathOf("backup.tar"));
+        var former = Directory.GetFiles(scene.PathOf(""), "backup.2*.tar").ShouldHaveSingleItem();
+        (await scene.PluginAsync(0, "load", former, "--copies", "1")).ShouldContain("1 of 1 copies");
+        await scene.Cluster.PullAsync(0, scene.Name);
+    }
+
+    [Fact]
+    public async Task Index_with_several_entries_for_a_platform_can_be_pulled_from_one_copy_as_soon_as_it_is_loaded()
+    {
+        await using var scene = await LoadScene.StartAsync(shared, "load-entries");
+        EntryKind[] kinds = [EntryKind.Gzip, EntryKind.Zstd, EntryKind.OtherBuild, EntryKind.Erofs];
+        var image = await IndexBuilder.BuildAsync(kinds, seed: 544, scene.PathOf("index"), Cancellation);
+        await image.WriteOciArchiveAsync(scene.PathOf("index.tar"), scene.Name, Cancellation);
+
+        (await scene.PluginAsync(0, "load", scene.PathOf("index.tar"), "--copies", "1")).ShouldNotContain("warning");
+
+        await Task.WhenAll(scene.Cluster.Nodes.Select((_, node) => scene.Cluster.PullAsync(node, scene.Name)));
+        (await scene.ReadAsync()).Spec.Content!.Manifests.ShouldBe(image.Platforms.Take(3).Select(entry => entry.Manifest.Digest));
     }
 
     [Fact]
