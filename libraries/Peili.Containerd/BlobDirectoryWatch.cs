@@ -27,7 +27,7 @@ internal sealed partial class BlobDirectoryWatch : IDisposable
     /// <param name="changes">Told of what happens, from a thread of the watch's own.</param>
     /// <param name="logger">Told why the directory cannot be watched.</param>
     /// <param name="failed">Gets an exception of that thread, which then goes on.</param>
-    public BlobDirectoryWatch(ContentStore store, StoreChanges changes, ILogger logger, Action<Exception>? failed = null)
+    public BlobDirectoryWatch(ContentStore store, StoreChanges changes, ILogger logger, Action<Exception?>? failed = null)
     {
         Store = store;
         _directory = store.BlobDirectory;
@@ -77,7 +77,7 @@ internal sealed partial class BlobDirectoryWatch : IDisposable
         }
     }
 
-    private void Run(Action<Exception>? failed)
+    private void Run(Action<Exception?>? failed)
     {
         using (_inotify)
         {

@@ -15,6 +15,8 @@ public sealed record ImageStoreWatcherOptions
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    /// <summary>Gets an exception of the watching thread, which then goes on. Without it, the exception is unhandled.</summary>
-    public Action<Exception>? ThreadFailed { get; init; }
+    /// <summary>
+    /// Gets an exception of the watching thread, which then goes on, and null once it works again. Without it, the exception is unhandled.
+    /// </summary>
+    public Action<Exception?>? ThreadFailed { get; init; }
 }

@@ -59,8 +59,18 @@ public sealed partial class FailureTable(TimeProvider time, ILogger<FailureTable
     public void RecordOnce(string job, string item, Exception exception) =>
         Record(Failure.Of(job, item, exception) with { Lifetime = DefaultLifetime }, exception);
 
-    /// <summary>Returns <see cref="RecordOnce"/> for a library that does not know this table.</summary>
-    public Action<Exception> RecorderFor(string job) => exception => RecordOnce(job, "", exception);
+    /// <summary>Returns a callback for a library that does not know this table. It records an exception, and null clears that.</summary>
+    public Action<Exception?> RecorderFor(string job) => exception =>
+    {
+        if (exception is null)
+        {
+            Clear(job);
+        }
+        else
+        {
+            RecordOnce(job, "", exception);
+        }
+    };
 
     /// <summary>Removes an entry, after a success.</summary>
     public void Clear(string job, string item = "")

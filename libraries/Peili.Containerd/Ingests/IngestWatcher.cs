@@ -147,7 +147,7 @@ public sealed class IngestWatcher : IDisposable
         return true;
     }
 
-    private void Run(Action<Exception>? failed)
+    private void Run(Action<Exception?>? failed)
     {
         WatchThread.Repeat(TurnAndTell, failed);
         _directory.Abandon();

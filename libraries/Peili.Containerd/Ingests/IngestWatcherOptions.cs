@@ -19,6 +19,8 @@ public sealed record IngestWatcherOptions
     /// <value>The system's.</value>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    /// <summary>Gets an exception of the watching thread, which then goes on. Without it, the exception is unhandled.</summary>
-    public Action<Exception>? ThreadFailed { get; init; }
+    /// <summary>
+    /// Gets an exception of the watching thread, which then goes on, and null once it works again. Without it, the exception is unhandled.
+    /// </summary>
+    public Action<Exception?>? ThreadFailed { get; init; }
 }

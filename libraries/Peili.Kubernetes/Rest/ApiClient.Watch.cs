@@ -33,6 +33,7 @@ public sealed partial class ApiClient
         var opening = _retries.ExecuteAsync(() => _connection.SendAsync(request, deadline), isRead: false, deadline);
         using var answer = await GuardAsync(opening, request, cancellationToken);
         deadline.Restart(options.Timeout + options.Grace);
+        options.Opened?.Invoke();
         await using var stream = await answer.Content.ReadAsStreamAsync(deadline.Token);
         await using var lines = new LineReader(stream, _options.MaxEventBytes);
         while (await GuardAsync(lines.ReadAsync(deadline.Token).AsTask(), request, cancellationToken) is { } line)

@@ -161,6 +161,7 @@ public sealed class Informer<T>
             ResourceVersion = from,
             Timeout = _options.WatchTimeout * (1 + Random.Shared.NextDouble()),
             Grace = _options.WatchGrace,
+            Opened = _options.Watching,
         };
         try
         {

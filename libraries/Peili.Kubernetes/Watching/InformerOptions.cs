@@ -25,4 +25,7 @@ public sealed record InformerOptions
 
     /// <summary>Told of each failure, after which the informer goes on by itself, and how long it waits first.</summary>
     public Action<Exception, TimeSpan>? Failed { get; init; }
+
+    /// <summary>Called whenever the server has accepted a watch, which ends all failures before.</summary>
+    public Action? Watching { get; init; }
 }

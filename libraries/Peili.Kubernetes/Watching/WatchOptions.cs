@@ -16,4 +16,7 @@ public sealed record WatchOptions
 
     /// <summary>How long after <see cref="Timeout"/> a watch that has not ended counts as dead. (Pings find a dead HTTP/2 connection sooner.)</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Called when the server has accepted the watch.</summary>
+    public Action? Opened { get; init; }
 }

@@ -43,7 +43,7 @@ internal sealed class ClusterCache
 
         AgentPods = new AgentPods(Pods);
 
-        InformerOptions Of(ListOptions objects) => new() { Objects = objects, Failed = log.Followed, Unreadable = log.Skipped };
+        InformerOptions Of(ListOptions objects) => log.OptionsFor(objects);
     }
 
     public Informer<RegistryMirror> Mirrors { get; }

@@ -1,20 +1,40 @@
 using Peili.Kubernetes.Rest;
+using Peili.Kubernetes.Watching;
 
 namespace Peili.Operator.Cluster;
 
 /// <summary>Logs what goes wrong with the API server where work goes on by itself.</summary>
 internal sealed partial class FailureLog(ReconcileFailures failures, ILogger<FailureLog> logger)
 {
-    /// <summary>A list or a watch failed, and is tried again.</summary>
-    public void Followed(Exception exception, TimeSpan delay)
+    /// <summary>Returns the options of an informer whose refusals are reported until its watch is accepted again.</summary>
+    public InformerOptions OptionsFor(ListOptions objects)
     {
-        LogFollowed(exception.Message, delay.TotalSeconds);
-        if (exception is ApiException { IsRefused: true } refusal)
+        string? subject = null;
+        return new InformerOptions { Objects = objects, Failed = Fail, Watching = Recover, Unreadable = Skipped };
+
+        void Fail(Exception exception, TimeSpan delay)
         {
-            // Each kind counts by itself. Otherwise one refusal of every watch would pass for a lasting failure.
-            failures.Record($"{refusal.Status?.Details?.Kind ?? "objects"} that its role may not watch", null, exception);
+            Followed(exception, delay);
+            if (exception is ApiException { IsRefused: true } refusal)
+            {
+                // Each kind counts by itself. Otherwise one refusal of every watch would pass for a lasting failure.
+                subject = $"{refusal.Status?.Details?.Kind ?? "objects"} that its role may not watch";
+                failures.Record(subject, null, exception);
+            }
+        }
+
+        void Recover()
+        {
+            if (subject is not null)
+            {
+                failures.Clear(subject);
+                subject = null;
+            }
         }
     }
+
+    /// <summary>A list or a watch failed, and is tried again.</summary>
+    public void Followed(Exception exception, TimeSpan delay) => LogFollowed(exception.Message, delay.TotalSeconds);
 
     /// <summary>An object was read without some of its fields.</summary>
     public void Skipped(string what, IReadOnlyList<string> fields) => LogSkipped(what, string.Join(", ", fields));

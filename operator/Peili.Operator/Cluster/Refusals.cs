@@ -13,6 +13,12 @@ internal sealed class Refusals(TimeProvider time)
 
     private readonly ConcurrentDictionary<string, (string? Mirror, string Message, bool IsOfNodes, DateTimeOffset At)> _refused = new(StringComparer.Ordinal);
 
+    /// <summary>The writes that were refused in the reconcile that is running.</summary>
+    private readonly AsyncLocal<ConcurrentQueue<string>?> _ofThisReconcile = new();
+
+    /// <summary>For each subject, the refused writes since its last successful reconcile.</summary>
+    private readonly ConcurrentDictionary<string, string[]> _ofSubjects = new(StringComparer.Ordinal);
+
     /// <summary>Called when something is refused that was not, or no longer.</summary>
     public Action Changed { get; set; } = static () => { };
 
@@ -31,22 +37,45 @@ internal sealed class Refusals(TimeProvider time)
         try
         {
             var written = await write;
-            if (_refused.TryRemove(what, out _))
-            {
-                Changed();
-            }
-
+            End([what]);
             return written;
         }
         catch (ApiException exception) when (exception.IsRefused)
         {
             var isNews = !_refused.TryGetValue(what, out var before) || before.Message != exception.Message;
             _refused[what] = (mirror, exception.Message, isOfNodes, time.GetUtcNow());
+            _ofThisReconcile.Value?.Enqueue(what);
             if (isNews)
             {
                 Changed();
             }
 
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Runs a reconcile. Its success ends the refusals that it has failed with before, also where it needs those writes no longer: the
+    /// change was undone, or the object is gone.
+    /// </summary>
+    public async Task<T> TrackAsync<T>(string subject, Func<Task<T>> reconcile)
+    {
+        var refusedNow = new ConcurrentQueue<string>();
+        _ofThisReconcile.Value = refusedNow;
+        try
+        {
+            var result = await reconcile();
+            if (_ofSubjects.TryRemove(subject, out var former))
+            {
+                End(former.Except(refusedNow));
+            }
+
+            return result;
+        }
+        catch (ApiException exception) when (exception.IsRefused)
+        {
+            var former = _ofSubjects.GetValueOrDefault(subject, []).Where(_refused.ContainsKey);
+            _ofSubjects[subject] = [.. former.Union(refusedNow)];
             throw;
         }
     }
@@ -65,5 +94,19 @@ internal sealed class Refusals(TimeProvider time)
                 .OrderBy(entry => entry.Value.IsOfNodes).ThenBy(entry => entry.Key, StringComparer.Ordinal)
                 .Select(entry => new Refusal($"{entry.Key}: {entry.Value.Message}", entry.Value.IsOfNodes)),
         ];
+    }
+
+    private void End(IEnumerable<string> writes)
+    {
+        var hasChanged = false;
+        foreach (var what in writes)
+        {
+            hasChanged |= _refused.TryRemove(what, out _);
+        }
+
+        if (hasChanged)
+        {
+            Changed();
+        }
     }
 }

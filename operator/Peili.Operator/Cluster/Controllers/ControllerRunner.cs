@@ -11,7 +11,8 @@ namespace Peili.Operator.Cluster.Controllers;
 /// Runs a controller on its queue, and measures each reconcile. A failure is logged, recorded for the condition Degraded, and retried
 /// with a backoff. It delays no other item.
 /// </summary>
-internal sealed partial class ControllerRunner(OperatorMeter meter, ReconcileFailures failures, ILogger<ControllerRunner> logger)
+internal sealed partial class ControllerRunner(
+    OperatorMeter meter, ReconcileFailures failures, Refusals refusals, ILogger<ControllerRunner> logger)
 {
     /// <summary>Runs the queue's workers until the token fires.</summary>
     /// <param name="queue">The names to reconcile.</param>
@@ -31,8 +32,10 @@ internal sealed partial class ControllerRunner(OperatorMeter meter, ReconcileFai
 
         async Task<TimeSpan?> MeasureAsync(string key, CancellationToken cancellationToken)
         {
-            var requeueAfter = await meter.MeasureAsync(queue.Name, () => ReconcileAsync(key, cancellationToken));
-            failures.Clear(SubjectOf(key).Name);
+            var subject = SubjectOf(key).Name;
+            var requeueAfter = await refusals.TrackAsync(
+                subject, () => meter.MeasureAsync(queue.Name, () => ReconcileAsync(key, cancellationToken)));
+            failures.Clear(subject);
             return requeueAfter;
         }
 

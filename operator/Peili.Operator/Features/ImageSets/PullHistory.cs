@@ -31,6 +31,9 @@ internal sealed class PullHistory
     private readonly Dictionary<(string Node, string Image), Delivery> _deliveries = [];
     private readonly (string? Uid, long? Generation, string Secrets) _spec;
 
+    /// <summary>The images whose reason in the status is from an earlier leader, and still the last thing known.</summary>
+    private readonly HashSet<string> _inherited = new(StringComparer.Ordinal);
+
     /// <summary>The last content hash of each Secret. A deleted Secret may return with other content.</summary>
     private readonly Dictionary<string, string?> _secretVersions = new(StringComparer.Ordinal);
 
@@ -67,9 +70,15 @@ internal sealed class PullHistory
         Since = before._spec == _spec ? before.Since : seen.Now;
         if (before._spec != _spec)
         {
+            if (before._spec == default && seen.Set.Status?.ObservedGeneration == seen.Set.Metadata.Generation)
+            {
+                _inherited.UnionWith(seen.Images.Where(image => image.Reason.Length > 0).Select(image => image.Name));
+            }
+
             return;
         }
 
+        _inherited.UnionWith(before._inherited);
         _streaks = before._streaks.Where(streak => seen.Contains(streak.Key.Image)).ToDictionary();
         _failures = before._failures.Where(failure => Applies(failure.Key)
             && (failure.Value.Kind != FailureKind.Shared || seen.Now - failure.Value.At < s_failureMemory)).ToDictionary();
@@ -113,6 +122,9 @@ internal sealed class PullHistory
     public bool HasFailed(Node node, string image) =>
         _failures.ContainsKey((node.Name, image)) || _streaks.ContainsKey((node.Platform, image));
 
+    /// <summary>Whether the last failure of an image still stands, although no node of the set has it in this history.</summary>
+    public bool IsUnresolved(string image) => _inherited.Contains(image) || _streaks.Keys.Any(streak => streak.Image == image);
+
     public PullFailure? FailureOf(Node node, string image) => _failures.GetValueOrDefault((node.Name, image));
 
     /// <summary>Whether a node cannot be relied on to pull an image: it is at fault, or has failed more than once.</summary>
@@ -123,6 +135,7 @@ internal sealed class PullHistory
     public bool Fail(Node node, PullResult result, DateTimeOffset now)
     {
         var before = FailureOf(node, result.Image);
+        _inherited.Remove(result.Image);
 
         // Between its attempts the kubelet only says that it waits.
         var failure = result.Reason == "ImagePullBackOff" && before is not null
@@ -152,6 +165,7 @@ internal sealed class PullHistory
     /// <summary>Records a successful pull. Nodes that may have failed for a common cause try again at once.</summary>
     public void Succeed(Node node, string image, SetObservation seen)
     {
+        _inherited.Remove(image);
         _failures.Remove((node.Name, image));
         _streaks.Remove((node.Platform, image));
         foreach (var (key, failure) in _failures.Where(failure => failure.Key.Image == image).ToArray())
@@ -171,6 +185,17 @@ internal sealed class PullHistory
         if (before is not { LostAt: null } && !Pods[node.Name].Checks.Contains(image))
         {
             _deliveries[(node.Name, image)] = new Delivery((before?.Count ?? 0) + 1, seen.Now, LostAt: null);
+        }
+    }
+
+    /// <summary>Records that the API server has admitted a node's pod, which ends its refusal.</summary>
+    public void Admit(Node node, DateTimeOffset now)
+    {
+        Pods[node.Name] = Pods[node.Name] with { CreatedAt = now };
+        foreach (var image in Pods[node.Name].Images.Where(image => FailureOf(node, image)?.Reason == PullResult.PodRefused))
+        {
+            _failures.Remove((node.Name, image));
+            _streaks.Remove((node.Platform, image));
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed class PullPodCreator(
                 if (await PrepareAsync(set, node, history.Pods[node.Name], cancellationToken) is { } pod)
                 {
                     await writer.ApplyAsync(HostPod.Kind, pod, cancellationToken, mirror: NoMirror);
-                    history.Pods[node.Name] = history.Pods[node.Name] with { CreatedAt = time.GetUtcNow() };
+                    history.Admit(node, time.GetUtcNow());
                     continue;
                 }
             }

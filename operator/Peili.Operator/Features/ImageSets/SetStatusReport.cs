@@ -48,7 +48,7 @@ internal static class SetStatusReport
         var lost = new LostCopies(seen, history);
         var images = Shorten(seen.Images.Select((image, position) => newest.TryGetValue(position, out var last)
             ? image with { Reason = last.Failure.Reason, Message = $"{last.Node.Name}: {last.Failure.Message}" }
-            : WithoutFailure(seen, position, lost))
+            : WithoutFailure(seen, position, lost, history))
             .Select((image, position) => image with { Nodes = seen.CountsOf(position).Copies }));
         seen = seen with { Images = images };
         var failed = failures.DistinctBy(each => each.Node.Name, StringComparer.Ordinal).Count();
@@ -79,15 +79,19 @@ internal static class SetStatusReport
     private static (string Type, string Status, string Reason, string Message) DegradedOf(
         SetObservation seen, (string Reason, string Message)? problem)
     {
-        var gaps = UncoveredPlatforms.Describe(seen);
+        var uncovered = UncoveredPlatforms.Describe(seen);
+        var notes = string.Join(' ', new[] { uncovered, PartialIndexes.Describe(seen) }.OfType<string>());
         if ((problem ?? WarningOf(seen)) is var (reason, message))
         {
-            return (Degraded, "True", reason, gaps is null ? message : $"{message} {gaps}");
+            return (Degraded, "True", reason, $"{message} {notes}".TrimEnd());
         }
 
-        return gaps is null
-            ? (Degraded, "False", ImageSetReasons.AsExpected, "No pull fails.")
-            : (Degraded, "False", ImageSetReasons.PlatformWithoutCopy, gaps);
+        if (notes.Length == 0)
+        {
+            return (Degraded, "False", ImageSetReasons.AsExpected, "No pull fails.");
+        }
+
+        return (Degraded, "False", uncovered is null ? ImageSetReasons.EntriesMissing : ImageSetReasons.PlatformWithoutCopy, notes);
     }
 
     /// <summary>The first failure, followed by the images that the set's credentials cannot pull; null if all is well.</summary>
@@ -181,7 +185,7 @@ internal static class SetStatusReport
         && ((seen.ShortageOf(image, node.Platform) > 0 && !seen.Has(node, image))
             || (failure.Kind is FailureKind.Shared or FailureKind.Platform && (seen.IsCheckDue(image) || seen.NeedsPermission(image))));
 
-    private static ImageStatus WithoutFailure(SetObservation seen, int position, LostCopies lost)
+    private static ImageStatus WithoutFailure(SetObservation seen, int position, LostCopies lost, PullHistory history)
     {
         var (image, nodes) = (seen.Images[position], seen.Copies - seen.ShortageOf(position));
         if (seen.Watched.IsLeftOut(seen.ReferenceOf(position)))
@@ -205,11 +209,11 @@ internal static class SetStatusReport
             return image with { Reason = loss, Message = advice };
         }
 
-        // What the last leader knew stands until a pull ends.
-        return nodes >= Math.Min(seen.Copies, seen.Nodes.Count) || LostCopies.IsReason(image.Reason)
-            || MissingLayers.IsReason(image.Reason) || image.Reason is SetImages.AwaitingPod or SetImages.TooManyImages
-            ? image with { Reason = "", Message = "" }
-            : image;
+        // What the last leader knew stands until a pull ends. So does a failure that was not its node's fault.
+        var isOfPull = !LostCopies.IsReason(image.Reason) && !MissingLayers.IsReason(image.Reason)
+            && image.Reason is not ("" or SetImages.AwaitingPod or SetImages.TooManyImages);
+        var stands = isOfPull && nodes < Math.Min(seen.Copies, seen.Nodes.Count) && history.IsUnresolved(image.Name);
+        return stands ? image : image with { Reason = "", Message = "" };
     }
 
     private static string SizeOf(SetObservation seen)

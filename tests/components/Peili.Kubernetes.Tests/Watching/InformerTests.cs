@@ -58,6 +58,18 @@ public sealed class InformerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_accepted_watch_is_reported_after_the_failures_before_it()
+    {
+        var failuresBefore = new TaskCompletionSource<int>();
+        _server.RefuseNext(403, "Forbidden");
+        var options = Options() with { Watching = () => failuresBefore.TrySetResult(_failures.Count) };
+
+        _running = new Informer<ConfigMap>(Client(), ConfigMap.ResourceKind, options).RunAsync(_stop.Token);
+
+        (await failuresBefore.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task Who_subscribes_late_is_told_what_is_there()
     {
         _server.Put("a");

@@ -101,6 +101,28 @@ public sealed class DamagedStoreTests
         (await RawClient.GetAsync(agent.Peer, $"/v2/team/app/blobs/{_image.Layers[0]}?ns=registry.test")).Status.ShouldBe(200);
     }
 
+    [Fact]
+    public async Task A_fault_of_the_layer_keeper_lasts_as_long_as_its_manifest_and_no_longer()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var broken = TestImage.Create("registry.test/team/broken:1", layers: 1);
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await containerd.ImportAsync(broken);
+        await containerd.ImportAsync(_image);
+        await using var agent = await TestAgent.StartAsync(containerd, []);
+        var keeper = agent.Services.GetRequiredService<LayerKeeper>();
+        MakeUnreadable(PathOf(containerd, broken.Target));
+
+        await keeper.KeepAsync(broken.Target, cancellation);
+        await keeper.KeepAsync(_image.Target, cancellation);
+        keeper.Fault.ShouldNotBeNull("the success for another manifest must not hide it");
+
+        File.Delete(PathOf(containerd, broken.Target));
+        await File.WriteAllBytesAsync(PathOf(containerd, broken.Target), broken.Blobs[broken.Target], cancellation);
+        await containerd.CtrAsync("images", "rm", "--sync", broken.Name);
+        await Eventually.IsTrueAsync(() => keeper.Fault is null, "the fault ends with the image");
+    }
+
     private static string PathOf(ContainerdProcess containerd, Digest blob) => $"{containerd.ContentRoot}/blobs/sha256/{blob.Hex}";
 
     /// <summary>Not even root can open a link to itself.</summary>

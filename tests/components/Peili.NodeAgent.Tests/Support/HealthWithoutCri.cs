@@ -15,7 +15,8 @@ internal sealed class HealthWithoutCri : IDisposable
 {
     private readonly ServiceProvider _services;
 
-    public HealthWithoutCri(TimeProvider time, string? hostsDirectory = null, ContainerdProxy? proxy = null)
+    public HealthWithoutCri(
+        TimeProvider time, string? hostsDirectory = null, ContainerdProxy? proxy = null, Action<IServiceCollection>? replace = null)
     {
         var options = TestOptions.Default with { HostsDirectory = hostsDirectory };
         var services = new ServiceCollection().AddLogging().AddSingleton(options).AddSingleton(time);
@@ -24,12 +25,15 @@ internal sealed class HealthWithoutCri : IDisposable
         services.AddSingleton(provider => RegistryHandlers.Through(proxy, provider.GetRequiredService<NodeResolver>(), time));
         services.AddSingleton<IContainerdProbe, NoCri>();
         services.AddSingleton<RepositoryHosts>((_, _) => Task.FromResult<IReadOnlySet<string>>(new HashSet<string>()));
+        replace?.Invoke(services);
         _services = services.BuildServiceProvider();
     }
 
     public KnownRegistries Known => _services.GetRequiredService<KnownRegistries>();
 
     public RegistryHealth Health => _services.GetRequiredService<RegistryHealth>();
+
+    public FailureTable Failures => _services.GetRequiredService<FailureTable>();
 
     public void Dispose() => _services.Dispose();
 

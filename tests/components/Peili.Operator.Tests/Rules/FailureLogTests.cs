@@ -23,9 +23,27 @@ public sealed class FailureLogTests
         {
             time.Leap(TimeSpan.FromSeconds(secondsBetween));
             var status = new V1Status { Message = "forbidden", Details = new V1StatusDetails { Kind = $"kind{attempt % kinds}" } };
-            log.Followed(new ApiException(status, HttpStatusCode.Forbidden), TimeSpan.Zero);
+            log.OptionsFor(new ListOptions()).Failed!(new ApiException(status, HttpStatusCode.Forbidden), TimeSpan.Zero);
         }
 
         failures.Of("default").Count.ShouldBe(reported);
+    }
+
+    [Fact]
+    public void A_refusal_ends_when_that_watch_is_accepted()
+    {
+        var failures = new ReconcileFailures(new LeapingTime());
+        var log = new FailureLog(failures, NullLogger<FailureLog>.Instance);
+        var refused = log.OptionsFor(new ListOptions());
+        for (var attempt = 0; attempt < 12; attempt++)
+        {
+            refused.Failed!(new ApiException(new V1Status { Message = "forbidden" }, HttpStatusCode.Forbidden), TimeSpan.Zero);
+        }
+
+        log.OptionsFor(new ListOptions()).Watching!();
+        failures.Of("default").ShouldHaveSingleItem();
+
+        refused.Watching!();
+        failures.Of("default").ShouldBeEmpty();
     }
 }

@@ -19,6 +19,8 @@ namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 /// </remarks>
 internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost overlay, FailureTable failures, TimeProvider time)
 {
+    private const string JobName = "background relay";
+
     private readonly ConcurrentDictionary<Digest, BlobSession> _active = new();
 
     /// <summary>The places of this node's children. They are kept for hours, so they are not those of pulls.</summary>
@@ -47,6 +49,7 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
         {
             overlay.Node?.ReportLease(session.Key, LeasePhase.Released, session.Received);
             _active.TryRemove(session.Digest, out _);
+            failures.Clear(JobName, session.Digest.ToString());
         }
     }
 
@@ -59,10 +62,11 @@ internal sealed class BackgroundSessions(AgentOptions options, IOverlayHost over
         try
         {
             Heartbeat(session);
+            failures.Clear(JobName, session.Digest.ToString());
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            failures.RecordOnce("background relay", "", exception);
+            failures.RecordOnce(JobName, session.Digest.ToString(), exception);
         }
     }
 

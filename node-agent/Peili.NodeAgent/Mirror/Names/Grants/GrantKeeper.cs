@@ -25,6 +25,8 @@ internal sealed class GrantKeeper(
     TimeProvider time,
     FailureTable failures)
 {
+    public const string JobName = "grants";
+
     /// <summary>
     /// The interval at which repositories that are due are looked for. The first one lets a starting node find its peers.
     /// </summary>
@@ -71,7 +73,12 @@ internal sealed class GrantKeeper(
             await Task.Delay(s_interval, time, cancellationToken);
             var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
             var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
-            schedule = schedule.Where(entry => held.Contains(entry.Key)).ToDictionary(StringComparer.Ordinal);
+            foreach (var gone in schedule.Keys.Except(held).ToArray())
+            {
+                schedule.Remove(gone);
+                failures.Clear(JobName, gone);
+            }
+
             foreach (var repository in held.Where(repository => !(schedule.GetValueOrDefault(repository)?.At > time.GetUtcNow())))
             {
                 var retry = schedule.GetValueOrDefault(repository)?.Retry ?? s_firstRetry;
@@ -89,11 +96,13 @@ internal sealed class GrantKeeper(
     {
         try
         {
-            return await CheckAsync(repository, failing, cancellationToken);
+            var isChecked = await CheckAsync(repository, failing, cancellationToken);
+            failures.Clear(JobName, repository);
+            return isChecked;
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            failures.RecordOnce("grants", repository, exception);
+            failures.Record(Failure.Of(JobName, repository, exception), exception);
             return false;
         }
     }

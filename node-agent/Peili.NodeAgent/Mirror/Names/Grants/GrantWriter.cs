@@ -80,13 +80,15 @@ internal sealed class GrantWriter(
 
         _ = Task.Run(async () =>
         {
+            var item = $"{request.Repository} ({kind})";
             try
             {
                 await job(_stopping.Token);
+                failures.Clear(GrantKeeper.JobName, item);
             }
             catch (Exception exception) when (!_stopping.IsCancellationRequested)
             {
-                failures.RecordOnce("grants", request.Repository, exception);
+                failures.RecordOnce(GrantKeeper.JobName, item, exception);
             }
             finally
             {

@@ -41,6 +41,7 @@ internal sealed class DeferredRequests(
     private async Task FollowAsync(Resolution resolution, CancellationToken cancellationToken)
     {
         var request = resolution.Request;
+        var item = $"{request.Repository} (Deferred)";
         Interlocked.Increment(ref _pending);
         try
         {
@@ -53,10 +54,12 @@ internal sealed class DeferredRequests(
             {
                 writer.OnAnswer(request, answer);
             }
+
+            failures.Clear(GrantKeeper.JobName, item);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
-            failures.RecordOnce("grants", request.Repository, exception);
+            failures.RecordOnce(GrantKeeper.JobName, item, exception);
         }
         finally
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Grpc.Core;
 using Peili.Containerd;
 using Peili.Containerd.Layers;
@@ -27,6 +28,9 @@ internal sealed partial class LayerKeeper(
 {
     public const string JobName = "layer keeper";
 
+    private const string EnforcingLimits = "limits";
+    private const string ReleasingAll = "release";
+
     private readonly LayerLabels _labels = new(containerd);
 
     /// <summary>Orders changes of labels and their records. It is held for one manifest at a time, because pulls wait for it.</summary>
@@ -34,7 +38,9 @@ internal sealed partial class LayerKeeper(
 
     /// <summary>Held while changes of the store are recorded, and while layers are released. A release needs sums that stay.</summary>
     private readonly SemaphoreSlim _accounting = new(1);
-    private volatile string? _fault;
+
+    /// <summary>The error of each operation whose last attempt has failed. The labelling of a manifest is named by its digest.</summary>
+    private readonly ConcurrentDictionary<string, string> _faults = new(StringComparer.Ordinal);
     private volatile bool _hasReleasedInUse;
     private bool _isDiscarding;
     private bool _hasSeenLabels;
@@ -58,8 +64,8 @@ internal sealed partial class LayerKeeper(
         Release,
     }
 
-    /// <summary>The error of the last attempt; null if it succeeded, or if containerd was only unavailable.</summary>
-    public string? Fault => _fault;
+    /// <summary>The error of an operation that is still due; null if there is none, or if containerd was only unavailable.</summary>
+    public string? Fault => _faults.Values.Min(StringComparer.Ordinal);
 
     /// <summary>True if the file system is so full that no layer is kept, or that layers in use are being released.</summary>
     public bool IsDiskFull => watcher.ContentStore is { } store && Directory.Exists(store.Root)
@@ -84,7 +90,7 @@ internal sealed partial class LayerKeeper(
     }
 
     public Task ReleaseExcessAsync(CancellationToken cancellationToken) =>
-        TryAsync(() => LockedAsync(_accounting, () => EnforceLimitsAsync(cancellationToken), cancellationToken));
+        TryAsync(EnforcingLimits, () => LockedAsync(_accounting, () => EnforceLimitsAsync(cancellationToken), cancellationToken));
 
     public Task<long> CountCollectableAsync(IEnumerable<Digest> retained, CancellationToken cancellationToken) =>
         inUse.CountCollectableAsync(retained.Concat(imageSets.Certain).ToHashSet(), cancellationToken);
@@ -115,7 +121,7 @@ internal sealed partial class LayerKeeper(
 
     /// <summary>Removes all labels, after the node was released.</summary>
     /// <returns>The error; null if all are removed.</returns>
-    public Task<string?> ReleaseAllAsync() => TryAsync(() => LockedAsync(RemoveAllAsync, CancellationToken.None));
+    public Task<string?> ReleaseAllAsync() => TryAsync(ReleasingAll, () => LockedAsync(RemoveAllAsync, CancellationToken.None));
 
     public void Dispose()
     {
@@ -185,6 +191,10 @@ internal sealed partial class LayerKeeper(
         }
 
         failures.ClearItems(JobName, manifest => IsSettled(Digest.Parse(manifest)));
+        foreach (var operation in _faults.Keys.Where(name => Digest.TryParse(name, out var manifest) && IsSettled(manifest)))
+        {
+            _faults.TryRemove(operation, out _);
+        }
 
         bool IsWanted(Digest manifest) => isOn && policy.Announces(manifest, snapshot);
 
@@ -221,7 +231,7 @@ internal sealed partial class LayerKeeper(
         Digest manifest, Goal goal, IReadOnlyList<Descriptor>? children, CancellationToken cancellationToken)
     {
         ManifestLabels? result = null;
-        await TryAsync(() => LockedAsync(
+        await TryAsync(manifest.ToString(), () => LockedAsync(
             async () => result = await LabelAsync(manifest, goal, children, cancellationToken), cancellationToken));
         return result;
     }
@@ -247,7 +257,6 @@ internal sealed partial class LayerKeeper(
             return null;
         }
 
-        _fault = null;
         _isCollectionDue |= unwanted.Length > 0;
         kept.SetLabels(manifest, wanted);
         RecordSizes(wanted);
@@ -338,8 +347,7 @@ internal sealed partial class LayerKeeper(
 
         if (kept.Bytes < before)
         {
-            _fault = null;
-            LogReleased(before - kept.Bytes, allowance);
+            LogReleased(before - kept.Bytes, allowance, exempt is null ? disk.LimitInUse : "keepLayers.releasePercent");
         }
     }
 
@@ -365,11 +373,12 @@ internal sealed partial class LayerKeeper(
     private Task LockedAsync(Func<Task> action, CancellationToken cancellationToken) => LockedAsync(_gate, action, cancellationToken);
 
     /// <summary>Returns the error; null on success.</summary>
-    private async Task<string?> TryAsync(Func<Task> action)
+    private async Task<string?> TryAsync(string operation, Func<Task> action)
     {
         try
         {
             await action();
+            _faults.TryRemove(operation, out _);
             return null;
         }
         catch (RpcException away) when (away.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled)
@@ -379,18 +388,19 @@ internal sealed partial class LayerKeeper(
         }
         catch (Exception exception) when (exception is RpcException or IOException or UnauthorizedAccessException)
         {
-            if (_fault is null)
+            if (_faults.IsEmpty)
             {
                 LogFailed(exception.Message);
             }
 
-            return _fault = exception.Message;
+            _faults[operation] = exception.Message;
+            return exception.Message;
         }
     }
 
     [LoggerMessage(EventId = 1200, Level = LogLevel.Information,
-        Message = "Released {Bytes} bytes of kept layers, to stay within {Allowance}")]
-    private partial void LogReleased(long bytes, long allowance);
+        Message = "Released {Bytes} bytes of kept layers, to stay within {Allowance}, which keepLayers.maxPercent and {Limit} leave")]
+    private partial void LogReleased(long bytes, long allowance, string limit);
 
     [LoggerMessage(EventId = 1201, Level = LogLevel.Warning, Message = "Cannot update the labels that keep layers, retrying: {Reason}")]
     private partial void LogFailed(string reason);

@@ -191,6 +191,7 @@ internal sealed partial class RegistryHealth(
                 Report(state, answer);
             }
 
+            failures.Clear(JobName, state.Registry);
             probe.Result.TrySetResult(answer);
         }
         catch (Exception exception)
@@ -200,7 +201,7 @@ internal sealed partial class RegistryHealth(
             probe.Result.TrySetResult(new HostAnswer(HostOutcome.Refused, exception.Message));
             if (!_stopping.IsCancellationRequested)
             {
-                failures.RecordOnce(JobName, "", exception);
+                failures.RecordOnce(JobName, state.Registry, exception);
             }
         }
     }
@@ -241,8 +242,9 @@ internal sealed partial class RegistryHealth(
                     return;
                 }
 
-                // A mistyped registry or one broken image must not be reported for ever.
-                if (state.IsIdle && !(outage.IsGeneral && known.DependsOn(state.Registry)))
+                // A mistyped registry or one broken image must not be reported for ever. Nor must an outage behind a login, whose end
+                // these probes cannot see.
+                if (state.IsIdle && !(outage is { IsGeneral: true, IsBehindLogin: false } && known.DependsOn(state.Registry)))
                 {
                     _registries.TryRemove(KeyValuePair.Create(state.Registry, state));
                     return;

@@ -45,6 +45,40 @@ public sealed class SetPlannerTests
         ShouldConverge(cluster);
     }
 
+    [Fact]
+    public void Copies_without_all_entries_finish_the_set_and_are_noted_until_one_has_them()
+    {
+        var cluster = new ModelCluster(Nodes(2));
+        cluster.Nodes.ForEach(node => node.Gap = Oci.EntryGap.OtherEntry);
+
+        cluster.Run(s_settle);
+
+        cluster.Condition("Ready").Reason.ShouldBe("Complete");
+        var degraded = cluster.Condition("Degraded");
+        $"{degraded.Status} {degraded.Reason}".ShouldBe("False EntriesMissing");
+        degraded.Message.ShouldContain($"containerd 2.1 and later may fail to pull {ModelCluster.Tag}");
+
+        cluster.Nodes[0].Gap = Oci.EntryGap.None;
+        cluster.Run(s_settle);
+        cluster.Condition("Degraded").Reason.ShouldBe("AsExpected");
+    }
+
+    [Fact]
+    public void The_failure_of_a_node_ends_with_the_node_although_the_set_is_still_short()
+    {
+        var cluster = new ModelCluster(Nodes(1));
+        cluster.Nodes[0].Fault = NodeFault.FullDisk;
+        cluster.Run(s_settle);
+        cluster.Condition("Degraded").Status.ShouldBe("True");
+
+        cluster.PullsHang = true;
+        cluster.Nodes[0] = new ModelNode("replacement");
+        cluster.Run(TimeSpan.FromSeconds(10));
+
+        cluster.Status.Nodes.Ready.ShouldBe(0);
+        cluster.Condition("Degraded").Status.ShouldBe("False", cluster.Condition("Degraded").Message);
+    }
+
     [Theory]
     [InlineData(1, "PlatformWithoutCopy")]
     [InlineData(3, "AsExpected")]
