@@ -136,7 +136,8 @@ public sealed class LoadFaultTests(SharedRealCluster shared)
 
         // The next night's backup replaces a file that lacks the image already.
         await scene.PluginAsync(1, "save", "--file", scene.PathOf("backup.tar"));
-        var former = Directory.GetFiles(scene.PathOf(""), "backup.2*.tar").ShouldHaveSingleItem();
+        var dated = scene.PathOf("backup.2*.tar");
+        var former = Directory.GetFiles(Path.GetDirectoryName(dated)!, Path.GetFileName(dated)).ShouldHaveSingleItem();
         (await scene.PluginAsync(0, "load", former, "--copies", "1")).ShouldContain("1 of 1 copies");
         await scene.Cluster.PullAsync(0, scene.Name);
     }
