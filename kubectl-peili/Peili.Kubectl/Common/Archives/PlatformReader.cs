@@ -15,6 +15,8 @@ internal sealed class PlatformReader(ArchiveBlobs blobs, Func<Descriptor, bool>?
     private Descriptor? _missingPart;
     private Descriptor? _missingManifest;
 
+    public static bool IsOfNodes(Platform platform) => s_nodePlatforms.Contains(platform);
+
     /// <summary>Returns null for an artifact, such as an attestation or a signature.</summary>
     /// <exception cref="InvalidDataException">No platform is complete, or one that a node would run is broken.</exception>
     public ArchiveImage? Read(ImageReference? name, Descriptor target)

@@ -44,7 +44,7 @@ internal static class LossWarning
 
         if (Question.IsInBackground)
         {
-            throw new IOException("a background job cannot ask before it removes loaded images; nothing was removed. Add --yes");
+            throw new IOException("cannot ask about the loaded images in the background or under timeout; nothing was removed. Add --yes");
         }
 
         if (!await Question.ConfirmAsync(warning, "Remove Peili and these images?", cancellationToken))

@@ -64,6 +64,13 @@ internal sealed class ImageSelection(LoadOptions options, string prefix, LoadRep
     {
         if (!image.NodePlatforms.Any())
         {
+            if (image.Platforms.Select(entry => entry.Platform).FirstOrDefault(PlatformReader.IsOfNodes) is { } wanted)
+            {
+                throw new LoadException(
+                    $"no node can run {image.Name}: containerd runs the first entry of its index for {wanted}, and the archive has only "
+                    + "other entries. Save it with all entries, or without its index");
+            }
+
             var platforms = ArchivePath.Printable(string.Join(", ", image.Platforms.Select(platform => platform.Platform)));
             throw new LoadException(
                 $"no node can run {image.Name}: it is built for {platforms}, and Peili's nodes are linux/amd64 or linux/arm64");

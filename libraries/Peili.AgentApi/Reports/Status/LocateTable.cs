@@ -54,6 +54,11 @@ internal static class LocateTable
             {
                 page.Verbatim($"ctr --namespace k8s.io content fetch {report.Reference}", 2);
             }
+
+            if (lacksEntry)
+            {
+                page.Paragraph("If it is a loaded image, load it again instead, from an archive with all entries of its index.");
+            }
         }
 
         if (report.MayMissWithheld)

@@ -93,6 +93,8 @@ public sealed class DrawnIndexTests(OutageCluster nodes) : OutageTest(nodes)
         var held = built.AllBlobs().Where(holder.Containerd.Content.Has).Select(blob => blob.Digest);
         await OutageCluster.WaitAnnouncedAsync(holder, [.. held, image.ByTag], asker);
         var promise = await LocateAsync(image, holder, asker);
+        var coverage = (await asker.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled)).GetProperty("images")[0];
+        coverage.GetProperty("lacksOtherEntry").GetBoolean().ShouldBe(promise == Promise.OlderContainerd, coverage.ToString());
 
         registry.Fault = new Fault(Step.Registry, Failure.Status503);
         foreach (var release in OutageCluster.Releases.Where((_, position) => controls[position].Succeeded))

@@ -40,6 +40,14 @@ public sealed class IndexEntryTests
     }
 
     [Fact]
+    public async Task An_archive_without_the_entry_that_runs_is_refused_for_that_reason()
+    {
+        var refusal = await Should.ThrowAsync<LoadException>(() => ReadAsync(_layout.Lose(_layout.Image("first")), _layout.Image("next")));
+
+        refusal.Message.ShouldContain("containerd runs the first entry of its index for linux/amd64");
+    }
+
+    [Fact]
     public async Task More_entries_than_a_LoadedImage_lists_leave_the_one_that_runs()
     {
         JsonObject[] entries = [.. Enumerable.Range(0, LoadedContent.MaxManifests + 1).Select(number => _layout.Image($"{number}"))];
