@@ -169,15 +169,18 @@ public sealed class RefusalTests(SharedControlPlane shared)
         refusal.IsRefused.ShouldBeTrue();
 
         // A watch that is refused again and again is reported.
-        var log = scene.Services.GetRequiredService<FailureLog>();
+        var watch = scene.Services.GetRequiredService<FailureLog>().OptionsFor(foreign);
         await scene.ApplyAsync("default");
         for (var attempt = 0; attempt < 8; attempt++)
         {
-            log.Followed(refusal, TimeSpan.Zero);
+            watch.Failed!(refusal, TimeSpan.Zero);
         }
 
         (await scene.ConditionAsync("Degraded", "True", reason: "ReconcileFailed")).Message
             .ShouldContain("secrets that its role may not watch");
+
+        watch.Watching!();
+        await scene.ConditionAsync("Degraded", "False");
     }
 
     [Fact]
