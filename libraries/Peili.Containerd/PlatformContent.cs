@@ -1,11 +1,13 @@
 namespace Peili.Containerd;
 
-/// <summary>Checks which parts of an image a store has for one platform.</summary>
+/// <summary>Checks which parts of an image a store has for one platform. It reads each manifest once, so it is for one query.</summary>
 /// <param name="read">Returns a manifest or config; null if it is absent.</param>
 /// <param name="contains">Returns true if the namespace has a blob.</param>
 /// <param name="platform">Null for any platform.</param>
 public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, bool> contains, Platform? platform)
 {
+    private readonly Dictionary<Digest, ManifestDocument?> _manifests = [];
+
     /// <summary>Reads manifests and configs from a content store.</summary>
     public PlatformContent(ContentStore store, Func<Digest, bool> contains, Platform? platform)
         : this(digest => store.TryReadBlob(digest, Manifest.MaxLength), contains, platform)
@@ -165,8 +167,16 @@ public sealed class PlatformContent(Func<Digest, byte[]?> read, Func<Digest, boo
         return new PlatformImage(completeness, manifest.Step.Descriptor.Digest, layers);
     }
 
-    private ManifestDocument? ReadManifest(Digest digest) =>
-        contains(digest) && read(digest) is { } json ? ManifestDocument.ParseOrNull(json) : null;
+    private ManifestDocument? ReadManifest(Digest digest)
+    {
+        if (!_manifests.TryGetValue(digest, out var document))
+        {
+            document = contains(digest) && read(digest) is { } json ? ManifestDocument.ParseOrNull(json) : null;
+            _manifests[digest] = document;
+        }
+
+        return document;
+    }
 
     private ImageConfig? ReadConfig(Digest digest)
     {

@@ -37,14 +37,15 @@ public sealed class ImageWalk
     /// <param name="platform">Null to follow every entry.</param>
     /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
     public static IEnumerable<ImageManifest> FindManifests(
-        Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read) => new ImageWalk(target, platform).Run(read);
+        Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read) =>
+        Run(target, platform, read, followsAllFitting: false);
 
     /// <summary>Lists the manifests that containerd's transfer service fetches on a platform, the one that it runs first.</summary>
     /// <param name="target">What the image's name refers to.</param>
     /// <param name="platform">The node's platform.</param>
     /// <param name="read">Returns a document; null to leave it out, as when it is absent.</param>
     public static IEnumerable<ImageManifest> FindFitting(Descriptor target, Platform platform, Func<Descriptor, ManifestDocument?> read) =>
-        new ImageWalk(target, platform) { FollowsAllFitting = true }.Run(read);
+        Run(target, platform, read, followsAllFitting: true);
 
     /// <inheritdoc cref="FindManifests"/>
     public static async Task<IReadOnlyList<ImageManifest>> FindManifestsAsync(
@@ -135,11 +136,13 @@ public sealed class ImageWalk
         return null;
     }
 
-    private IEnumerable<ImageManifest> Run(Func<Descriptor, ManifestDocument?> read)
+    private static IEnumerable<ImageManifest> Run(
+        Descriptor target, Platform? platform, Func<Descriptor, ManifestDocument?> read, bool followsAllFitting)
     {
-        while (TryTake(out var step))
+        var walk = new ImageWalk(target, platform) { FollowsAllFitting = followsAllFitting };
+        while (walk.TryTake(out var step))
         {
-            if (Visit(step, read(step.Descriptor)) is { } manifest)
+            if (walk.Visit(step, read(step.Descriptor)) is { } manifest)
             {
                 yield return manifest;
             }

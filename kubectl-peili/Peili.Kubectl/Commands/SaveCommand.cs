@@ -33,6 +33,8 @@ internal static class SaveCommand
         return command;
     }
 
+    private static bool HasCopy(LoadedImage image) => image.Status?.Nodes.Count > 0;
+
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
@@ -47,7 +49,7 @@ internal static class SaveCommand
         }
 
         // One lost image must not prevent the backup of the others.
-        var images = wanted.FindAll(image => image.Status?.Nodes.Count > 0);
+        var images = wanted.FindAll(HasCopy);
         var lost = string.Join(", ", wanted.Except(images).Select(image => image.Spec.Image));
         if (images.Count == 0)
         {
@@ -66,7 +68,7 @@ internal static class SaveCommand
         await archive.CloseAsync(cancellationToken);
 
         // The former file may also have a lost image that was not asked for.
-        LoadedImage[] allLost = [.. all.Where(image => image.Spec.Content is not null && image.Status is not { Nodes.Count: > 0 })];
+        LoadedImage[] allLost = [.. all.Where(image => image.Spec.Content is not null && !HasCopy(image))];
         if (await FormerBackup.SetAsideAsync(path, allLost, cancellationToken) is { } dated)
         {
             progress.WriteLine($"{dated}: the former {path}, kept because it may have the last copy of an image");

@@ -61,7 +61,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             return leaving;
         }
 
-        if (!ImageReference.TryParse(copies.Image, out var name) || !LoadedImageNames.NeedsLoading(name))
+        if (!NeedsLoading(copies))
         {
             var isDiscarded = copies.Obstacle == PullObstacle.MissingBlobs && nodes.FullDisks.Count > 0;
             return isDiscarded ? WithFullDisks(finding, nodes.FullDisks, mirror) : finding;
@@ -108,19 +108,25 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
     /// </summary>
     private static CoverageFinding? OfGap(ImageCopies copies, NodeGroup nodes)
     {
-        var needsLoading = ImageReference.TryParse(copies.Image, out var name) && LoadedImageNames.NeedsLoading(name);
-        var remedy = needsLoading ? "Load it again, from an archive with all entries of its index." : FetchLayers(copies, nodes);
         return copies switch
         {
-            { LacksOtherEntry: true } when nodes.MayPullByTransfer => new(
-                CoverageVerdict.Unknown, $"containerd 2.1 and later may fail: no node has all of its entries for {nodes.Platform}", remedy),
-            { LacksFirstEntry: true } => new(
+            { LacksOtherEntry: true } when nodes.MayPullByTransfer => Report(
+                CoverageVerdict.Unknown, $"containerd 2.1 and later may fail: no node has all of its entries for {nodes.Platform}"),
+            { LacksFirstEntry: true } => Report(
                 nodes.MayPullOneEntry ? CoverageVerdict.Incomplete : CoverageVerdict.Unknown,
-                $"containerd before 2.1 fails, and later ones may: no node has its first entry for {nodes.Platform}",
-                remedy),
+                $"containerd before 2.1 fails, and later ones may: no node has its first entry for {nodes.Platform}"),
             _ => null,
         };
+
+        CoverageFinding Report(CoverageVerdict verdict, string reason)
+        {
+            const string LoadAgain = "Load it again, from an archive with all entries of its index.";
+            return new(verdict, reason, NeedsLoading(copies) ? LoadAgain : FetchLayers(copies, nodes));
+        }
     }
+
+    private static bool NeedsLoading(ImageCopies copies) =>
+        ImageReference.TryParse(copies.Image, out var name) && LoadedImageNames.NeedsLoading(name);
 
     /// <summary>Such copies still serve, so they never make a verdict worse than OneCopy. Returns null if two others stay.</summary>
     private static CoverageFinding? OfLeavingHolders(ImageCopies copies, NodeGroup nodes)

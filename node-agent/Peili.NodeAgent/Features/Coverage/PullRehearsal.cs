@@ -125,8 +125,11 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
         ImageCopies Fail(PullObstacle obstacle) => result with { Obstacle = isExhaustive ? obstacle : PullObstacle.Unsure, OnlyOn = null };
 
         async Task<bool> HasAsync(Source source, ContentRequest blob) =>
-            complete.Contains(source) || await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
+            complete.Contains(source) || await HasBlobAsync(source, blob, cancellationToken);
     }
+
+    private async Task<bool> HasBlobAsync(Source source, ContentRequest blob, CancellationToken cancellationToken) =>
+        await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
 
     /// <summary>Returns true if an index that was read has more than one entry for the platform.</summary>
     private bool HasSeveralEntries() => _documents.Values.OfType<byte[]>().Select(json => ManifestDocument.ParseOrNull(json))
@@ -171,8 +174,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
             return exists;
         }
 
-        async Task<bool> HasAsync(Source source, ContentRequest blob) =>
-            await TryAsync(source, client.DescribeAsync(source, blob, cancellationToken)) is not null;
+        Task<bool> HasAsync(Source source, ContentRequest blob) => HasBlobAsync(source, blob, cancellationToken);
     }
 
     /// <summary>Repeats an evaluation of the image, and fetches the documents that it lacked, until it needs no more.</summary>

@@ -55,6 +55,7 @@ public sealed class ChartTests(EmptyRealCluster shared)
     [Fact]
     public async Task Nodes_that_pull_only_through_a_cache_go_on_pulling_after_half_of_the_upgrade_that_retires_it()
     {
+        // Only Helm runs the chart's hooks, and set-up cannot fetch it on every machine.
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
         var cluster = await shared.GetAsync();
         const string ThroughCache =
