@@ -13,11 +13,19 @@ public sealed class LinkCountersTests : IDisposable
     [Theory]
     [InlineData("eth0", "", 700)] // a node in a container
     [InlineData("wg0", "eth0", 700)] // the registry's bytes pass beside the VPN
-    [InlineData("bond0", "eth0 eth1", 1000)]
+    [InlineData("bond0", "eth0 eth1 eth2", 1000)]
     [InlineData("dummy0", "eth0 eth1", 700)]
     [InlineData("gone0", "", 0)]
-    public void The_link_is_the_busiest_of_the_devices_and_the_interface_with_the_address(string withAddress, string devices, long expected)
+    [InlineData("eth1", "eth0 eth1 eth2", 300)] // the other ports lead to other networks
+    [InlineData("br0", "eth0 eth1 eth2", 300)]
+    public void The_link_is_the_interface_with_the_address_and_the_devices_below_it(string withAddress, string devices, long expected)
     {
+        string[] stacks = ["bond0/lower_eth0", "bond0/lower_eth1", "br0/lower_veth4f2a", "br0/lower_vlan7", "vlan7/lower_eth1"];
+        foreach (var stack in stacks)
+        {
+            Directory.CreateDirectory(_root.PathOf($"sys/class/net/{stack}"));
+        }
+
         foreach (var device in devices.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             Directory.CreateDirectory(_root.PathOf($"sys/class/net/{device}/device"));
@@ -29,7 +37,9 @@ public sealed class LinkCountersTests : IDisposable
             ["veth4f2a"] = 50_000,
             ["eth0"] = 700,
             ["eth1"] = 300,
+            ["eth2"] = 8000,
             ["bond0"] = 1000,
+            ["br0"] = 100,
             ["wg0"] = 200,
             ["dummy0"] = 0,
         };

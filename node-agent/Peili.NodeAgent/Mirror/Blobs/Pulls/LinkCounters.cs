@@ -23,18 +23,46 @@ internal sealed class LinkCounters(string root, Func<IPAddress, IEnumerable<stri
     }
 
     /// <summary>
-    /// The link is the interface with the node's address, or a device below it, as with a VPN. Both count the same packets, so the busiest
-    /// one decides. Other interfaces carry traffic that stays on the node, such as that between pods.
+    /// The link is the interface with the node's address, and the devices below it. They count the same packets, so the busiest one
+    /// decides. Other devices lead to other networks, and other interfaces carry traffic that stays on the node.
     /// </summary>
     private long CountSince(Dictionary<string, long> before, IPAddress address)
     {
         var after = ReadReceivedBytes();
         var own = findInterfaces(address).ToList();
-        var links = after.Keys.Where(name => before.ContainsKey(name) && (own.Contains(name) || IsDevice(name)));
+        var devices = own.SelectMany(FindDevicesOf).ToList();
+        if (devices.Count == 0)
+        {
+            // The kernel does not show which device a VPN uses.
+            devices = [.. after.Keys.Where(IsDevice)];
+        }
+
+        var links = own.Concat(devices).Where(name => before.ContainsKey(name) && after.ContainsKey(name));
         return links.Select(name => after[name] - before[name]).Append(0).Max();
     }
 
-    private bool IsDevice(string name) => Directory.Exists(Path.Combine(root, "sys/class/net", name, "device"));
+    private bool IsDevice(string name) => Directory.Exists(Path.Combine(FolderOf(name), "device"));
+
+    /// <summary>Returns an interface if it is a device. For a bond, a bridge or a VLAN, returns the devices that it is built on.</summary>
+    private IEnumerable<string> FindDevicesOf(string name) => IsDevice(name) ? [name] : ListLower(name).SelectMany(FindDevicesOf);
+
+    /// <summary>The kernel links each interface to those directly below it, as lower_NAME, and allows no cycle.</summary>
+    private List<string> ListLower(string name)
+    {
+        const string Prefix = "lower_";
+        try
+        {
+            var links = Directory.GetFileSystemEntries(FolderOf(name), Prefix + "*");
+            return [.. links.Select(path => Path.GetFileName(path)[Prefix.Length..])];
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            // The interface has just gone, or /sys shows another network namespace. All devices count then.
+            return [];
+        }
+    }
+
+    private string FolderOf(string name) => Path.Combine(root, "sys/class/net", name);
 
     /// <summary>After two lines of headings, each line is "NAME: RECEIVED_BYTES ...".</summary>
     private Dictionary<string, long> ReadReceivedBytes()
@@ -53,7 +81,7 @@ internal sealed class LinkCounters(string root, Func<IPAddress, IEnumerable<stri
         }
         catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
         {
-            // A link test then counts only its own bytes.
+            // A link test then has no result.
             received.Clear();
         }
 
