@@ -155,7 +155,7 @@ audit: ## Fail if a dependency has a security advisory
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo/demo $(ARGS)
 
-bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst or healthy: only that)
+bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst, healthy or busy: only that)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
 bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS="workloads [nodes]": only those)
@@ -197,7 +197,7 @@ fuzz: build ## Fuzz what the network may send, and compare 10,000 folders of hos
 	artifacts/dotnet/bin/Peili.Overlay.Tests/release/Peili.Overlay.Tests -noLogo -noColor -class '*FuzzTests' && \
 	PEILI_HOSTS_ROUNDS=$${PEILI_HOSTS_ROUNDS:-10000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*HostsOracleTests' -class '*HostsHistoryPropertyTests' && \
 	PEILI_CONFIG_ROUNDS=$${PEILI_CONFIG_ROUNDS:-2000} artifacts/dotnet/bin/Peili.Containerd.Tests/release/Peili.Containerd.Tests -noLogo -noColor -class '*MergeAgainstContainerdTests' && \
-	PEILI_FETCH_ROUNDS=$${PEILI_FETCH_ROUNDS:-300} artifacts/dotnet/bin/Peili.Fetching.Tests/release/Peili.Fetching.Tests -noLogo -noColor -class '*DrawnFaultTests' && \
+	PEILI_FETCH_ROUNDS=$${PEILI_FETCH_ROUNDS:-300} artifacts/dotnet/bin/Peili.Fetching.Tests/release/Peili.Fetching.Tests -noLogo -noColor -class '*DrawnFaultTests' -class '*BusyDayTests' && \
 	PEILI_IMAGESET_ROUNDS=$${PEILI_IMAGESET_ROUNDS:-3000} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*SetPlannerTests' && \
 	PEILI_COVERAGE_WORKLOADS=$${PEILI_COVERAGE_WORKLOADS:-200} artifacts/dotnet/bin/Peili.Operator.Tests/release/Peili.Operator.Tests -noLogo -noColor -class '*DrawnClusterTests' && \
 	PEILI_TEST_KILLS=$${PEILI_TEST_KILLS:-34} artifacts/dotnet/bin/Peili.Pulls.Tests/release/Peili.Pulls.Tests -noLogo -noColor -method '*.Killed_agent_leaves_no_wrong_snapshot*' && \

@@ -97,7 +97,7 @@ public sealed class ContentStore(string root)
     public DateTime GetWriteTime(Digest digest) => File.GetLastWriteTimeUtc(PathOf(digest));
 
     /// <summary>Whether a blob's file is there, for whichever namespace.</summary>
-    internal bool HasBlob(Digest digest) => File.Exists(PathOf(digest));
+    public bool HasBlob(Digest digest) => File.Exists(PathOf(digest));
 
     /// <summary>Reads one of the short texts beside an ingest's data; null when it is not there or too long to be one.</summary>
     /// <exception cref="IOException">It is there but cannot be read.</exception>

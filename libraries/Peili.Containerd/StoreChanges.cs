@@ -3,8 +3,8 @@ using System.Threading.Channels;
 namespace Peili.Containerd;
 
 /// <summary>
-/// What changed in containerd's store and was not looked at yet, told by events, by the directory of blobs and by the clock. A burst
-/// of reports becomes one batch. Safe for use by many threads.
+/// What changed in containerd's store and was not looked at yet, told by events, by the directory of blobs and by the clock. The
+/// first report is looked at at once, and a burst of them in batches. Safe for use by many threads.
 /// </summary>
 internal sealed class StoreChanges(TimeProvider timeProvider)
 {
@@ -14,15 +14,15 @@ internal sealed class StoreChanges(TimeProvider timeProvider)
     // As many as inotify queues by default; what is beyond that is not worth telling apart.
     private const int MaxBlobs = 16_384;
 
-    // Long enough for the commits of one pull to be answered together, and a bound where they never cease.
-    private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_longestStorm = TimeSpan.FromSeconds(1);
+    // Each look costs calls to containerd and wakes every reader of the snapshots, however often the store changes.
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<bool> _signal =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private readonly Lock _lock = new();
     private Batch _batch = new();
+    private long? _takenAt;
 
     /// <summary>Anything may have changed.</summary>
     public void ReportEverything() => Report(batch => batch.Everything = true);
@@ -42,20 +42,22 @@ internal sealed class StoreChanges(TimeProvider timeProvider)
     /// <summary>A blob's file is gone, and so is the blob in every namespace.</summary>
     public void ReportGone(Digest digest) => Report(digest, gone: true);
 
-    /// <summary>Waits until something was reported, and then until no more comes, or has been coming for long enough.</summary>
+    /// <summary>Waits until something was reported, and until the last look is long enough ago.</summary>
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
         await _signal.Reader.WaitToReadAsync(cancellationToken);
-        var start = timeProvider.GetTimestamp();
-        while (_signal.Reader.TryRead(out _) && timeProvider.GetElapsedTime(start) < s_longestStorm)
+        var rest = _takenAt is { } takenAt ? s_minInterval - timeProvider.GetElapsedTime(takenAt) : TimeSpan.Zero;
+        if (rest > TimeSpan.Zero)
         {
-            await Task.Delay(s_quiet, timeProvider, cancellationToken);
+            await Task.Delay(rest, timeProvider, cancellationToken);
         }
     }
 
     /// <summary>Takes what was reported since the last time.</summary>
     public Batch Take()
     {
+        _takenAt = timeProvider.GetTimestamp();
+        _signal.Reader.TryRead(out _);
         lock (_lock)
         {
             var batch = _batch;

@@ -21,6 +21,7 @@ public sealed class OverlayCounters
         Faults = other.Faults;
         Syncs = other.Syncs;
         AnnouncementsGivenUp = other.AnnouncementsGivenUp;
+        LeasesExpired = other.LeasesExpired;
         LongestNewsQueued = other.LongestNewsQueued;
         other.dropped.CopyTo(dropped, 0);
     }
@@ -70,6 +71,9 @@ public sealed class OverlayCounters
 
     /// <summary>Announcements that a tracker never acknowledged.</summary>
     public long AnnouncementsGivenUp { get; internal set; }
+
+    /// <summary>Leases that this tracker has ended because their origin fell silent.</summary>
+    public long LeasesExpired { get; internal set; }
 
     /// <summary>The longest that a piece of news waited for the last of its transmissions.</summary>
     public TimeSpan LongestNewsQueued { get; internal set; }

@@ -126,6 +126,9 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
+    /// <summary>Returns true if this node has announced a key, and has not withdrawn it.</summary>
+    public bool HasAnnounced(DirectoryKey key) => Read(core => core.Publisher.Keys.Contains(key));
+
     /// <summary>Finds up to three holders other than this node; takes one round trip, or a few if members are silent.</summary>
     /// <param name="key">A digest or a name's hash.</param>
     /// <param name="cancellation">Ends the wait, not the lookup.</param>

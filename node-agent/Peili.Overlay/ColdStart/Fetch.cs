@@ -4,7 +4,7 @@ namespace Peili.Overlay.ColdStart;
 /// What a tracker knows of one blob's fetch, and how it gives out the roles: origins fetch from upstream, and all others form a tree below
 /// them and below those that hold the blob. Times are the member's ticks.
 /// </summary>
-internal sealed class Fetch
+internal sealed class Fetch(OverlayCounters counters)
 {
     private readonly Dictionary<ulong, Participant> participants = [];
 
@@ -135,7 +135,7 @@ internal sealed class Fetch
     }
 
     /// <summary>Returns the members that wait for a small blob, in the order of their first requests.</summary>
-    public List<Participant> FindWaiting() => children.FindAll(static child => child.Waiting != 0);
+    public List<Participant> FindWaiting() => children.FindAll(static child => child.Waiting is not null);
 
     /// <summary>
     /// Chooses the sources of a child: its parent, the parent's neighbours, and the root as the last resort. If a parent dies, its two children go to different
@@ -255,6 +255,7 @@ internal sealed class Fetch
         {
             if (now - origins[at].HeardAt > ColdStartLimits.Lease.Ticks)
             {
+                counters.LeasesExpired++;
                 Leave(origins[at].Member);
             }
         }

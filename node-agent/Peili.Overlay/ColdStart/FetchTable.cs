@@ -1,7 +1,7 @@
 namespace Peili.Overlay.ColdStart;
 
 /// <summary>All fetches that a member tracks, within bounds.</summary>
-internal sealed class FetchTable
+internal sealed class FetchTable(OverlayCounters counters)
 {
     private readonly Dictionary<DirectoryKey, Fetch> fetches = [];
 
@@ -29,7 +29,7 @@ internal sealed class FetchTable
 
         if (fetch is null)
         {
-            fetches.Add(key, fetch = new Fetch());
+            fetches.Add(key, fetch = new Fetch(counters));
         }
 
         return fetch;

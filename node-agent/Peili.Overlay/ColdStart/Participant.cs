@@ -50,6 +50,6 @@ internal sealed class Participant(ulong member, uint ordinal)
     /// <summary>When it was told of a small blob's holders, in ticks; 0 for not.</summary>
     public long ToldAt { get; set; }
 
-    /// <summary>The number of the question that it waits for the answer of; 0 when it does not wait.</summary>
-    public uint Waiting { get; set; }
+    /// <summary>The question that it waits for the answer of; null when it does not wait.</summary>
+    public OpenQuestion? Waiting { get; set; }
 }

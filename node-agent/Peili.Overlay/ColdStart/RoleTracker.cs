@@ -15,10 +15,18 @@ internal sealed class RoleTracker
     private readonly TrackerOrder order;
     private readonly Tracker tracker;
     private readonly Messenger messenger;
-    private readonly FetchTable fetches = new();
+    private readonly FetchTable fetches;
 
-    public RoleTracker(TimerQueue timers, MemberView view, PlacementTable placement, TrackerOrder order, Tracker tracker, Messenger messenger)
+    public RoleTracker(
+        TimerQueue timers,
+        MemberView view,
+        PlacementTable placement,
+        TrackerOrder order,
+        Tracker tracker,
+        Messenger messenger,
+        OverlayCounters counters)
     {
+        fetches = new FetchTable(counters);
         this.timers = timers;
         this.view = view;
         this.placement = placement;
@@ -82,7 +90,7 @@ internal sealed class RoleTracker
             fetch.DemoteOrigins(IsAvoided);
         }
 
-        participant.Waiting = role == FetchRole.Wait ? number : 0;
+        participant.Waiting = role == FetchRole.Wait ? new OpenQuestion(number, question, avoid, timers.Now) : null;
         reply.Ordinal = participant.Ordinal;
         switch (role)
         {
@@ -161,11 +169,61 @@ internal sealed class RoleTracker
     {
         if (phase == LeasePhase.Released)
         {
-            fetches.Find(key)?.Leave(view[origin].NameHash);
+            Release(origin, key);
         }
         else
         {
             fetches.Begin(key, view[origin].NameHash)?.Report(view[origin].NameHash, mark, timers.Now, view[origin].Record.ZoneHash);
+        }
+    }
+
+    /// <summary>A member has given up its role. In each zone, the first that waits is answered again without its next question.</summary>
+    private void Release(int member, DirectoryKey key)
+    {
+        if (fetches.Find(key) is not { } fetch || !fetch.Has(view[member].NameHash))
+        {
+            return;
+        }
+
+        fetch.Leave(view[member].NameHash);
+
+        // An agent before 0.9.0 does not report a cancelled pull. It only stops asking.
+        var askedSince = timers.Now - ColdStartLimits.GatherStale.Ticks;
+        var stillAsking = fetch.FindWaiting().Where(waiting => waiting.Waiting?.AskedAt >= askedSince);
+        foreach (var next in stillAsking.DistinctBy(waiting => waiting.Zone))
+        {
+            AnswerAgain(next);
+        }
+    }
+
+    private void AnswerAgain(Participant participant)
+    {
+        var member = view.FindName(participant.Member);
+        if (member < 0 || participant.Waiting is not { } question)
+        {
+            return;
+        }
+
+        var reply = Decide(member, question.Number, question.Request, question.Avoid);
+        if (reply.Role == Role.Wait)
+        {
+            participant.Waiting = question;
+        }
+        else
+        {
+            Reply(member, reply);
+        }
+    }
+
+    private void Reply(int member, RoleReply reply)
+    {
+        if (member == view.Self)
+        {
+            RepliedToSelf?.Invoke(reply);
+        }
+        else
+        {
+            messenger.Send(member, new Datagram { RoleReply = reply });
         }
     }
 
@@ -185,7 +243,7 @@ internal sealed class RoleTracker
         foreach (var waiting in fetch.FindWaiting().Where(waiting => !fullZones.Contains(waiting.Zone)))
         {
             var member = view.FindName(waiting.Member);
-            if (member < 0)
+            if (member < 0 || waiting.Waiting is not { } question)
             {
                 continue;
             }
@@ -197,19 +255,11 @@ internal sealed class RoleTracker
                 continue;
             }
 
-            var number = waiting.Waiting;
-            waiting.Waiting = 0;
+            waiting.Waiting = null;
             waiting.ToldAt = timers.Now;
-            var reply = new RoleReply { Number = number, Role = Role.Child, Ordinal = waiting.Ordinal };
+            var reply = new RoleReply { Number = question.Number, Role = Role.Child, Ordinal = waiting.Ordinal };
             AddSources(reply, key, fetch, waiting, int.MaxValue, []);
-            if (member == view.Self)
-            {
-                RepliedToSelf?.Invoke(reply);
-            }
-            else
-            {
-                messenger.Send(member, new Datagram { RoleReply = reply });
-            }
+            Reply(member, reply);
         }
     }
 

@@ -22,6 +22,7 @@ internal static class BlobServices
         services.AddFetchEngine(options.Relay);
         services.AddJob<IngestFollower>("ingests", follower => follower.RunAsync);
         services.AddSingleton<ILocalContainerd, LocalContainerd>();
+        services.AddSingleton<BeginLinkCount>(LinkCounters.OfThisNode.BeginCount);
         services.AddSingleton<INodeLoad>(provider => new NodeLoad(provider.GetRequiredService<TimeProvider>(), root: "/"));
         services.AddSingleton<GrowingBlobs>();
         services.AddSingleton<IngestLookup>(provider => provider.GetRequiredService<GrowingBlobs>().Find);
@@ -40,7 +41,8 @@ internal static class BlobServices
     /// <summary>
     /// Adds the part that the tests on virtual time run.
     /// It reaches the world only through <see cref="TimeProvider"/>, <see cref="PeerClient"/>, <see cref="INodeLoad"/>,
-    /// <see cref="IOverlayHost"/>, <see cref="IRegistryHealth"/>, <see cref="ILocalContainerd"/> and <see cref="ILocalContent"/>.
+    /// <see cref="BeginLinkCount"/>, <see cref="IOverlayHost"/>, <see cref="IRegistryHealth"/>, <see cref="ILocalContainerd"/> and
+    /// <see cref="ILocalContent"/>.
     /// </summary>
     public static void AddFetchEngine(this IServiceCollection services, RelayOptions options)
     {
@@ -65,6 +67,7 @@ internal static class BlobServices
         services.AddSingleton<BlobRelay>();
         services.AddSingleton<RelayCounters>();
         services.AddSingleton<BlobSessions>();
+        services.AddSingleton<Announcements>();
         services.AddSingleton<BackgroundSessions>();
         services.AddSingleton<IngestFollower>();
         services.AddSingleton<GrowingSender>();

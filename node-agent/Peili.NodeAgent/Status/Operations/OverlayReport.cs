@@ -6,7 +6,8 @@ using Peili.Overlay;
 namespace Peili.NodeAgent.Status.Operations;
 
 /// <summary>Gathers what <c>/status</c> says of the overlay.</summary>
-internal sealed class OverlayReport(ClusterOverlay overlay, ClusterKeysFile keys, Announcer announcer, OtherMembers others, Refusals? refusals = null)
+internal sealed class OverlayReport(
+    ClusterOverlay overlay, ClusterKeysFile keys, Announcements announcements, OtherMembers others, Refusals? refusals = null)
 {
     public OverlayStatus Read()
     {
@@ -18,7 +19,7 @@ internal sealed class OverlayReport(ClusterOverlay overlay, ClusterKeysFile keys
             overlay.Zone,
             !keys.Current.IsEmpty,
             overlay.Node?.NameTakenBy?.ToString(),
-            announcer.Count,
+            announcements.Count,
             counters?.Lookups ?? 0,
             counters?.LookupsHedged ?? 0,
             counters?.Deaths ?? 0,

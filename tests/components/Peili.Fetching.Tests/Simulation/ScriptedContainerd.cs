@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
 using Peili.Containerd.Unpacking;
@@ -58,7 +57,7 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
             throw new IOException($"unexpected commit digest of {blob.Digest}");
         }
 
-        node.Store.Add(blob);
+        node.Store.Commit(blob);
         _ingests.Remove(blob.Digest);
         ingest.Close(GrowingBlobState.Committed);
     }
@@ -70,6 +69,8 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
     }
 
     public GrowingBlob? FindIngest(Digest digest) => _ingests.GetValueOrDefault(digest)?.Growing;
+
+    public bool HasBlob(Digest digest) => node.Store.Digests.Contains(digest);
 
     public Task<bool> AbortIngestAsync(Digest layer)
     {
@@ -93,12 +94,6 @@ internal sealed class ScriptedContainerd(VirtualCluster cluster, VirtualNode nod
     }
 
     public void ResetSocketBytes() => _countedSocketBytes = UpstreamBytes;
-
-    public Func<long> BeginLinkCount(IPAddress address)
-    {
-        var before = node.Receiving.Bytes;
-        return () => node.Receiving.Bytes - before;
-    }
 
     public void Dispose() => _running.Dispose();
 }

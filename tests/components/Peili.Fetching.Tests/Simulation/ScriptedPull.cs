@@ -10,12 +10,12 @@ namespace Peili.Fetching.Tests.Simulation;
 /// One pull, as containerd's core/remotes/docker does it. Each blob is asked of the agent and then of the registry (fetcher.go), and a body
 /// that ends early is asked for again from that byte (httpreadseeker.go).
 /// </summary>
-internal sealed class ScriptedPull(VirtualCluster cluster, VirtualNode node, TestImage image) : IDisposable
+internal sealed class ScriptedPull(VirtualCluster cluster, VirtualNode node, TestImage image, CancellationToken cancelled) : IDisposable
 {
     private const int MaxRetriesWithoutProgress = 3;
 
     private readonly SemaphoreSlim _slots = new(3);
-    private readonly CancellationTokenSource _failed = CancellationTokenSource.CreateLinkedTokenSource(node.Containerd.Killed);
+    private readonly CancellationTokenSource _failed = CancellationTokenSource.CreateLinkedTokenSource(node.Containerd.Killed, cancelled);
 
     /// <summary>From 2.1 on, a download slot is held for one request. Before, it is held for one blob.</summary>
     private bool HasSlotPerRequest => cluster.Release >= new ReleaseNumber(2, 1, 0);

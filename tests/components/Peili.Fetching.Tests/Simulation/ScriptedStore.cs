@@ -6,11 +6,15 @@ using Peili.NodeAgent.Mirror.Peers.Membership;
 namespace Peili.Fetching.Tests.Simulation;
 
 /// <summary>The committed blobs of one node.</summary>
-internal sealed class ScriptedStore(VirtualNode node) : ILocalContent, IDisposable
+internal sealed class ScriptedStore(VirtualCluster cluster, VirtualNode node) : ILocalContent, IDisposable
 {
+    /// <summary>The time that a busy disk takes to record a change, after which the agent's list has it.</summary>
+    private static readonly TimeSpan s_listingDelay = TimeSpan.FromMilliseconds(100);
+
     private readonly Dictionary<Digest, Blob> _blobs = [];
     private readonly Dictionary<Digest, SafeFileHandle> _damaged = [];
     private readonly HashSet<Digest> _withheld = [];
+    private HashSet<Digest> _listed = [];
 
     public IEnumerable<Digest> Digests => _blobs.Keys;
 
@@ -20,10 +24,31 @@ internal sealed class ScriptedStore(VirtualNode node) : ILocalContent, IDisposab
 
     public int LengthOf(Digest digest) => _blobs[digest].Length;
 
+    /// <summary>Adds a blob that the agent lists at once.</summary>
     public void Add(Blob blob)
     {
         _blobs[blob.Digest] = blob;
-        node.Agent?.Overlay.Node.Announce(AnnouncedKeys.Of(blob.Digest));
+        ListChanges();
+    }
+
+    /// <summary>Adds the blob of a download.</summary>
+    public void Commit(Blob blob)
+    {
+        _blobs[blob.Digest] = blob;
+        cluster.Clock.Schedule(s_listingDelay, ListChanges);
+    }
+
+    public void Delete(Blob blob)
+    {
+        _blobs.Remove(blob.Digest);
+        cluster.Clock.Schedule(s_listingDelay, ListChanges);
+    }
+
+    /// <summary>Lists everything for an agent that has just started.</summary>
+    public void ListAll()
+    {
+        _listed = [];
+        ListChanges();
     }
 
     /// <summary>Replaces the file of a blob, as a failing disk does.</summary>
@@ -65,4 +90,12 @@ internal sealed class ScriptedStore(VirtualNode node) : ILocalContent, IDisposab
     }
 
     public void Dispose() => _damaged.Values.ToList().ForEach(file => file.Dispose());
+
+    private void ListChanges()
+    {
+        var added = _blobs.Keys.Except(_listed).Select(AnnouncedKeys.Of).ToList();
+        var removed = _listed.Except(_blobs.Keys).Select(AnnouncedKeys.Of).ToList();
+        _listed = [.. _blobs.Keys];
+        node.Agent?.Get<Announcements>().Update(added, removed);
+    }
 }

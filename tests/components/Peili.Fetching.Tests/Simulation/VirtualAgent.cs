@@ -51,6 +51,7 @@ internal sealed class VirtualAgent : IDisposable
             .AddSingleton<IOverlayHost>(Overlay)
             .AddSingleton<IRegistryHealth>(Probes)
             .AddSingleton<INodeLoad>(node)
+            .AddSingleton<BeginLinkCount>(_ => node.BeginLinkCount())
             .AddSingleton<ILocalContainerd>(node.Containerd)
             .AddSingleton<ILocalContent>(node.Store);
         services.AddFetchEngine(cluster.Relay);
@@ -71,7 +72,7 @@ internal sealed class VirtualAgent : IDisposable
     public void Start()
     {
         Overlay.Node.Start();
-        Overlay.Node.Announce([.. _node.Store.Digests.Select(AnnouncedKeys.Of)]);
+        _node.Store.ListAll();
         _cluster.Watch(Get<IngestFollower>().RunAsync(_killed.Token));
     }
 

@@ -23,7 +23,7 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
         Name = $"node{number}";
         Zone = zone;
         Address = new IPEndPoint(new IPAddress([192, 0, 2, (byte)(number + 1)]), 29951);
-        Store = new ScriptedStore(this);
+        Store = new ScriptedStore(cluster, this);
         Containerd = new ScriptedContainerd(cluster, this);
         Loopback = new Route(cluster.Clock, [new Link(rate: 1e9, TimeSpan.FromMilliseconds(0.1))], () => false);
     }
@@ -63,6 +63,12 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
     public TimeSpan Lateness { get; set; }
 
     public double Slowdown { get; set; } = 1;
+
+    public Func<long> BeginLinkCount()
+    {
+        var before = Receiving.Bytes;
+        return () => Receiving.Bytes - before;
+    }
 
     public void StartAgent()
     {
@@ -121,10 +127,11 @@ internal sealed class VirtualNode : INodeLoad, IDisposable
     }
 
     /// <summary>Makes one attempt. Returns the error; null on success.</summary>
-    public async Task<string?> TryPullAsync(TestImage image)
+    public async Task<string?> TryPullAsync(TestImage image, TimeSpan? cancelAfter = null)
     {
         _cluster.Trace(Name, $"containerd: pulling {image.Repository}");
-        using var pull = new ScriptedPull(_cluster, this, image);
+        using var client = new CancellationTokenSource(cancelAfter ?? Timeout.InfiniteTimeSpan, _cluster.Clock);
+        using var pull = new ScriptedPull(_cluster, this, image, client.Token);
         var error = await pull.RunAsync();
         _cluster.Trace(Name, $"containerd: {error ?? "pulled"}");
         return error;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Tests.Support;
 
@@ -10,6 +11,7 @@ namespace Peili.NodeAgent.Tests.Contract;
 public sealed class LinkTestEndpointTests(Nodes nodes)
 {
     private const int Length = LinkTestEndpoint.MaxLength;
+    private const long LinkBytes = 3 * Length;
 
     private readonly FakeTimeProvider _time = new();
 
@@ -42,8 +44,20 @@ public sealed class LinkTestEndpointTests(Nodes nodes)
         await first.SendAsync("POST", LinkTestEndpoint.Path, "Content-Length: 1");
         await FinishAsync(first, length: 1);
 
-        (await ReadRateAsync(agent)).ShouldBeGreaterThanOrEqualTo(2 * Length, "this machine's downloads count too");
+        (await ReadRateAsync(agent)).ShouldBe(LinkBytes, "the node's downloads count too");
         _time.Advance(TimeSpan.FromSeconds(2));
+        (await ReadRateAsync(agent)).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Counters_that_have_not_moved_give_no_result()
+    {
+        await using var agent = await StartAgentAsync(linkBytes: 0);
+        using var client = await RawClient.ConnectAsync(agent.Peer);
+        await BeginAsync(client);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await FinishAsync(client, Length);
+
         (await ReadRateAsync(agent)).ShouldBe(0);
     }
 
@@ -66,8 +80,9 @@ public sealed class LinkTestEndpointTests(Nodes nodes)
         return BinaryPrimitives.ReadInt64BigEndian(await agent.Client.GetByteArrayAsync(uri, TestContext.Current.CancellationToken));
     }
 
-    private async Task<TestAgent> StartAgentAsync() =>
+    private async Task<TestAgent> StartAgentAsync(long linkBytes = LinkBytes) =>
         await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "tested", seeds: [], replace: services => services
+            .AddSingleton<BeginLinkCount>(_ => () => linkBytes)
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<LinkTestMeter>(provider, _time))
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<LinkTestEndpoint>(provider, _time)));
 }

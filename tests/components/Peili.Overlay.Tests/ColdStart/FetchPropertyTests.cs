@@ -28,7 +28,7 @@ public sealed class FetchPropertyTests
 
     private sealed class Run(Random random, long size, string name)
     {
-        private readonly Fetch _fetch = new();
+        private readonly Fetch _fetch = new(new OverlayCounters());
 
         // Each origin's last word and bytes, by the rules.
         private readonly Dictionary<ulong, (long HeardAt, long Mark)> _origins = [];

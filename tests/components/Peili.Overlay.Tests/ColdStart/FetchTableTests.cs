@@ -5,7 +5,7 @@ namespace Peili.Overlay.Tests.ColdStart;
 /// <summary>What a tracker remembers of all fetches: each test names the rule without which it fails.</summary>
 public sealed class FetchTableTests
 {
-    private readonly FetchTable _table = new();
+    private readonly FetchTable _table = new(new OverlayCounters());
 
     /// <summary>Rule: 4,096 fetches. Without it a tracker's memory grows with the cluster's images.</summary>
     [Fact]

@@ -5,7 +5,7 @@ namespace Peili.Overlay.Tests.ColdStart;
 /// <summary>A tracker's decisions about one blob, at times that a simulation does not reach: each test names the rule without which it fails.</summary>
 public sealed class FetchTests
 {
-    private readonly Fetch _fetch = new();
+    private readonly Fetch _fetch = new(new OverlayCounters());
     private long _now = TimeSpan.FromHours(5).Ticks;
     private ulong _request;
 

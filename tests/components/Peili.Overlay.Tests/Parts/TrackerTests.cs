@@ -60,8 +60,7 @@ public sealed class TrackerTests : IDisposable
     [Fact]
     public void One_member_fetches_a_blob_and_the_next_streams_from_it()
     {
-        var roles = new RoleTracker(parts.Timers, parts.View, parts.Placement, new TrackerOrder(parts.View), parts.Tracker, parts.Messenger);
-        parts.Tracker.Slots.Warm.Add(Key.Slot);
+        var roles = CreateRoles();
         var question = new GrantRequest(Key, Request: 1, Offset: 0, Size: 100_000_000, GrantReason.First, Load: 0, Avoid: []);
 
         roles.Decide(Owner, 1, question, []).Role.ShouldBe(Role.Origin);
@@ -69,6 +68,30 @@ public sealed class TrackerTests : IDisposable
 
         child.Role.ShouldBe(Role.Child);
         child.Candidate.ShouldBe([parts.View[Owner].Session]);
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(1000, false)] // an agent before 0.9.0, whose pull was cancelled
+    public void A_released_role_goes_unasked_to_the_next_member_that_still_waits(int millisecondsSinceQuestion, bool getsRole)
+    {
+        var roles = CreateRoles();
+        var question = new GrantRequest(Key, Request: 1, Offset: 0, Size: 304, GrantReason.First, Load: 0, Avoid: []);
+        roles.Decide(Owner, 1, question, []).Role.ShouldBe(Role.Origin);
+        roles.Decide(Asker, 2, question, []).Role.ShouldBe(Role.Wait);
+        Pass(TimeSpan.FromMilliseconds(millisecondsSinceQuestion));
+
+        roles.TakeReport(Owner, Key, LeasePhase.Released, 0);
+
+        var replies = parts.Sent.Select(sent => sent.Message.RoleReply).OfType<RoleReply>();
+        replies.Any(reply => reply is { Number: 2, Role: Role.Origin }).ShouldBe(getsRole);
+    }
+
+    private RoleTracker CreateRoles()
+    {
+        parts.Tracker.Slots.Warm.Add(Key.Slot);
+        var order = new TrackerOrder(parts.View);
+        return new RoleTracker(parts.Timers, parts.View, parts.Placement, order, parts.Tracker, parts.Messenger, new OverlayCounters());
     }
 
     private void Announce(uint sequence) =>

@@ -32,6 +32,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     /// <summary>The answer of the parent that has kept the last request waiting; null if there is none.</summary>
     public PeerAnswer? Awaited { get; private set; }
 
+    /// <summary>True if the last round has come closer to ruling out a node that lacks the blob, as after its garbage collection.</summary>
+    public bool HasFoundAbsence { get; private set; }
+
     /// <summary>True if upstream works, and this node avoids nodes that a tracker still takes for good origins.</summary>
     private bool HasPoorParents => context.State.Upstream == UpstreamCondition.Up && FindPoorParents().Count > 0;
 
@@ -48,6 +51,8 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     /// <returns>A body or a pending result, if any. IsOrigin is true if no other node is downloading the blob.</returns>
     public async ValueTask<(Opening Opening, bool IsOrigin)> AskAsync(ByteRange? range, TimeSpan wait, bool isNeeded)
     {
+        HasFoundAbsence = false;
+
         // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
         var isPlanned = session.IsChained && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
         var role = session.Role;
@@ -110,8 +115,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
     private async ValueTask<Grant> AskTrackerAsync(long offset, GrantReason reason, TimeSpan? maxPending)
     {
-        // A node that has just committed the blob can lack it for a moment, so only a second 404 counts.
-        var unusable = _named.Values.Where(peer => !IsUsable(peer) || _absences.GetValueOrDefault(peer.Name) > 1).Select(peer => peer.Name);
+        var unusable = _named.Values.Where(peer => !IsUsable(peer) || IsRuledOut(peer)).Select(peer => peer.Name);
 
         // A containerd that requeues claims all blobs of an image at once, and cannot wait for other origins to be found.
         var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
@@ -129,6 +133,12 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         };
         var timeout = s_trackerTimeout * Math.Min(state.Slowdown, MaxTrackerSlowdown);
         var grant = await overlay.AskRoleAsync(request, timeout, CancellationToken.None);
+        if (context.IsAbandoned || session.HasEnded)
+        {
+            // The question has outlived the download, and may have taken a role after the session released it.
+            Leave();
+        }
+
         if (!grant.IsPending)
         {
             context.Counters?.CountGrant(grant.Kind);
@@ -163,7 +173,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         context.Reason = opening.HasFailed ? UpstreamReason.PeerFailed : context.Reason;
         foreach (var holder in opening.Body is null ? holders : [])
         {
-            CountAbsence(holder);
+            CountAbsence(holder, hasFailed: opening.HasFailed);
         }
 
         return opening;
@@ -210,14 +220,21 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             context.Reason = answer.Outcome == PeerOutcome.Failed ? UpstreamReason.PeerFailed : context.Reason;
             if (answer.Outcome == PeerOutcome.Absent)
             {
-                CountAbsence(peer);
+                CountAbsence(peer, hasFailed: false);
             }
         }
 
         return default;
     }
 
-    private void CountAbsence(Peer peer) => _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
+    private void CountAbsence(Peer peer, bool hasFailed)
+    {
+        HasFoundAbsence |= !hasFailed && !IsRuledOut(peer);
+        _absences[peer.Name] = _absences.GetValueOrDefault(peer.Name) + 1;
+    }
+
+    /// <summary>A node can lack a blob in the moment of its commit, so only a second 404 counts.</summary>
+    private bool IsRuledOut(Peer peer) => _absences.GetValueOrDefault(peer.Name) > 1;
 
     /// <summary>Peers that are too slow, or failed and have not answered a probe since. Without upstream any parent will do.</summary>
     private IReadOnlyList<string> FindAvoided() =>

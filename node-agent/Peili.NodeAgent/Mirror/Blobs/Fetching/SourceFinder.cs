@@ -137,7 +137,7 @@ internal sealed class SourceFinder(FetchContext context)
     /// 1. Give up if the pull's budget is spent and no other node has left first, or if for too long no node has shown progress.
     /// 2. Ask the parents. If one is waiting for upstream, wait with it while that is worth it: the next round begins.
     /// 3. Ask the holders, if no parent sends.
-    /// 4. End without a source if this node is the origin. Otherwise pause, and begin the next round.
+    /// 4. End without a source if this node is the origin. Otherwise begin the next round, after a pause if it would be the same.
     /// </code>
     /// </remarks>
     /// <param name="range">The part that is wanted; null for all.</param>
@@ -191,7 +191,7 @@ internal sealed class SourceFinder(FetchContext context)
             var start = context.Now;
             var (held, isFinal) = await AskHoldersAsync(range, lastResort);
             var isOver = held is { Body: not null } or { UnsatisfiableLength: not null } || (isOrigin && isNeeded && isFinal);
-            if (!isOver)
+            if (!isOver && _parents?.HasFoundAbsence != true)
             {
                 await Task.Delay(TransferTiming.RetryDelay * (1 << _attempts), _services.Time, context.Aborted)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

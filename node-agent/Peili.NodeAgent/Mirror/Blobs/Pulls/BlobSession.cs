@@ -70,6 +70,13 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     /// <summary>True while other nodes may wait here for more bytes. In an outage that includes its wait for a silent holder.</summary>
     public bool IsLive => time.GetTimestamp() < Volatile.Read(ref _liveUntil);
 
+    /// <summary>True once its ingest has ended. Nothing renews or releases its role after that.</summary>
+    public bool HasEnded
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public EarlyWriteback Writeback { get; } = new();
 
     /// <summary>Makes it live for a time; by default until it has missed three heartbeats.</summary>

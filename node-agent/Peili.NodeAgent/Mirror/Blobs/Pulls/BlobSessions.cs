@@ -87,6 +87,7 @@ internal sealed class BlobSessions(ILocalContainerd containerd, TimeProvider tim
     /// <summary>Ends a session. Returns false if it had ended before.</summary>
     public bool End(BlobSession session)
     {
+        session.HasEnded = true;
         if (session.Ingest.State == GrowingBlobState.Committed)
         {
             _committed[session.Digest] = (session, time.GetTimestamp());

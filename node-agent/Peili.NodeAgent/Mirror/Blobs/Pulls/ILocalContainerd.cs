@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
@@ -22,6 +21,9 @@ internal interface ILocalContainerd
     /// <summary>Returns the ingest of a blob; null if containerd is not receiving it.</summary>
     GrowingBlob? FindIngest(Digest digest);
 
+    /// <summary>Returns true if the content store has the file of a blob.</summary>
+    bool HasBlob(Digest digest);
+
     /// <summary>Deletes the ingest of a layer. Returns false if there is none.</summary>
     /// <exception cref="Grpc.Core.RpcException">containerd does not respond.</exception>
     Task<bool> AbortIngestAsync(Digest layer);
@@ -39,8 +41,4 @@ internal interface ILocalContainerd
 
     /// <summary>Makes the next call of <see cref="ReadNewSocketBytes"/> begin a new count.</summary>
     void ResetSocketBytes();
-
-    /// <summary>Returns a count of all bytes that the node's link receives from now on.</summary>
-    /// <param name="address">The address at which peers reach this node.</param>
-    Func<long> BeginLinkCount(IPAddress address);
 }

@@ -12,6 +12,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 /// <summary>
 /// Follows the ingests of all sessions. The agent never sees upstream's responses, so an origin's ingest shows whether its download
 /// works. While it does, the origin renews its lease at the trackers. If it stalls, the lease is released and one more node tries.
+/// However a download ends, the trackers hear of it at once: a lease expires only if this agent dies or hangs.
 /// </summary>
 internal sealed partial class IngestFollower(
     AgentOptions options,
@@ -21,6 +22,7 @@ internal sealed partial class IngestFollower(
     SlowParents slow,
     RegistryPolicy policy,
     IOverlayHost overlay,
+    Announcements announcements,
     TimeProvider time,
     ILogger<IngestFollower> logger)
 {
@@ -107,6 +109,7 @@ internal sealed partial class IngestFollower(
         pulls.FindIdle().FindAll(pull => pull.Manifest is { } manifest && HasActiveLayer(manifest)).ForEach(pull => pull.KeepAlive());
         slow.Review();
         sessions.ForgetCommitted();
+        announcements.WithdrawUnlisted(blob => sessions.FindRecent(blob) is not null && containerd.HasBlob(blob));
         pulls.FinishIdle();
     }
 
@@ -129,16 +132,23 @@ internal sealed partial class IngestFollower(
             session.Writeback.Advance(ingest);
         }
 
-        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session) || download is null)
+        if (state is GrowingBlobState.Waiting or GrowingBlobState.Fetching || !sessions.End(session))
         {
             return;
         }
 
-        if (state != GrowingBlobState.Committed)
+        var isCommitted = state == GrowingBlobState.Committed;
+        if (isCommitted && policy.Offers(session.Digest, session.Names))
+        {
+            // A release would make the next node an origin. The announcement sends it here instead.
+            announcements.AddCommitted(session.Digest);
+        }
+        else
         {
             Report(session, LeasePhase.Released);
         }
-        else if (download.StartsAtOnce && session is { IsSmall: true, Pull.Registry: { } registry })
+
+        if (isCommitted && download is { StartsAtOnce: true } && session is { IsSmall: true, Pull.Registry: { } registry })
         {
             pulls.Rates.AddLatency(registry, time.GetElapsedTime(download.StartedAt));
         }

@@ -1,4 +1,3 @@
-using System.Net;
 using Peili.Containerd;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Ingests;
@@ -7,7 +6,7 @@ using Peili.NodeAgent.Mirror.Upstream.Client;
 
 namespace Peili.NodeAgent.Mirror.Blobs.Pulls;
 
-/// <summary>The real containerd: its API, its content store on disk, and the node's sockets and link.</summary>
+/// <summary>The real containerd: its API, its content store on disk, and the node's sockets.</summary>
 internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher images, GrowingBlobs ingests) : ILocalContainerd
 {
     private readonly OutgoingSockets _sockets = new();
@@ -24,6 +23,8 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
 
     public GrowingBlob? FindIngest(Digest digest) => ingests.Find(digest);
 
+    public bool HasBlob(Digest digest) => images.ContentStore?.HasBlob(digest) == true;
+
     public Task<bool> AbortIngestAsync(Digest layer) => client.AbortIngestAsync(PullBehavior.IngestNameOf(layer));
 
     public Task<IContentWriter> OpenWriterAsync(
@@ -38,6 +39,4 @@ internal sealed class LocalContainerd(ContainerdClient client, ImageStoreWatcher
     public long ReadNewSocketBytes(int peerPort) => _sockets.ReadNewBytes(peerPort);
 
     public void ResetSocketBytes() => _sockets.Reset();
-
-    public Func<long> BeginLinkCount(IPAddress address) => LinkCounters.OfThisNode.BeginCount(address);
 }

@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 /// Measures what this node's link carries while others test it. One test gets only its share, beside the node's downloads and the tests
 /// of its other children. So tests that overlap are one measurement. Thread-safe.
 /// </summary>
-internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost overlay, TimeProvider time)
+internal sealed class LinkTestMeter(BeginLinkCount beginCount, IOverlayHost overlay, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private Func<long> _countReceived = () => 0;
@@ -22,7 +22,7 @@ internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost ov
     public void Begin()
     {
         var startedAt = time.GetTimestamp();
-        var countReceived = containerd.BeginLinkCount(overlay.AdvertisedAddress?.Address ?? IPAddress.None);
+        var countReceived = beginCount(overlay.AdvertisedAddress?.Address ?? IPAddress.None);
         lock (_lock)
         {
             if (_running == 0)
@@ -74,7 +74,14 @@ internal sealed class LinkTestMeter(ILocalContainerd containerd, IOverlayHost ov
             return 0;
         }
 
-        var otherBytes = Math.Max(0, countReceived() - testBytes);
+        // Some drivers refresh their counters only once a second. The test's bytes alone would make a busy link look poor.
+        var received = countReceived();
+        if (received == 0)
+        {
+            return 0;
+        }
+
+        var otherBytes = Math.Max(0, received - testBytes);
         return (long)((testBytes / testTime.TotalSeconds) + (otherBytes / age.TotalSeconds));
     }
 }

@@ -38,7 +38,7 @@ internal sealed class LocalContent(
 
         // The store is shared by containerd's namespaces: a file there need not be ours.
         // containerd moves a committed ingest there before its database has the blob.
-        var isOurs = await watcher.ContainsAsync(digest, cancellationToken) || sessions.FindRecent(digest)?.Ingest.WasMovedTo(file) == true;
+        var isOurs = sessions.FindRecent(digest)?.Ingest.WasMovedTo(file) == true || await watcher.ContainsAsync(digest, cancellationToken);
         var contentType = isOurs && !copies.IsDamaged(digest, file) && policy.Check(request, digest, NamesOf(digest, snapshot)) is null
             ? TryRead(digest, () => ContentTypeOf(request, file))
             : null;
