@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Peili.Bench.Busy;
 using Peili.Bench.Healthy;
 using Peili.Bench.Measurements;
 using Peili.Bench.Operator;
@@ -30,8 +31,9 @@ internal static class BenchCommand
     private const string Burst = "burst";
     private const string Serve = "serve";
     private const string Healthy = "healthy";
+    private const string Busy = "busy";
 
-    private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Workloads, Operator];
+    private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Busy, Workloads, Operator];
 
     /// <summary>Measures the operator with workloads in a smaller cluster.</summary>
     public static async Task<int> RunWorkloadsAsync(string nodes)
@@ -57,7 +59,7 @@ internal static class BenchCommand
         var release = Array.Find(releases, release => Cluster.WhyNot(release) is null);
         var whyNot = part is Operator or Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
         whyNot ??= part is Burst && release == ContainerdRelease.V2_1 ? $"{Burst} needs a containerd before 2.1 (make setup)" : null;
-        whyNot ??= part is null or Agent or Healthy ? Cluster.WhyNot(HealthyCluster.Release) : null;
+        whyNot ??= part is null or Agent or Healthy or Busy ? Cluster.WhyNot(HealthyCluster.Release) : null;
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
@@ -98,6 +100,7 @@ internal static class BenchCommand
             Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
             Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             Healthy => await HealthyMeasurement.RunAsync(screen, cancellationToken),
+            Busy => await BusyMeasurement.RunAsync(screen, cancellationToken),
             _ =>
             [
                 .. await OnWorkbenchAsync(MeasureAgentAsync),
@@ -105,6 +108,7 @@ internal static class BenchCommand
                 .. await KeptLayersMeasurement.RunAsync(release, cancellationToken),
                 .. await BurstMeasurement.RunAsync(release, screen, cancellationToken),
                 .. await HealthyMeasurement.RunAsync(screen, cancellationToken),
+                .. await BusyMeasurement.RunAsync(screen, cancellationToken),
             ],
         };
         return FigureTable.Report(screen, figures);

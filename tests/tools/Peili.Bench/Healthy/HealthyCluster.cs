@@ -13,7 +13,6 @@ internal sealed class HealthyCluster(Cluster cluster, TokenRegistry registry)
     public const ContainerdRelease Release = ContainerdRelease.V2_1;
 
     private const int HolderBatchSize = 6;
-    private const string SystemBundle = "/etc/ssl/certs/ca-certificates.crt";
 
     private static readonly LayerRecipe s_layer = new(50_000) { Gzip = true };
     private static readonly TimeSpan s_pullTimeout = TimeSpan.FromMinutes(2);
@@ -40,7 +39,7 @@ internal sealed class HealthyCluster(Cluster cluster, TokenRegistry registry)
     /// <summary>Starts the nodes and the agents. Each node pulls one image, so that no round contains a first pull.</summary>
     public async Task StartAsync(CertificateAuthority authority, CancellationToken cancellationToken)
     {
-        var trust = await WriteTrustStoreAsync(authority, cancellationToken);
+        var trust = await TrustStore.WriteAsync(cluster.Directory, authority, cancellationToken);
         var options = new NodeOptions { Containerd = Release, Settings = new() { Environment = trust } };
         await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => cluster.AddNodeAsync(options, cancellationToken)));
 
@@ -70,7 +69,7 @@ internal sealed class HealthyCluster(Cluster cluster, TokenRegistry registry)
             var recipe = new ImageRecipe { Seed = _images, Layers = [s_layer, s_layer] };
             var image = await cluster.BuildAsync(recipe.WithIndex(), cancellationToken);
             var prefix = images.Count < privateCount ? TokenRegistry.PrivateRepositories : "library/";
-            images.Add(await registry.PushAsync(image, $"{prefix}app{_images}", cancellationToken));
+            images.Add(await registry.PushAsync(image, $"{prefix}app{_images}", "v1", cancellationToken));
         }
 
         return images;
@@ -114,13 +113,4 @@ internal sealed class HealthyCluster(Cluster cluster, TokenRegistry registry)
 
     private TimeSpan ReadAgentsProcessorTime() =>
         Holder.Agent.Process.ReadUsage().ProcessorTime + Puller.Agent.Process.ReadUsage().ProcessorTime;
-
-    /// <summary>Returns the variables that select a trust store. It includes the system's CAs, whose number affects handshakes.</summary>
-    private async Task<Dictionary<string, string>> WriteTrustStoreAsync(CertificateAuthority authority, CancellationToken cancellationToken)
-    {
-        var system = File.Exists(SystemBundle) ? await File.ReadAllTextAsync(SystemBundle, cancellationToken) : "";
-        var file = Path.Combine(cluster.Directory, "ca-bundle.crt");
-        await File.WriteAllTextAsync(file, $"{system}\n{authority.Pem}", cancellationToken);
-        return new(StringComparer.Ordinal) { ["SSL_CERT_FILE"] = file, ["SSL_CERT_DIR"] = "/nonexistent" };
-    }
 }

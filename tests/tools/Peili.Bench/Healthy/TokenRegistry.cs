@@ -27,7 +27,6 @@ internal sealed class TokenRegistry : IAsyncDisposable
 
     private const int RegistryPort = 443;
     private const int TokenPort = 8443;
-    private const string Tag = "v1";
     private const string OwnerToken = "owner";
     private const string AnonymousToken = "anonymous";
 
@@ -37,6 +36,7 @@ internal sealed class TokenRegistry : IAsyncDisposable
     private readonly X509Certificate2 _certificate;
     private readonly Socket[] _listeners;
     private readonly WebApplication _server;
+    private long _sentBytes;
 
     /// <summary>Binds the ports on a machine, with a certificate for the machine's name.</summary>
     public TokenRegistry(Machine machine, CertificateAuthority authority)
@@ -56,9 +56,12 @@ internal sealed class TokenRegistry : IAsyncDisposable
     /// <summary>The delay of each request. A new connection waits twice as long, for the handshakes of TCP and TLS.</summary>
     public TimeSpan RoundTrip { get; set; }
 
+    /// <summary>The bytes of all manifests and blobs that it has begun to send.</summary>
+    public long SentBytes => Interlocked.Read(ref _sentBytes);
+
     public Task StartAsync(CancellationToken cancellationToken) => _server.StartAsync(cancellationToken);
 
-    public async Task<PushedImage> PushAsync(BuiltImage image, string repository, CancellationToken cancellationToken)
+    public async Task<PushedImage> PushAsync(BuiltImage image, string repository, string tag, CancellationToken cancellationToken)
     {
         foreach (var blob in image.AllBlobs())
         {
@@ -67,8 +70,8 @@ internal sealed class TokenRegistry : IAsyncDisposable
             _content[$"/v2/{repository}/manifests/{blob.Digest}"] = (blob, bytes);
         }
 
-        _content[$"/v2/{repository}/manifests/{Tag}"] = _content[$"/v2/{repository}/manifests/{image.Root.Digest}"];
-        return new PushedImage(image, _host, repository, Tag);
+        _content[$"/v2/{repository}/manifests/{tag}"] = _content[$"/v2/{repository}/manifests/{image.Root.Digest}"];
+        return new PushedImage(image, _host, repository, tag);
     }
 
     /// <summary>Closes all connections gracefully, as a registry does after some idle minutes.</summary>
@@ -174,6 +177,7 @@ internal sealed class TokenRegistry : IAsyncDisposable
         response.Headers["Docker-Content-Digest"] = content.Descriptor.Digest;
         if (!HttpMethods.IsHead(request.Method))
         {
+            Interlocked.Add(ref _sentBytes, content.Bytes.Length);
             await response.Body.WriteAsync(content.Bytes, context.RequestAborted);
         }
     }
