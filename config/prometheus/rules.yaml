@@ -128,7 +128,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.node }} shares nothing with {{ $value }} nodes, because UDP is blocked'
+        summary: '{{ $labels.node }} can miss copies on {{ $value }} nodes, because UDP is blocked'
         runbook_url: docs/reference/alerts.md#peiliudpblocked
     - alert: PeiliNameTaken
       expr: 'peili_overlay_name_taken == 1'

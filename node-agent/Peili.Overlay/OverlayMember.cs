@@ -23,6 +23,12 @@ public sealed record OverlayMember(
     bool UdpBlocked,
     bool Avoided)
 {
+    /// <summary>The most members whose datagrams a node sends over TCP.</summary>
+    public const int MaxTunnels = 128;
+
+    /// <summary>True if it is cut off because all tunnels are taken, and it has not shown another cluster key.</summary>
+    public bool IsBeyondTunnelLimit { get; init; }
+
     /// <summary>True if UDP is blocked and TCP cannot carry its datagrams either, so that it shares nothing with this node.</summary>
     public bool IsCutOff { get; init; }
 

@@ -17,6 +17,7 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
     private readonly SharedMemory memory;
     private readonly bool ownsMemory;
     private readonly Alarm alarm;
+    private readonly TimeProvider time;
     private readonly CancellationTokenSource stopping = new();
 
     /// <summary>Makes a node that does nothing before <see cref="Start"/>.</summary>
@@ -47,6 +48,7 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
 
         this.options = options;
         this.memory = memory;
+        this.time = time;
         Core = new MemberCore(options, time, random, transport, memory);
         Core.Joiner.ResolveSeeds = new SeedResolver(options, Core.Joiner, RunUnlessStopped, stopping.Token).Resolve;
         alarm = new Alarm(Core, time, Wake);
@@ -157,6 +159,24 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         var ended = new TaskCompletionSource<LookupResult>(TaskCreationOptions.RunContinuationsAsynchronously);
         Lookup(key, ended.SetResult, isThorough, known);
         return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
+    }
+
+    /// <summary>Lists the holders of a key, by a call over TCP. Returns null if no tracker lists them.</summary>
+    /// <param name="key">A digest or a name's hash.</param>
+    /// <param name="cancellation">Ends the wait, not the call.</param>
+    public async Task<HolderListing?> ListHoldersAsync(DirectoryKey key, CancellationToken cancellation)
+    {
+        var ended = new TaskCompletionSource<HolderListing?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ListHolders(key, ended.SetResult);
+        try
+        {
+            // A node that leaves hears of no call's end.
+            return await ended.Task.WaitAsync(Timing.HolderList, time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 
     /// <summary>
@@ -358,6 +378,14 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         using (Enter())
         {
             Core.Lookups.Begin(key, isThorough, done, except);
+        }
+    }
+
+    internal void ListHolders(DirectoryKey key, Action<HolderListing?> done)
+    {
+        using (Enter())
+        {
+            Core.HolderLists.Begin(key, done);
         }
     }
 

@@ -76,7 +76,8 @@ internal static class LocateCommand
             return ExitStatus.Success;
         }
 
-        return unasked.Count > 0 || report.Holders.Any(holder => holder.Holds is null) ? ExitStatus.CouldNotTell : ExitStatus.Wrong;
+        var isIncomplete = unasked.Count > 0 || report.IsSample == true || report.Holders.Any(holder => holder.Holds is null);
+        return isIncomplete ? ExitStatus.CouldNotTell : ExitStatus.Wrong;
     }
 
     private static void Write(TextReport page, LocateReport report, List<string> unasked, FlavorTools tools)

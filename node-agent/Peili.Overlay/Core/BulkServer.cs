@@ -5,7 +5,8 @@ using Peili.Overlay.Wire;
 namespace Peili.Overlay.Core;
 
 /// <summary>Answers bulk requests, so many at once.</summary>
-internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pushPull, SlotTransfer transfer, DatagramTunnel tunnel)
+internal sealed class BulkServer(
+    MemberView view, LocalMember local, PushPull pushPull, SlotTransfer transfer, HolderLists holders, DatagramTunnel tunnel)
 {
     private int serving;
 
@@ -37,6 +38,9 @@ internal sealed class BulkServer(MemberView view, LocalMember local, PushPull pu
                 return reply;
             case BulkRequest.BodyOneofCase.Tunnel when request.Tunnel.Datagram.Count <= DatagramTunnel.MaxDatagrams:
                 reply.Tunnel = tunnel.Serve(request.Tunnel);
+                return reply;
+            case BulkRequest.BodyOneofCase.Holders when request.Holders.Key.Length == DirectoryKey.Size:
+                reply.Holders = holders.Answer(KeyBytes.At(request.Holders.Key, 0));
                 return reply;
             default:
                 return null;

@@ -27,6 +27,9 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
     /// <summary>Collects those datagrams while a request is served.</summary>
     private TunneledDatagrams? reply;
 
+    /// <summary>True within <see cref="Force"/>.</summary>
+    private bool isForced;
+
     /// <summary>Handles a datagram that came through the tunnel. Returns false if it was dropped.</summary>
     public delegate bool Receiver(ReadOnlySpan<byte> datagram, in PeerAddress from);
 
@@ -37,6 +40,9 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
 
     /// <summary>Called with a member that has sent an authentic datagram in a reply.</summary>
     public Action<int>? ReplyReceived { get; set; }
+
+    /// <summary>Called with a member that has taken a forced ping, and has replied with nothing authentic.</summary>
+    public Action<int>? EmptyReplyReceived { get; set; }
 
     /// <summary>Takes a datagram if it belongs in the tunnel. Returns false if it goes over UDP.</summary>
     /// <param name="session">The receiver.</param>
@@ -59,7 +65,7 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
 
         if (!waiting.TryGetValue(session, out var queue))
         {
-            Call(member, new TunneledDatagrams { Datagram = { ByteString.CopyFrom(datagram) } });
+            Call(member, new TunneledDatagrams { Datagram = { ByteString.CopyFrom(datagram) } }, isForced);
         }
         else if (queue.Datagram.Count < MaxDatagrams && waitingCount < MaxWaiting)
         {
@@ -70,8 +76,19 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
         return true;
     }
 
-    /// <summary>Runs an action, and sends all its datagrams for a member through the tunnel.</summary>
-    public void Force(int member, Action send) => Answer(view[member].Session, collected: null, send);
+    /// <summary>Runs an action that pings a member, and sends its datagrams through the tunnel.</summary>
+    public void Force(int member, Action ping)
+    {
+        isForced = true;
+        try
+        {
+            Answer(view[member].Session, collected: null, ping);
+        }
+        finally
+        {
+            isForced = false;
+        }
+    }
 
     /// <summary>Handles the datagrams of a request, and returns the responses to them.</summary>
     public TunneledDatagrams Serve(TunneledDatagrams request)
@@ -87,7 +104,7 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
         return responses;
     }
 
-    private void Call(int member, TunneledDatagrams request)
+    private void Call(int member, TunneledDatagrams request, bool needsReply)
     {
         var session = view[member].Session;
         var address = view[member].Record.Address;
@@ -96,10 +113,18 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
         messenger.Call(address, new BulkRequest { Tunnel = request }, Timing.TcpCheck, response =>
         {
             SendWaiting(session);
-            if (response?.Tunnel is { Datagram.Count: <= MaxDatagrams } responses
-                && Deliver(responses, session, address, collected: null) is >= 0 and var sender)
+            if (response?.Tunnel is not { Datagram.Count: <= MaxDatagrams } responses)
+            {
+                return;
+            }
+
+            if (Deliver(responses, session, address, collected: null) is >= 0 and var sender)
             {
                 ReplyReceived?.Invoke(sender);
+            }
+            else if (needsReply && view.FindSession(session) is >= 0 and var silent)
+            {
+                EmptyReplyReceived?.Invoke(silent);
             }
         });
     }
@@ -110,7 +135,7 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
         waitingCount -= queue!.Datagram.Count;
         if (queue.Datagram.Count > 0 && view.FindSession(session) is >= 0 and var member)
         {
-            Call(member, queue);
+            Call(member, queue, needsReply: false);
         }
     }
 

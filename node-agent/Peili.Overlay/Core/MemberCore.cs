@@ -23,6 +23,7 @@ internal sealed class MemberCore
     private readonly Choice choice;
     private readonly Dissemination dissemination;
     private readonly FailureDetector detector;
+    private readonly TcpFallback fallback;
     private readonly Handshake handshake;
     private readonly PacketIntake packets;
     private readonly MessageIntake messages;
@@ -54,7 +55,7 @@ internal sealed class MemberCore
         Members = new MemberTable(timers, View, Placement, dissemination, confirmations, Pings, Counters);
         Tcp = new TcpProbe(View, Members, Messenger);
         Avoided = new AvoidedMembers(View, Tcp);
-        var fallback = new TcpFallback(choice, View, Pings, Messenger.Tunnel);
+        fallback = new TcpFallback(choice, View, Pings, Messenger.Tunnel);
         detector = new FailureDetector(timers, choice, View, Members, dissemination, Pings, Tcp, fallback, health, Messenger, Counters);
         fallback.Probe = detector.ProbeOnce;
         Unreachable = new UnreachableMembers(timers, View, Tcp);
@@ -63,6 +64,7 @@ internal sealed class MemberCore
         Messenger.Tunnel.Receive = Accept;
         Messenger.Tunnel.RequestReceived = fallback.NoteRequest;
         Messenger.Tunnel.ReplyReceived = fallback.NoteReply;
+        Messenger.Tunnel.EmptyReplyReceived = fallback.NoteEmptyReply;
         Local = new LocalMember(options, random, seal, timers, View, Placement, Members, dissemination, confirmations, health, Messenger, Counters);
         handshake = new Handshake(cookies, seal, timers, View, Members, detector, dissemination, Messenger, memory);
         packets = new PacketIntake(seal, View, handshake, memory);
@@ -80,12 +82,13 @@ internal sealed class MemberCore
         Renewals = new Renewals(timers, View, Placement, Tracker, Publisher, confirmations, Messenger, memory);
         var direct = new DirectQuestions(timers, choice, View, Messenger);
         Lookups = new Lookups(timers, choice, View, Placement, Local, order, Tracker, Avoided, Candidates, direct, Messenger, Counters);
+        HolderLists = new HolderLists(View, Placement, order, Tracker, Candidates, Messenger);
         roleTracker = new RoleTracker(timers, View, Placement, order, Tracker, Messenger, Counters);
         Roles = new RoleClient(timers, choice, View, Placement, Local, order, roleTracker, Candidates, Messenger);
         Joiner = new Joiner(options, timers, choice, View, Local, pushPull, detector, Transfer, changes, dissemination, Messenger, memory);
         messages = new MessageIntake(
             View, Local, handshake, news, detector, pushPull, Tracker, Publisher, Lookups, Renewals, roleTracker, Roles);
-        bulk = new BulkServer(View, Local, pushPull, Transfer, Messenger.Tunnel);
+        bulk = new BulkServer(View, Local, pushPull, Transfer, HolderLists, Messenger.Tunnel);
 
         Members.OwnNameMet = Local.MeetOwnName;
         Local.SessionBegan = Publisher.AnnounceEverything;
@@ -131,6 +134,8 @@ internal sealed class MemberCore
     public CandidateList Candidates { get; }
 
     public Lookups Lookups { get; }
+
+    public HolderLists HolderLists { get; }
 
     public RoleClient Roles { get; }
 
@@ -365,6 +370,7 @@ internal sealed class MemberCore
         timers.Add(timers.Now + Timing.Housekeeping.Ticks, TimerKind.Housekeeping);
         second++;
         handshake.Renew();
+        fallback.Recheck();
         if (second % (int)Timing.DeadRetry.TotalSeconds == 0)
         {
             detector.TryDead();

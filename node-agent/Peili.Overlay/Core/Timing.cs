@@ -21,6 +21,9 @@ internal static class Timing
     /// <summary>The bound of a TCP probe that no verdict waits for.</summary>
     public static readonly TimeSpan TcpCheck = TimeSpan.FromSeconds(2);
 
+    /// <summary>The bound of a list of holders: two silent trackers, and the third one's reply.</summary>
+    public static readonly TimeSpan HolderList = TimeSpan.FromSeconds(5);
+
     /// <summary>How soon a member that answered through others only is probed again directly.</summary>
     public static readonly TimeSpan ProbeAgain = TimeSpan.FromSeconds(1);
 

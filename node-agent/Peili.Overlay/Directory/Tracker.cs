@@ -210,6 +210,21 @@ internal sealed class Tracker(TimerQueue timers, Choice choice, MemberView view,
         return near + added;
     }
 
+    /// <summary>Returns all holders of a key, this member included.</summary>
+    public List<int> ListHolders(DirectoryKey key)
+    {
+        var holders = new List<int>();
+        foreach (ref readonly var record in Slots.Find(key.Slot) is { } slot ? slot.Of(key) : default)
+        {
+            if (HolderOf(record) is >= 0 and var holder)
+            {
+                holders.Add(holder);
+            }
+        }
+
+        return holders;
+    }
+
     public int CountHolders(DirectoryKey key, int asker, RepeatedField<ulong> avoid, bool inZoneOnly = false)
     {
         if (Slots.Find(key.Slot) is not { } slot)

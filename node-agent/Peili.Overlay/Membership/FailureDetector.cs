@@ -174,17 +174,16 @@ internal sealed class FailureDetector(
             return;
         }
 
-        if (!probes.Remove(ack.Number, out var probe))
+        if (fallback.TryEndRecheck(sender, ack.Number) || !probes.Remove(ack.Number, out var probe))
         {
             return;
         }
 
-        ref var target = ref view[probe.Member];
         health.Improve();
         if (sender == probe.Member)
         {
             view.AddRoundTrip(sender, timers.Now - probe.SentAt);
-            target.Flags &= ~(MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked | MemberFlags.Tunneled);
+            fallback.NoteUdpWorks(sender);
             AnsweredDirectly?.Invoke(sender);
             return;
         }

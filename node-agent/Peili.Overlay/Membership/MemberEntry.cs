@@ -39,6 +39,10 @@ internal struct MemberEntry
     /// <summary>True if no datagram reaches it, neither over UDP nor through the tunnel.</summary>
     public readonly bool IsCutOff => (Flags & (MemberFlags.UdpBlocked | MemberFlags.Tunneled)) == MemberFlags.UdpBlocked;
 
+    /// <summary>True if the limit on tunnels is the only known reason why it is cut off.</summary>
+    public readonly bool IsBeyondTunnelLimit =>
+        IsCutOff && (Flags & (MemberFlags.BeyondTunnelLimit | MemberFlags.Unreadable)) == MemberFlags.BeyondTunnelLimit;
+
     public readonly bool IsPlaced => IsLive && Status is MemberStatus.Ready or MemberStatus.Returning;
 
     /// <summary>What two views must agree on. Suspicion is passing and the gone are forgotten at different times, so neither counts.</summary>

@@ -23,4 +23,13 @@ internal enum MemberFlags : ushort
 
     /// <summary>UDP is blocked, and it has answered a datagram over TCP. Its datagrams go that way.</summary>
     Tunneled = 32,
+
+    /// <summary>UDP is blocked, and all tunnels were taken when it needed one.</summary>
+    BeyondTunnelLimit = 64,
+
+    /// <summary>It has taken a datagram over TCP, and has not answered it readably: its cluster key is another.</summary>
+    Unreadable = 128,
+
+    /// <summary>Everything that a direct answer over UDP disproves.</summary>
+    UdpTrouble = DirectProbeFailed | UdpBlocked | Tunneled | BeyondTunnelLimit | Unreadable,
 }

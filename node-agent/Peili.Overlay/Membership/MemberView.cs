@@ -100,6 +100,7 @@ internal sealed class MemberView
                     entry.Flags.HasFlag(MemberFlags.Avoided))
                 {
                     IsCutOff = entry.IsCutOff,
+                    IsBeyondTunnelLimit = entry.IsBeyondTunnelLimit,
                 });
             }
         }

@@ -5,30 +5,91 @@ namespace Peili.Overlay.Membership;
 /// <summary>Decides which members get their datagrams through the <see cref="DatagramTunnel"/>.</summary>
 internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pings, DatagramTunnel tunnel)
 {
-    /// <summary>Each costs a connection in both directions. Further members without UDP stay cut off, and the status names them.</summary>
-    public const int MaxMembers = 128;
+    /// <summary>Each costs a connection in both directions. Further members without UDP stay cut off, and the status warns of it.</summary>
+    public const int MaxMembers = OverlayMember.MaxTunnels;
 
-    /// <summary>A firewall rarely blocks one member only. With this many probes for each that is found, a few rounds find all.</summary>
+    /// <summary>A firewall rarely blocks or frees one member only. With this many pings for each one found, a few rounds find all.</summary>
     private const int FollowUpProbes = 3;
+
+    /// <summary>The pings over UDP that blocked members have got in this second, with the sessions of those members.</summary>
+    private readonly Dictionary<uint, ulong> rechecks = [];
+    private bool mayHaveBlocked;
 
     /// <summary>Starts a probe of a member, unless one is under way.</summary>
     public Action<int>? Probe { get; set; }
 
-    /// <summary>A member has answered a probe over TCP only. An old agent, or one with another key, will not answer this ping.</summary>
+    /// <summary>
+    /// A member has answered a probe over TCP only. An old agent, or one with another key, will not answer this ping. It is sent beyond
+    /// the limit too, to tell these apart from the members that only lack a tunnel.
+    /// </summary>
     public void NoteUdpBlocked(int member)
     {
         view[member].Flags |= MemberFlags.UdpBlocked;
-        if (!view[member].Flags.HasFlag(MemberFlags.Tunneled) && CountTunneled() < MaxMembers)
+        mayHaveBlocked = true;
+        if (!view[member].IsCutOff)
         {
-            tunnel.Force(member, () => pings.Send(member));
+            return;
+        }
+
+        if (CountTunneled() >= MaxMembers)
+        {
+            view[member].Flags |= MemberFlags.BeyondTunnelLimit;
+        }
+
+        tunnel.Force(member, () => pings.Send(member));
+    }
+
+    /// <summary>A member has answered a probe over UDP.</summary>
+    public void NoteUdpWorks(int member)
+    {
+        var wasBlocked = view[member].Flags.HasFlag(MemberFlags.UdpBlocked);
+        view[member].Flags &= ~MemberFlags.UdpTrouble;
+        for (var count = 0; wasBlocked && count < FollowUpProbes; count++)
+        {
+            RecheckOne();
+        }
+    }
+
+    /// <summary>Pings one blocked member over UDP, once a second. Probes alone would need minutes to find all in a large cluster.</summary>
+    public void Recheck()
+    {
+        rechecks.Clear();
+        RecheckOne();
+    }
+
+    /// <summary>Returns true if an acknowledgement answers a recheck.</summary>
+    public bool TryEndRecheck(int sender, uint number)
+    {
+        if (!rechecks.Remove(number, out var session) || session != view[sender].Session)
+        {
+            return false;
+        }
+
+        NoteUdpWorks(sender);
+        return true;
+    }
+
+    /// <summary>A member has replied to a call of the tunnel, but with no datagram that this one can read.</summary>
+    public void NoteEmptyReply(int member)
+    {
+        if (view[member].IsCutOff)
+        {
+            view[member].Flags |= MemberFlags.Unreadable;
         }
     }
 
     /// <summary>A member has answered through the tunnel.</summary>
     public void NoteReply(int member)
     {
-        if (!view[member].IsCutOff || CountTunneled() >= MaxMembers)
+        if (!view[member].IsCutOff)
         {
+            return;
+        }
+
+        view[member].Flags &= ~(MemberFlags.Unreadable | MemberFlags.BeyondTunnelLimit);
+        if (CountTunneled() >= MaxMembers)
+        {
+            view[member].Flags |= MemberFlags.BeyondTunnelLimit;
             return;
         }
 
@@ -51,6 +112,16 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
         }
     }
 
+    private void RecheckOne()
+    {
+        var member = mayHaveBlocked ? view.Choose(choice, view.Self, default(NotReachedByUdp)) : -1;
+        mayHaveBlocked = member >= 0;
+        if (member >= 0)
+        {
+            rechecks[pings.Send(member)] = view[member].Session;
+        }
+    }
+
     private int CountTunneled()
     {
         var count = 0;
@@ -63,6 +134,11 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
         }
 
         return count;
+    }
+
+    private readonly struct NotReachedByUdp : IMemberFilter
+    {
+        public bool Takes(in MemberEntry entry) => entry.IsLive && entry.Flags.HasFlag(MemberFlags.UdpBlocked);
     }
 
     private readonly struct ReachedByUdp : IMemberFilter

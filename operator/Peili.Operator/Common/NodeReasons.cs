@@ -47,6 +47,13 @@ internal static class NodeReasons
     /// <remarks>Open TCP and UDP 29951 between all nodes. Sites that cannot reach each other are not supported.</remarks>
     public const string SomePeersUnreachable = nameof(SomePeersUnreachable);
 
+    /// <summary>
+    /// <c>PeersReachable</c> is true, but UDP is blocked to more than the 128 peers for which TCP replaces it. The node stays ready and
+    /// shares images, but a pull can miss a copy.
+    /// </summary>
+    /// <remarks>Open UDP 29951 between all nodes. The warning ends within a minute.</remarks>
+    public const string TcpLimitReached = nameof(TcpLimitReached);
+
     /// <summary><c>PeersReachable</c> is true: no other agent runs.</summary>
     public const string Alone = nameof(Alone);
 
@@ -56,7 +63,7 @@ internal static class NodeReasons
 
     /// <summary>
     /// <c>PeersReachable</c> is false: UDP to some nodes is blocked and TCP cannot replace it, so this node shares nothing with them.
-    /// Their agents are older than 0.6.0 or have another key, or more than 128 nodes lack UDP.
+    /// Their agents are older than 0.6.0 or have another key, or most of its peers are beyond the limit of 128.
     /// </summary>
     /// <remarks>Open UDP 29951 between all nodes, or finish the rollout.</remarks>
     public const string UdpBlocked = nameof(UdpBlocked);

@@ -185,6 +185,41 @@ public sealed class BlockedUdpTests
         var members = simulation.Nodes[0].Node!.GetMembers();
         members.Count(member => member is { UdpBlocked: true, IsCutOff: false }).ShouldBe(Membership.TcpFallback.MaxMembers);
         members.Count(member => member.IsCutOff).ShouldBeInRange(1, beyond);
+        members.ShouldAllBe(member => member.IsCutOff == member.IsBeyondTunnelLimit);
+    }
+
+    [Fact]
+    public void Beyond_the_limit_another_key_is_still_told_apart()
+    {
+        using var simulation = FactFromSimulation.Settled(2 + Membership.TcpFallback.MaxMembers);
+        simulation.Network.IsUdpCut = static (from, to) => from == 0 || to == 0;
+        simulation.RunFor(TimeSpan.FromSeconds(20));
+        var other = simulation.Add(keys: Simulation.Simulation.ParseKeys(Convert.ToBase64String([.. Enumerable.Repeat((byte)1, 32)])));
+        other.Seeds = [simulation.Nodes[0].Address];
+        other.Start();
+
+        simulation.RunUntil(() => simulation.Nodes[0].Sees(other)?.IsCutOff == true, TimeSpan.FromMinutes(20)).ShouldNotBeNull();
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+
+        simulation.Nodes[0].Sees(other)!.IsBeyondTunnelLimit.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void All_of_140_members_notice_at_once_when_the_firewalls_open_one_after_the_other()
+    {
+        using var simulation = FactFromSimulation.Settled(140);
+        var opened = 0;
+        simulation.Network.IsUdpCut = (from, to) => from >= opened || to >= opened;
+        simulation.RunFor(TimeSpan.FromSeconds(30));
+        simulation.Nodes.ShouldContain(node => node.Node!.GetMembers().Any(member => member.IsBeyondTunnelLimit));
+
+        for (; opened < simulation.Nodes.Count; opened++)
+        {
+            simulation.RunFor(TimeSpan.FromMilliseconds(100));
+        }
+
+        simulation.RunFor(TimeSpan.FromSeconds(10));
+        simulation.Nodes.Sum(node => node.Node!.GetMembers().Count(member => member.UdpBlocked)).ShouldBe(0);
     }
 
     [Fact]

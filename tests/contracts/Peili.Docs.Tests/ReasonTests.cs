@@ -39,7 +39,7 @@ public sealed partial class ReasonTests
         "CrashLoopBackOff", "ErrImageNeverPull", "StartError", "ContainerCannotRun", "Terminated", "NodeShutdown", "FailedMount",
 
         // Words of agents, messages and headers
-        "Alive", "Mirrored", "Timeout", "Authorization", "By",
+        "Alive", "Suspect", "Mirrored", "Timeout", "Authorization", "By",
     ];
 
     [Fact]

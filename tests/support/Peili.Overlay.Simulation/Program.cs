@@ -16,6 +16,12 @@ var scenarios = new Dictionary<string, (double Gibibytes, Action Run)>
     ["month"] = (0, () => BuildNode.Run(figures, "month", 7, announcements: 5_000_000)),
     ["partition"] = (0, () => HealedPartition.Run(figures, "n1000", 2, 1000, TimeSpan.FromMinutes(5))),
     ["adverse"] = (0, () => SteadyHour.Run(figures, "adverse300", 6, 300, TimeSpan.FromMinutes(5), crashes: 20, isAdverse: true)),
+    ["deaths"] = (0, () =>
+    {
+        ManyDeaths.Run(figures, "deaths140", members: 140, deaths: 15, stalledShare: 0.02);
+        ManyDeaths.Run(figures, "deaths140.starved", members: 140, deaths: 15, stalledShare: 0.3);
+    }
+    ),
     ["herd"] = (0, () => ColdStarts.Run(figures, nodes: [10, 100, 1000, 5000], megabytes: [10, 1000, 10_000])),
     ["huge"] = (0, () => ColdStarts.RunHuge(figures)),
     ["n5000"] = (8, () =>

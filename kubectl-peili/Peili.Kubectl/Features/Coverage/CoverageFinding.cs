@@ -137,8 +137,16 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             return null;
         }
 
+        var names = NameList.Join(leaving, maxNames: 3);
+        if (copies.IsSample)
+        {
+            return new CoverageFinding(
+                CoverageVerdict.Unknown, $"not every holder was asked, and these are cordoned or being removed: {names}",
+                "Run the command again when they are uncordoned or gone, or leave them out with --without-node.");
+        }
+
         return new CoverageFinding(
-            CoverageVerdict.OneCopy, $"it depends on nodes that are cordoned or being removed: {NameList.Join(leaving, maxNames: 3)}",
+            CoverageVerdict.OneCopy, $"it depends on nodes that are cordoned or being removed: {names}",
             "Uncordon them, or keep two copies elsewhere with an ImageSet. Loaded images are copied by themselves.");
     }
 
@@ -180,8 +188,10 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
             "List the image in an ImageSet that selects nodes of that platform."),
         PullObstacle.MissingBlobs => new(
             CoverageVerdict.Incomplete, $"no node has {copies.MissingBlobs} of its blobs", FetchLayers(copies, nodes)),
-        _ => new(CoverageVerdict.Unknown, $"it was not found, but not every possible holder was asked{Silent(copies)}", Retry),
+        _ => new(CoverageVerdict.Unknown, $"{Found(copies)}, but not every possible holder was asked{Silent(copies)}", Retry),
     };
+
+    private static string Found(ImageCopies copies) => copies.Copies.Count == 0 ? "it was not found" : "one copy was found";
 
     private static string Silent(ImageCopies copies) =>
         copies.Silent.Count == 0 ? "" : $" (no response from {string.Join(", ", copies.Silent.Take(3))})";

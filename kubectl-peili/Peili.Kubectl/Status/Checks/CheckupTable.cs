@@ -111,6 +111,8 @@ internal static class CheckupTable
             "The node is ready, but needs the steps above.",
         { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindUnreachablePeers(check.Node) is not null =>
             "The node is ready, but cannot reach some peers. See kubectl peili status.",
+        { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindTcpLimit(check.Node) is { } limit =>
+            $"The node is ready. {limit.Message}",
         { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.Any(IsAboutPlatformHosts) =>
             "The node is ready, but not for every pull. See the notes above.",
         { Verdict: Verdict.Compatible, IsReady: true } => "The node is ready. Nothing has to be done.",

@@ -29,6 +29,10 @@ internal static class NodeRow
     public static Condition? FindUnreachablePeers(NodeMirrorStatus node) =>
         node.Status?.Conditions.FirstOrDefault(condition => condition.Reason == SomePeersUnreachable);
 
+    /// <summary>Returns the warning that UDP is blocked to more peers than TCP replaces it for; null if there is none.</summary>
+    public static Condition? FindTcpLimit(NodeMirrorStatus node) =>
+        node.Status?.Conditions.FirstOrDefault(condition => condition.Reason == "TcpLimitReached");
+
     /// <summary>Returns true if the node is healthy, and only the mode Inspect keeps it from mirroring.</summary>
     public static bool IsInspected(NodeMirrorStatus node) =>
         node.Status?.Verdict == Verdict.Compatible && ReadyOf(node)?.Reason == "HostsNotWritten";

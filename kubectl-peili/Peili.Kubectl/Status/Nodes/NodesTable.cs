@@ -36,7 +36,7 @@ internal static class NodesTable
         var status = node.Status ?? s_unseen;
         var ready = NodeRow.ReadyOf(node);
         var isInspected = NodeRow.IsInspected(node);
-        var telling = NodeRow.IsReady(node) ? NodeRow.FindUnreachablePeers(node) ?? ready : ready;
+        var telling = NodeRow.IsReady(node) ? NodeRow.FindUnreachablePeers(node) ?? NodeRow.FindTcpLimit(node) ?? ready : ready;
         return
         [
             node.Metadata.Name ?? "",

@@ -11,7 +11,7 @@ internal static class UnreachablePeers
     private const int MaxGroups = 5;
     private const int MaxNames = 5;
 
-    public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IEnumerable<NodeMirrorStatus> nodes)
+    public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<NodeMirrorStatus> nodes)
     {
         // A closed node is alone with its message, and the most telling, so the smallest groups come first.
         var groups = nodes.Where(node => NodeRow.FindUnreachablePeers(node) is not null)
@@ -29,6 +29,12 @@ internal static class UnreachablePeers
         if (others > 0)
         {
             yield return new Problem(true, $"{others} more nodes cannot reach some peers; kubectl peili nodes lists them.", remedy);
+        }
+
+        var limited = nodes.Where(node => NodeRow.FindTcpLimit(node) is not null).OrderBy(node => node.Key.Name, StringComparer.Ordinal);
+        foreach (var group in limited.GroupBy(node => NodeRow.FindTcpLimit(node)!.Message, node => node.Key.Name, StringComparer.Ordinal))
+        {
+            yield return new Problem(false, $"On {NameList.Join([.. group], MaxNames)}: {group.Key}", "See docs/install.md#firewall");
         }
     }
 }

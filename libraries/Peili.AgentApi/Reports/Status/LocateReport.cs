@@ -7,6 +7,9 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="Trackers">The nodes that keep the directory's record of it, first the one that gives out the roles of a cold start; null from agents that do not say.</param>
 internal sealed record LocateReport(string Reference, bool Complete, IReadOnlyList<HolderReport> Holders, IReadOnlyList<string>? Trackers = null)
 {
+    /// <summary>True if the directory may have more holders; null from agents before 0.9.0.</summary>
+    public bool? IsSample { get; init; }
+
     /// <summary>True if filters are set, and not every node has told what it withholds: in a large cluster, or in an upgrade.</summary>
     public bool MayMissWithheld { get; init; }
 

@@ -13,6 +13,12 @@ internal static class LocateTable
     {
         var withheldWarning =
             $"Nodes that filter it may have it on their disks without being listed. Check with {tools.ListImages} on those nodes.";
+        if (report is { Holders.Count: 0, IsSample: true })
+        {
+            page.Paragraph($"no node that was asked offers {report.Reference}, but not all could be asked. Try again in a minute.");
+            return;
+        }
+
         if (report is { Holders.Count: 0, MayMissWithheld: true })
         {
             page.Paragraph($"no node offers {report.Reference}");
@@ -66,9 +72,9 @@ internal static class LocateTable
             page.Paragraph(withheldWarning);
         }
 
-        if (!report.Complete)
+        if (report.IsSample ?? !report.Complete)
         {
-            page.Paragraph("(in large clusters, more than ten holders are only sampled)");
+            page.Paragraph("(the holders are only sampled, so there may be more)");
         }
     }
 

@@ -17,12 +17,18 @@ internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness,
     /// </summary>
     public const string ResponseHeader = "Peili-Tag-Version";
 
+    private const int MaxArchitectureLength = 16;
+
     /// <summary>What the node lacks of the other entries for the platform. It is only reported. Agents before 0.9.0 report none.</summary>
     public EntryGap Gap { get; init; }
 
     /// <summary>The value of <see cref="ResponseHeader"/>.</summary>
     public string HeaderValue => string.Create(
         CultureInfo.InvariantCulture, $"{Completeness} {NamedAt.ToUnixTimeMilliseconds()}{(Gap == EntryGap.None ? "" : $" {Gap}")}");
+
+    /// <summary>Returns true if a request's text can be the name of an architecture.</summary>
+    public static bool IsArchitecture(string text) => text.Length is > 0 and <= MaxArchitectureLength
+        && text.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character));
 
     /// <summary>Reads a peer's response. Without a valid header, completeness and time are unknown.</summary>
     public static TagVersion Parse(Digest digest, string? header) =>

@@ -13,7 +13,7 @@ using Peili.Overlay;
 
 namespace Peili.NodeAgent.Features.Coverage;
 
-/// <summary>Answers <c>/copies</c>, one request at a time. The work grows with the number of images, not with that of nodes.</summary>
+/// <summary>Answers <c>/copies</c>, one request at a time. Beyond 257 nodes, the work grows only with the number of images.</summary>
 internal sealed class CopiesEndpoint(
     AgentOptions options,
     ClusterOverlay overlay,
@@ -25,7 +25,6 @@ internal sealed class CopiesEndpoint(
     TimeProvider time,
     MutualTls? tls = null) : IOperationsRoutes, IDisposable
 {
-    private const int MaxArchitectureLength = 16;
     private const int ConcurrentImages = 8;
 
     /// <summary>Images that are not done by then are reported as unsure.</summary>
@@ -41,8 +40,7 @@ internal sealed class CopiesEndpoint(
     public static CopiesQuery? Parse(IQueryCollection query)
     {
         var architecture = (string?)query["arch"] ?? Platform.Node.Architecture;
-        return architecture.Length is > 0 and <= MaxArchitectureLength
-            && architecture.All(character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character))
+        return TagVersion.IsArchitecture(architecture)
             && query["ref"].Count <= CopiesQuery.MaxImages
                 ? new CopiesQuery(architecture, Values("ref"), Values("without-node"), Values("without-zone"))
                 {

@@ -12,8 +12,11 @@ namespace Peili.NodeAgent.Features.Coverage;
 /// </summary>
 internal sealed class PullRehearsal(string image, ContentRequest request, string architecture, QuerySources search, ISourceClient client)
 {
-    /// <summary>In a large cluster so many holders are asked at a time, until two are complete.</summary>
+    /// <summary>Where not all holders are asked, so many are at a time, until two are complete and every zone has a copy.</summary>
     private const int SampleSize = 6;
+
+    /// <summary>Where all holders are asked, but not all members, so many are at a time.</summary>
+    private const int BatchSize = 32;
 
     /// <summary>The budget for the manifests and configs of one image. A usual image has three, of a few kilobytes.</summary>
     private const int MaxDocuments = 32;
@@ -24,6 +27,9 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     /// <summary>The manifests and configs that were searched for; null for one that no node has delivered.</summary>
     private readonly Dictionary<Digest, byte[]?> _documents = [];
     private int _remainingBytes = MaxDocumentBytes;
+
+    /// <summary>True if a search has run out of nodes to ask, although the directory may have more.</summary>
+    private bool _hasUnaskedHolders;
 
     /// <summary>True for an image volume. containerd selects the platform in an index, but takes a single manifest of any.</summary>
     public bool IsVolume { get; init; }
@@ -54,6 +60,11 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
             result = result with { IsSample = !isExhaustive || (result.IsSample && result.Copies.Count < holders.Count) };
         }
 
+        if (result is { Obstacle: PullObstacle.None, OnlyOn: not null } && _hasUnaskedHolders)
+        {
+            result = result with { Obstacle = PullObstacle.Unsure, OnlyOn = null };
+        }
+
         var hasWholeCopy = holders.Exists(entry => IsComplete(entry) && entry.Version.Gap == EntryGap.None);
         var mayHaveGap = holders.Exists(entry => entry.Version.Gap != EntryGap.None) || HasSeveralEntries();
         if (!hasWholeCopy && mayHaveGap && result.Obstacle is PullObstacle.None or PullObstacle.MissingBlobs)
@@ -81,9 +92,9 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     {
         var (sources, isExhaustive) = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
         var versions = new List<(Source Source, TagVersion Version)>();
-        foreach (var sample in sources.Chunk(search.IsSmallCluster ? Math.Max(sources.Count, 1) : SampleSize))
+        foreach (var sample in sources.Chunk(CountAskedAtOnce(sources)))
         {
-            if (versions.Count(IsComplete) >= 2)
+            if (!search.AsksAllHolders && IsEnough(versions, sources))
             {
                 return (versions, false);
             }
@@ -93,7 +104,27 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
             versions.AddRange(sample.Zip(answers).Where(entry => entry.Second is not null).Select(entry => (entry.First, entry.Second!)));
         }
 
+        _hasUnaskedHolders |= !isExhaustive && versions.Count < 2;
         return (versions, isExhaustive && _silent.Count == 0);
+    }
+
+    private int CountAskedAtOnce(IReadOnlyList<Source> sources)
+    {
+        if (search.IsSmallCluster)
+        {
+            return Math.Max(sources.Count, 1);
+        }
+
+        return search.AsksAllHolders ? BatchSize : SampleSize;
+    }
+
+    /// <summary>Returns true if the digest that would be chosen has two complete copies, and one in each zone that may have any.</summary>
+    private static bool IsEnough(List<(Source Source, TagVersion Version)> versions, IReadOnlyList<Source> sources)
+    {
+        var chosen = TagVersion.Choose(versions.Select(entry => entry.Version))?.Digest;
+        var copies = versions.FindAll(entry => entry.Version.Digest == chosen && IsComplete(entry));
+        var zones = sources.Where(source => source.Address is not null).Select(source => source.Zone);
+        return copies.Count >= 2 && !zones.Except(copies.Select(copy => copy.Source.Zone), StringComparer.Ordinal).Any();
     }
 
     /// <summary>Finds two sources of every blob. This also finds the complete copies of agents that do not report their layers.</summary>
@@ -244,7 +275,8 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
         }
 
         var (sources, isExhaustive) = await search.FindAsync(AnnouncedKeys.Of(digest), cancellationToken);
-        await AddAsync(sources.ExceptBy(first.Select(source => source.Node), source => source.Node));
+        var hasEnough = await AddAsync(sources.ExceptBy(first.Select(source => source.Node), source => source.Node));
+        _hasUnaskedHolders |= !hasEnough && !isExhaustive;
         return (found, isExhaustive && !sources.Any(source => _silent.Contains(source.Node)));
 
         async Task<bool> AddAsync(IEnumerable<Source> candidates)

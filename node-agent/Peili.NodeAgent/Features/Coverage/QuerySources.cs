@@ -10,18 +10,17 @@ namespace Peili.NodeAgent.Features.Coverage;
 /// <param name="query">The exclusions.</param>
 internal sealed class QuerySources(HolderSearch search, Source self, CopiesQuery query)
 {
-    /// <summary>Two holders show that an image does not depend on one node.</summary>
-    private const int EnoughHolders = 2;
-
     /// <inheritdoc cref="HolderSearch.IsSmallCluster"/>
     public bool IsSmallCluster => search.IsSmallCluster;
+
+    /// <summary>True if all holders of every image can be asked. In a larger cluster, that would take too many connections.</summary>
+    public bool AsksAllHolders => search.Members.Count <= HolderListing.MaxHolders;
 
     /// <summary>Returns the nodes, this one first and then one of each zone in turn, and true if no other node holds the key.</summary>
     public async Task<(IReadOnlyList<Source> Sources, bool IsExhaustive)> FindAsync(DirectoryKey key, CancellationToken cancellationToken)
     {
-        var holders = await search.FindAsync(key, cancellationToken, found => found.Select(ToSource).Count(Counts) >= EnoughHolders);
-        var spread = holders.Announced.GroupBy(holder => holder.Zone).SelectMany(zone => zone.Index()).OrderBy(entry => entry.Index);
-        var peers = spread.Select(entry => entry.Item).Concat(holders.IsExhaustive ? [] : holders.Others);
+        var holders = await search.FindAsync(key, cancellationToken);
+        var peers = holders.Announced.Concat(holders.IsExhaustive ? [] : holders.Others);
         var sources = peers.Select(ToSource).Prepend(self).DistinctBy(source => source.Node);
         return ([.. sources.Where(Counts)], holders.IsExhaustive || IsSmallCluster);
     }

@@ -18,6 +18,9 @@ internal static class PullApiServices
         services.AddSingleton<LocalTags>();
         services.AddSingleton<WithheldContent>();
         services.AddSingleton<TagSelection>();
+        services.AddSingleton<TagPoll>();
+        services.AddSingleton<TagArbiter>();
+        services.AddRoute<TagArbiter>(Listener.Peer, TagArbiter.Has, arbiter => arbiter.HandleAsync);
         services.AddSingleton<ReferrerIndex>();
         services.AddSingleton<ListEndpoint>();
 

@@ -119,7 +119,7 @@ internal sealed class RegistryEndpoint(
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
         if (names.IsTagInOutage(request)
-            && await tags.SelectAsync(request.Content, found?.Digest, request.Http.RequestAborted) is { } selected
+            && await tags.SelectAsync(request.Content, request.Http.RequestAborted) is { } selected
             && selected != found?.Digest)
         {
             request = request with { Content = request.Content.At(selected) };

@@ -71,8 +71,7 @@ internal sealed class NodeStatus(
             Images = (uint)(watcher.Current?.Images ?? 0),
             AwaitsPeer = overlay.Node?.HasReachedPeer != true,
         };
-        var cutOff = members.Where(member => member.IsCutOff);
-        status.Overlay.UdpBlocked.AddRange(cutOff.Select(member => member.Name).Take(MostBlocked));
+        status.Overlay.UdpBlocked.AddRange(BlockedPeers.FindFaulty(members).Select(member => member.Name).Take(MostBlocked));
         status.Overlay.TcpOnly = (uint)members.Count(member => member is { IsLive: true, UdpBlocked: true, IsCutOff: false });
         if (watcher.Current?.ImageRegistries is { Count: <= MaxImageRegistries } imageRegistries)
         {
@@ -137,6 +136,11 @@ internal sealed class NodeStatus(
         }
 
         status.UnreachablePeers.AddRange(overlay.Node?.GetUnreachable() ?? []);
+        if (overlay.Node is { } node && node.CountMembers().UdpBlocked > 0)
+        {
+            status.TunnelLimit = BlockedPeers.FindLimit(node.GetMembers());
+        }
+
         status.Loaded.Keys.AddRange(keys.Current.Fingerprints);
         if (credentials?.Current is { } current)
         {

@@ -13,7 +13,7 @@ namespace Peili.NodeAgent.Status.Operations;
 
 /// <summary>
 /// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
-/// so that the answer is complete; in large ones those that the directory names.
+/// so that the answer is complete; in large ones those that a tracker lists.
 /// </summary>
 internal sealed class Holders(
     AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags, RegistryPolicy policy,
@@ -33,9 +33,14 @@ internal sealed class Holders(
         var node = await overlay.WaitForStartAsync(cancellationToken);
         var search = HolderSearch.Create(node, overlay.Others);
         var holders = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
-        var announced = holders.Announced.Select(member => AskAsync(request, member, announced: true, cancellationToken));
-        var others = holders.Others.Select(member => AskAsync(request, member, announced: false, cancellationToken));
-        var answers = await Task.WhenAll(announced.Concat(others));
+        var announced = holders.Announced.Select(member => member.Name).ToHashSet(StringComparer.Ordinal);
+        List<HolderReport> answers = [];
+        foreach (var batch in holders.Announced.Concat(holders.Others).Chunk(HolderSearch.MaxAskedAtOnce))
+        {
+            var asking = batch.Select(member => AskAsync(request, member, announced.Contains(member.Name), cancellationToken));
+            answers.AddRange(await Task.WhenAll(asking));
+        }
+
         var hasOtherVersions = overlay.Others.Any(member => member.IsLive && member.Version != AgentVersion.Current);
         return new LocateReport(
             name,
@@ -47,6 +52,7 @@ internal sealed class Holders(
             ],
             node.GetTrackers(AnnouncedKeys.Of(request)))
         {
+            IsSample = !search.IsSmallCluster && !holders.IsExhaustive,
             MayMissWithheld = !policy.IsUnrestricted && (!search.IsSmallCluster || hasOtherVersions),
             Asked = search.IsSmallCluster ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
         };

@@ -7,7 +7,8 @@ using Polly.Retry;
 namespace Peili.Operator.Cluster.Agents;
 
 /// <summary>
-/// Keeps <see cref="AgentReports"/>: reads the member table from one agent, and asks those whose status version changed, who failed, and who were not asked for long.
+/// Keeps <see cref="AgentReports"/>: reads the member table from one agent, and asks those whose status version changed, who died,
+/// who failed, and who were not asked for long.
 /// </summary>
 internal sealed partial class AgentPoller(
     ClusterCache cache, AgentReports reports, AgentAddresses addresses, AgentClient agents, ClusterBytes counters, TimeProvider time,
@@ -16,11 +17,12 @@ internal sealed partial class AgentPoller(
     /// <summary>In clusters up to this size whoever sees another number of members is asked at once.</summary>
     public const int SmallCluster = 100;
 
-    private const int AskedAtOnce = 32;
-
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_withoutTable = TimeSpan.FromSeconds(10);
+
+    /// <summary>Twice the time in which all agents learn of a death.</summary>
+    private static readonly TimeSpan s_deathNotice = TimeSpan.FromSeconds(20);
 
     // An agent that its peers do not take for dead is asked once more: a moment's delay among thousands is no news.
     private static readonly ResiliencePipeline s_asking = new ResiliencePipelineBuilder { Name = "agent-status" }
@@ -30,6 +32,7 @@ internal sealed partial class AgentPoller(
     private readonly TaskCompletionSource _askedAll = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _storing = new();
     private long _queries;
+    private long _tableReadAt;
     private ulong _tableHash;
     private string? _teller;
     private volatile Loaded? _loaded;
@@ -47,36 +50,28 @@ internal sealed partial class AgentPoller(
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(s_period, time);
-        var retries = Task.CompletedTask;
-        try
+        await using var queries = new AgentQueries(AskAsync, cancellationToken);
+        do
         {
-            do
+            await ReadTableAsync(cancellationToken);
+            await queries.CollectAsync();
+            if (reports.Members.Count == 0)
             {
+                // Who is asked before there is a table is asked again when there is one.
+                await queries.Begin(Due().Take(AgentQueries.MaxAtOnce), IsDoubtful);
                 await ReadTableAsync(cancellationToken);
-                if (reports.Members.Count == 0)
-                {
-                    // Who is asked before there is a table is asked again when there is one.
-                    await AskAsync(Due().Take(AskedAtOnce), cancellationToken);
-                    await ReadTableAsync(cancellationToken);
-                }
-
-                var due = Due().ToLookup(agent => reports.Of(agent.Node)?.UnreachableSince is null);
-                await AskAsync(due[true], cancellationToken);
-                _askedAll.TrySetResult();
-
-                // Who hangs takes seconds to ask: those who answer are not to wait for that.
-                if (retries.IsCompleted)
-                {
-                    await retries;
-                    retries = AskAsync(due[false], cancellationToken);
-                }
+                await queries.CollectAsync();
             }
-            while (await timer.WaitForNextTickAsync(cancellationToken));
+
+            // A dead agent takes seconds to ask. After the first round, neither the table nor the other agents wait for that.
+            var round = queries.Begin(Due(), IsDoubtful);
+            if (!_askedAll.Task.IsCompleted)
+            {
+                await round;
+                _askedAll.SetResult();
+            }
         }
-        finally
-        {
-            await retries.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 
     /// <summary>Asks one agent now.</summary>
@@ -95,6 +90,8 @@ internal sealed partial class AgentPoller(
 
         return report.IsReachable;
     }
+
+    private static bool IsLive(Member? member) => member?.State is "Alive" or "Suspect";
 
     private void Store(string node, AgentReport report)
     {
@@ -141,6 +138,7 @@ internal sealed partial class AgentPoller(
             Pool = node is null ? default : cache.AgentPods.FindServingPool(node),
             AskedAt = time.GetUtcNow(),
             Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
+            WasLive = IsLive(member),
             Inventory = before?.Inventory,
             WasAskedForInventory = request.WantsInventory,
         };
@@ -157,14 +155,25 @@ internal sealed partial class AgentPoller(
         }
         catch (AgentUnreachableException exception)
         {
-            return report with
-            {
-                Reply = before?.Reply,
-                UnreachableSince = before?.UnreachableSince ?? report.AskedAt,
-                Error = AgentFailure.Describe(exception, agent.Address),
-                IsPortOpen = AgentFailure.HasConnected(exception),
-            };
+            return WithFailure(report, before, agent, member, exception);
         }
+    }
+
+    private AgentReport WithFailure(
+        AgentReport report, AgentReport? before, AgentEndpoint agent, Member? member, AgentUnreachableException failure)
+    {
+        DateTimeOffset? disputedSince = member?.State == "Alive" ? before?.DisputedSince ?? report.AskedAt : null;
+        var tableReadAt = new DateTimeOffset(Interlocked.Read(ref _tableReadAt), TimeSpan.Zero);
+        var mayBeFirewalled = !AgentFailure.HasConnected(failure) && tableReadAt - disputedSince >= s_deathNotice;
+        var wasNeverSeen = member is null && before?.Reply is null;
+        return report with
+        {
+            Reply = before?.Reply,
+            UnreachableSince = before?.UnreachableSince ?? report.AskedAt,
+            Error = AgentFailure.Describe(failure, agent.Address, mayBeFirewalled || wasNeverSeen),
+            DisputedSince = disputedSince,
+            MayBeFirewalled = mayBeFirewalled,
+        };
     }
 
     private AgentReport WithReply(AgentReport report, StatusReply reply) => report with
@@ -191,6 +200,7 @@ internal sealed partial class AgentPoller(
                 }
 
                 (_teller, _tableHash) = (name, table.Hash);
+                Interlocked.Exchange(ref _tableReadAt, time.GetUtcNow().UtcTicks);
                 return;
             }
             catch (AgentUnreachableException exception)
@@ -207,10 +217,7 @@ internal sealed partial class AgentPoller(
             .Select(report => cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, report.Key))).OfType<Node>()
             .Select(addresses.Of).OfType<AgentEndpoint>();
 
-    private Task AskAsync(IEnumerable<AgentEndpoint> agents, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        agents,
-        new ParallelOptions { MaxDegreeOfParallelism = AskedAtOnce, CancellationToken = cancellationToken },
-        async (agent, token) => await AskAsync(agent, token));
+    private bool IsDoubtful(AgentEndpoint agent) => reports.Of(agent.Node)?.UnreachableSince is not null;
 
     /// <summary>Those whose time it is. What is known of nodes without agent is forgotten.</summary>
     private IEnumerable<AgentEndpoint> Due()
@@ -236,6 +243,7 @@ internal sealed partial class AgentPoller(
         var age = time.GetUtcNow() - report.AskedAt;
         var member = reports.Members.GetValueOrDefault(node.Name);
         return (member is not null && (member.Epoch, member.StatusVersion) != report.Version)
+            || (report is { IsReachable: true, WasLive: true } && !IsLive(member))
             || (wantsInventory && !report.WasAskedForInventory)
             || (!report.IsReachable && age >= s_retry)
             || (member is null && age >= s_withoutTable)

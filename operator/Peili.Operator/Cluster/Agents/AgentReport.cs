@@ -40,8 +40,14 @@ internal sealed record AgentReport
     /// <summary>Why it does not answer.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>True if the failed call got a connection, so that no firewall is to blame.</summary>
-    public bool IsPortOpen { get; init; }
+    /// <summary>Since when it does not answer although its peers take it for alive; null if either is not so.</summary>
+    public DateTimeOffset? DisputedSince { get; init; }
+
+    /// <summary>True if the failed call got no connection, and its peers have had the time to notice a death, but have not.</summary>
+    public bool MayBeFirewalled { get; init; }
+
+    /// <summary>True if its peers took it for alive or suspect when it was asked.</summary>
+    public bool WasLive { get; init; }
 
     /// <summary>Whether it answered when it was asked last.</summary>
     public bool IsReachable => Reply is not null && UnreachableSince is null;

@@ -42,7 +42,8 @@ internal static class ClusterReport
         var ready = status.Conditions.FirstOrDefault(condition => condition.Type == NodeConditions.Ready);
         return new NodeReport(name, zones.GetValueOrDefault(name, ""), status.Flavor, status.Verdict, ready?.Status ?? "Unknown", ready?.Reason ?? "")
         {
-            LacksPeers = status.Conditions.Any(condition => condition.Reason == NodeReasons.SomePeersUnreachable),
+            LacksPeers = status.Conditions.Any(
+                condition => condition.Reason is NodeReasons.SomePeersUnreachable or NodeReasons.TcpLimitReached),
         };
     }
 

@@ -69,18 +69,19 @@ internal static class NodeConditions
 
         // A pod that does not run explains the silence. The network's symptoms would mislead, and change with each restart.
         var isPodDown = seen.Pod is { Trouble: not null } or { Status.Phase: "Pending" } or { Metadata.DeletionTimestamp: not null };
-        var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member, report.IsPortOpen)}";
+        var cause = isPodDown ? "" : $" ({report.Error}). {HowPeersSeeIt(seen.Member, report.MayBeFirewalled)}";
         var time = since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         var message = $"The agent has not responded since {time}{cause}.{PodTrouble(seen)}";
         return False(AgentReachable, hasAnswered ? Lost : "NotStarted", message);
     }
 
     /// <summary>A firewall that passes replies keeps a member alive, because its own datagrams open the way back.</summary>
-    private static string HowPeersSeeIt(Member? member, bool isPortOpen) => member?.State switch
+    private static string HowPeersSeeIt(Member? member, bool mayBeFirewalled) => member?.State switch
     {
         null => "No other agent has seen it",
-        "Alive" when !isPortOpen => "Its datagrams reach other agents, but its TCP port may be closed to them too. "
+        "Alive" when mayBeFirewalled => "Its datagrams reach other agents, but its TCP port may be closed to them too. "
             + "In the node's firewall, open the peer port for TCP from the other nodes and from the operator's pods",
+        "Alive" => "Other agents still report it as alive",
         var state => $"Other agents report it as {state.ToLowerInvariant()}",
     };
 
@@ -109,19 +110,31 @@ internal static class NodeConditions
             NodeReasons.UdpBlocked,
             $"UDP packets to {string.Join(", ", blocked)} are lost, and TCP cannot replace them, so no image is shared with these nodes. "
             + "Open the peer port for UDP."),
+        { IsReachable: true, Reply: { TunnelLimit: { CutsOffMost: true } limit } reply } => False(
+            PeersReachable, NodeReasons.UdpBlocked, DescribeLimit(limit, reply, "Most peers are beyond that, and many copies are missed")),
 
         // It stays true: one closed node must not make all others unready.
         { IsReachable: true, Reply: { Overlay.Alive: > 1, UnreachablePeers: { Count: > 0 } unreachable } } => True(
             PeersReachable,
             NodeReasons.SomePeersUnreachable,
             $"The agent cannot reach {Names.Of(unreachable)} over TCP, although agents run there. It gets no images from there."),
-        { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } overlay } =>
-            True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond, {overlay.TcpOnly} of them only over TCP."),
-        { IsReachable: true, Reply.Overlay: { Alive: > 1 } overlay } => True(PeersReachable, "Connected", $"{overlay.Alive - 1} other agents respond."),
+        { IsReachable: true, Reply: { TunnelLimit: { } limit } reply } => True(
+            PeersReachable, NodeReasons.TcpLimitReached, DescribeLimit(limit, reply, "Images are shared, but a pull can miss a copy")),
+
+        // No message counts the peers. Every node that joins or leaves would change the statuses of all others.
+        { IsReachable: true, Reply.Overlay: { Alive: > 1, TcpOnly: > 0 } } =>
+            True(PeersReachable, "Connected", "Other agents respond, some of them only over TCP."),
+        { IsReachable: true, Reply.Overlay.Alive: > 1 } => True(PeersReachable, "Connected", "Other agents respond."),
         { IsReachable: true } when seen.IsOnlyAgent => True(PeersReachable, "Alone", "No other agent runs."),
         { IsReachable: true } => False(PeersReachable, "NoPeers", "The agent reaches no other agent. Open the peer port between the nodes for TCP."),
         _ => Unknown(PeersReachable, "AgentUnreachable", "The agent does not respond."),
     };
+
+    private static string DescribeLimit(TunnelLimit limit, StatusReply reply, string effect)
+    {
+        var port = reply.Address[(reply.Address.LastIndexOf(':') + 1)..];
+        return $"UDP is blocked, and TCP replaces it for only {limit.MaxPeers} peers. {effect}. Open UDP {port} between all nodes.";
+    }
 
     private static Condition Overall(NodeObservation seen, Condition[] parts)
     {

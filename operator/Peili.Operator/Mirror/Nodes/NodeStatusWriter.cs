@@ -107,21 +107,32 @@ internal sealed class NodeStatusWriter(
 
     private bool IsWorthWriting(string node, NodeMirrorStatusStatus before, NodeMirrorStatusStatus status, DateTimeOffset now)
     {
-        if (Same(before, status))
-        {
-            return false;
-        }
-
         // An operator that has just started does not know when its predecessor wrote them.
         var age = now - _countersWritten.GetOrAdd(node, now);
         var isSmall = reports.Count <= AgentPoller.SmallCluster;
+        if (Same(before, status))
+        {
+            // Otherwise the counters of all quiet nodes would be overdue, and the next node that joins would have them all written.
+            if (!isSmall && age >= s_counterPeriod)
+            {
+                _countersWritten[node] = now;
+            }
+
+            return false;
+        }
+
         return !Same(NodeStatusReport.WithoutCounters(before), NodeStatusReport.WithoutCounters(status))
             || (isSmall && before.Overlay?.Alive != status.Overlay?.Alive)
             || (isSmall && age >= s_overlayPeriod && (before.Overlay != status.Overlay || before.KeptLayerBytes != status.KeptLayerBytes))
             || (isSmall && age >= s_overlayPeriod && !Same(before, before with { Grants = status.Grants }))
-            || (age >= BytePeriod && before.Bytes != status.Bytes)
+            || (age >= BytePeriod && (before.Bytes != status.Bytes || (!isSmall && HasOtherContent(before, status))))
             || age >= s_counterPeriod;
     }
+
+    /// <summary>Compares the counters of the node's own images. Those of members change on all nodes at once.</summary>
+    private static bool HasOtherContent(NodeMirrorStatusStatus before, NodeMirrorStatusStatus status) =>
+        before.Overlay?.Digests != status.Overlay?.Digests || before.Overlay?.Images != status.Overlay?.Images
+        || before.KeptLayerBytes != status.KeptLayerBytes || !Same(before, before with { Grants = status.Grants });
 
     /// <summary>
     /// The fields whose change causes a write. Errors differ with each request. In a large cluster, registries that are up cause none.

@@ -39,6 +39,20 @@ public sealed class IncidentProblemsTests
     }
 
     [Fact]
+    public void The_limit_of_TCP_in_place_of_UDP_is_one_warning_for_all_nodes()
+    {
+        var problem = Find(s_mirror, Limited("b"), Limited("a")).ShouldHaveSingleItem();
+
+        (problem.IsWrong, problem.What).ShouldBe((false, "On a, b: UDP is blocked."));
+
+        static NodeMirrorStatus Limited(string name) => NodeWith(
+            name,
+            RegistryState.Mirrored,
+            new() { Type = "Ready", Status = "True", Reason = "Mirroring" },
+            new() { Type = "PeersReachable", Status = "True", Reason = "TcpLimitReached", Message = "UDP is blocked." });
+    }
+
+    [Fact]
     public void A_registry_without_images_is_only_noted()
     {
         RegistryOutage[] outages = [new() { Host = "reg.crop.test", Nodes = 1, Reason = "Unreachable" }];

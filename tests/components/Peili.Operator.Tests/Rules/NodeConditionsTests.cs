@@ -76,6 +76,28 @@ public sealed class NodeConditionsTests
         Conditions(seen).Single(condition => condition.Type == "PeersReachable").Message.ShouldContain("node-7");
     }
 
+    [Theory]
+    [InlineData(false, "Ready=True/Mirroring .*PeersReachable=True/TcpLimitReached")]
+    [InlineData(true, "Ready=False/UdpBlocked")]
+    public void The_limit_on_tunnels_is_a_warning_while_most_peers_have_one(bool cutsOffMost, string expected)
+    {
+        var seen = Seen(Report(reply =>
+        {
+            reply.Address = "[fd00::1]:30001";
+            reply.TunnelLimit = new TunnelLimit { MaxPeers = 128, CutsOffMost = cutsOffMost };
+        }));
+
+        Reasons(seen).ShouldMatch(expected);
+        Conditions(seen).Single(condition => condition.Type == "PeersReachable").Message.ShouldMatch("128 peers.*Open UDP 30001 ");
+    }
+
+    [Fact]
+    public void A_peer_that_cannot_use_a_tunnel_stays_a_failure_beyond_the_limit() => Reasons(Seen(Report(reply =>
+    {
+        reply.TunnelLimit = new TunnelLimit { MaxPeers = 128 };
+        reply.Overlay.UdpBlocked.Add("node-7");
+    }))).ShouldContain("Ready=False/UdpBlocked");
+
     [Fact]
     public void An_agent_that_does_not_serve_yet_says_why()
     {
@@ -129,12 +151,13 @@ public sealed class NodeConditionsTests
     }
 
     [Theory]
-    [InlineData("Alive", "its TCP port may be closed to them too")]
+    [InlineData("Alive", "its TCP port may be closed to them too", true)]
+    [InlineData("Alive", "still report it as alive")]
     [InlineData("Dead", "report it as dead")]
     [InlineData(null, "No other agent has seen it")]
-    public void An_unreachable_one_says_how_its_peers_see_it(string? state, string expected)
+    public void An_unreachable_one_says_how_its_peers_see_it(string? state, string expected, bool mayBeFirewalled = false)
     {
-        var report = Report(_ => { }) with { UnreachableSince = s_now, Error = "refused" };
+        var report = Report(_ => { }) with { UnreachableSince = s_now, Error = "refused", MayBeFirewalled = mayBeFirewalled };
         var seen = Seen(report) with { Member = state is null ? null : new Member { State = state } };
         Conditions(seen).Single(condition => condition.Type == "AgentReachable").Message.ShouldContain(expected);
     }

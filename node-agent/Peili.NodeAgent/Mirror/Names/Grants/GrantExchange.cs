@@ -22,6 +22,9 @@ internal sealed partial class GrantExchange(
     /// <summary>Of a list, in bytes. A full one has about 14,000.</summary>
     public const int MaxLength = 16 * 1024;
 
+    /// <summary>Four holders in each of three zones.</summary>
+    private const int SampleSize = 12;
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the name under which the directory has the holders of a repository. No image has such a name.</summary>
@@ -35,9 +38,12 @@ internal sealed partial class GrantExchange(
     public async Task<GrantList> ExchangeAsync(GrantList list, Reach reach, CancellationToken cancellationToken)
     {
         var key = KeyOf(list.Repository);
-        var holders = reach == Reach.Few
-            ? await peers.LocateAsync(key, cancellationToken)
-            : await all.FindAsync(key, cancellationToken, isThorough: true);
+        var holders = reach switch
+        {
+            Reach.Few => await peers.LocateAsync(key, cancellationToken),
+            Reach.EveryZone => await all.FindAsync(key, cancellationToken, isThorough: true, SampleSize),
+            _ => await all.FindAsync(key, cancellationToken, isThorough: true),
+        };
         using var deadline = new CancellationTokenSource(s_timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         var body = list.ToByteArray();

@@ -238,7 +238,7 @@ internal sealed partial class GrantRecorder(
         if (!changed.Equals(list))
         {
             store.Merge(changed, isAwaited: true);
-            await exchange.ExchangeAsync(changed, Reach.All, cancellationToken);
+            await exchange.ExchangeAsync(changed, Reach.EveryZone, cancellationToken);
         }
     }
 

@@ -169,7 +169,10 @@ public sealed class CoveragePlanTests
     [InlineData("a b cordoned", "Safe")]
     [InlineData("a cordoned", "OneCopy")]
     [InlineData("cordoned removed", "OneCopy")]
-    public void Holders_that_are_leaving_lower_Safe_to_OneCopy_and_no_further(string holders, string expected)
+    [InlineData("a cordoned", "Unknown", true)]
+    [InlineData("a b cordoned", "Safe", true)]
+    public void Holders_that_are_leaving_lower_Safe_to_OneCopy_unless_they_are_a_sample(
+        string holders, string expected, bool isSample = false)
     {
         Node[] nodes =
         [
@@ -179,7 +182,7 @@ public sealed class CoveragePlanTests
         ];
         var group = new NodeGroups(nodes, [new RegistryMirror { Metadata = new() { Name = "default" } }], [], nodes.Select(AgentOf)).All[0];
         ImageCopy[] held = [.. holders.Split(' ').Select(node => new ImageCopy(node, Zone: ""))];
-        var copies = ImageCopies.Of("web:1", PullObstacle.None) with { Copies = held };
+        var copies = ImageCopies.Of("web:1", PullObstacle.None) with { Copies = held, IsSample = isSample };
 
         CoverageFinding.Of(copies, "default", group).Verdict.ToString().ShouldBe(expected);
     }

@@ -30,6 +30,9 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     /// <summary>The nodes that do not respond.</summary>
     public HashSet<Source> Silent { get; } = [];
 
+    /// <summary>True if the trackers are older than 0.9.0, and list no holders.</summary>
+    public bool HasOldTrackers { get; init; }
+
     /// <summary>The nodes that got a request.</summary>
     public HashSet<Source> Asked { get; } = [];
 
@@ -43,7 +46,7 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     {
         var query = new CopiesQuery("amd64", [image.Name], withoutNodes, withoutZones);
         var members = Nodes.Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone));
-        var search = new QuerySources(new HolderSearch(LookupAsync, [.. members]), new Source("self", "z0", null), query);
+        var search = new QuerySources(new HolderSearch(LookupAsync, ListAsync, [.. members]), new Source("self", "z0", null), query);
         return new PullRehearsal(image.Name, ContentRequest.Parse(image.Name)!, "amd64", search, this).RunAsync(CancellationToken.None);
     }
 
@@ -70,6 +73,15 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     private bool Holds(Source node, DirectoryKey key) => key == DirectoryKey.OfName(image.Name)
         ? Tagged.Contains(node)
         : Blobs.GetValueOrDefault(node)?.Any(blob => AnnouncedKeys.Of(blob) == key) == true;
+
+    /// <summary>As HolderLists of the overlay.</summary>
+    private Task<HolderListing?> ListAsync(DirectoryKey key, CancellationToken cancellationToken)
+    {
+        var holders = Blobs.Keys.Where(node => Holds(node, key))
+            .Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone)).ToList();
+        var listed = HolderSearch.Spread(holders).Take(HolderListing.MaxHolders).ToList();
+        return Task.FromResult(HasOldTrackers ? null : new HolderListing(listed, IsComplete: listed.Count == holders.Count));
+    }
 
     private ValueTask<LookupResult> LookupAsync(DirectoryKey key, IEnumerable<string> known, CancellationToken cancellationToken)
     {

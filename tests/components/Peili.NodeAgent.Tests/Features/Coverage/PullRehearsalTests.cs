@@ -55,15 +55,43 @@ public sealed class PullRehearsalTests
         var result = await cluster.RehearseAsync([], []);
 
         (result.Obstacle, result.IsSample, result.OnlyOn).ShouldBe((PullObstacle.None, true, null));
+        result.Copies.Select(copy => copy.Zone).Distinct().Count().ShouldBe(3);
         cluster.Asked.Count.ShouldBeLessThanOrEqualTo(6);
     }
 
     [Theory]
-    [InlineData(60, nameof(PullObstacle.None))]
-    [InlineData(5000, nameof(PullObstacle.Unsure))]
-    public async Task A_copy_behind_many_excluded_ones_is_never_reported_as_absent(int size, string expected)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Among_140_nodes_the_copies_of_all_zones_are_counted(bool hasOldTrackers)
     {
-        var cluster = new FakeCluster(_image, size);
+        var cluster = new FakeCluster(_image, 140) { HasOldTrackers = hasOldTrackers };
+        cluster.Nodes.ToList().ForEach(cluster.AddCopy);
+
+        var result = await cluster.RehearseAsync([], []);
+
+        result.IsSample.ShouldBe(hasOldTrackers);
+        (result.Copies.Count == 140).ShouldBe(!hasOldTrackers);
+        result.Copies.Select(copy => copy.Zone).Distinct().Count().ShouldBe(3);
+    }
+
+    [Fact]
+    public async Task One_copy_in_a_sample_is_no_verdict()
+    {
+        var cluster = new FakeCluster(_image, 5000);
+        cluster.Nodes.Take(600).ToList().ForEach(cluster.AddCopy);
+
+        var result = await cluster.RehearseAsync([.. cluster.Nodes.Take(300).Skip(1).Select(node => node.Node)], []);
+
+        (result.Obstacle, result.OnlyOn).ShouldBe((PullObstacle.Unsure, null));
+    }
+
+    [Theory]
+    [InlineData(60, true, nameof(PullObstacle.None))]
+    [InlineData(5000, false, nameof(PullObstacle.None))]
+    [InlineData(5000, true, nameof(PullObstacle.Unsure))]
+    public async Task A_copy_behind_many_excluded_ones_is_never_reported_as_absent(int size, bool hasOldTrackers, string expected)
+    {
+        var cluster = new FakeCluster(_image, size) { HasOldTrackers = hasOldTrackers };
         cluster.Nodes.Where(node => node.Zone == "z0").Take(20).Append(cluster.Nodes[1]).ToList().ForEach(cluster.AddCopy);
 
         (await cluster.RehearseAsync([], ["z0"])).Obstacle.ToString().ShouldBe(expected);

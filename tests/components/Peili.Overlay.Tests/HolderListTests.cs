@@ -1,0 +1,63 @@
+using Peili.Overlay.Simulation;
+
+namespace Peili.Overlay.Tests;
+
+/// <summary>The list of all holders of a key, on simulated clusters of three zones.</summary>
+public sealed class HolderListTests
+{
+    [Fact]
+    public void Every_zone_gets_all_holders_in_the_same_order()
+    {
+        using var simulation = FactFromSimulation.Settled(140);
+        var key = Announce(simulation, holders: 95);
+
+        var listings = simulation.Nodes[^3..].ConvertAll(asker => List(simulation, asker, key).ShouldNotBeNull());
+
+        listings.ShouldAllBe(listing => listing.IsComplete && listing.Holders.SequenceEqual(listings[0].Holders));
+        listings[0].Holders.Select(holder => holder.Name).ShouldBe(simulation.Nodes.Take(95).Select(node => node.Name), ignoreOrder: true);
+        listings[0].Holders.Take(3).DistinctBy(holder => holder.Zone).Count().ShouldBe(3);
+    }
+
+    [Theory]
+    [InlineData(HolderListing.MaxHolders, true)]
+    [InlineData(HolderListing.MaxHolders + 1, false)]
+    public void More_holders_than_fit_are_a_sample(int holders, bool isComplete)
+    {
+        using var simulation = FactFromSimulation.Settled(260);
+        var key = Announce(simulation, holders);
+
+        var listing = List(simulation, simulation.Nodes[^1], key).ShouldNotBeNull();
+
+        (listing.Holders.Count, listing.IsComplete).ShouldBe((HolderListing.MaxHolders, isComplete));
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_silent_tracker_is_replaced_by_the_next(int silent, bool isListed)
+    {
+        using var simulation = FactFromSimulation.Settled(20);
+        var key = Announce(simulation, holders: 10);
+        var trackers = simulation.Nodes[0].Node!.GetTrackers(key);
+        var asker = simulation.Nodes.Last(node => !trackers.Contains(node.Name));
+        simulation.Network.IsTcpCut = (_, to) => trackers.Take(silent).Contains(simulation.Nodes[to].Name);
+
+        (List(simulation, asker, key) is { Holders.Count: 10, IsComplete: true }).ShouldBe(isListed);
+    }
+
+    private static DirectoryKey Announce(Simulation.Simulation simulation, int holders)
+    {
+        var key = simulation.NewKey();
+        simulation.Nodes[..holders].ForEach(node => node.Node!.Announce(key));
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+        return key;
+    }
+
+    private static HolderListing? List(Simulation.Simulation simulation, SimulatedNode asker, DirectoryKey key)
+    {
+        List<HolderListing?> results = [];
+        asker.Node!.ListHolders(key, results.Add);
+        simulation.RunUntil(() => results.Count > 0, TimeSpan.FromSeconds(10));
+        return results.ShouldHaveSingleItem();
+    }
+}
