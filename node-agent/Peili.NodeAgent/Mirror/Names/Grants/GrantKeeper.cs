@@ -45,22 +45,22 @@ internal sealed class GrantKeeper(
     public async Task FollowAsync(CancellationToken cancellationToken)
     {
         var node = await overlay.WaitForStartAsync(cancellationToken);
-        ImageStoreSnapshot? last = null;
+        var images = new MirroredImages(policy, loaded);
+        var isFirst = true;
         await foreach (var snapshot in watcher.WatchAsync(cancellationToken))
         {
-            if (last is null || snapshot.FindChangedImages(last).Count > 0)
+            if (images.Update(snapshot) || isFirst)
             {
-                var held = ImagesOf(snapshot).Select(image => image.QualifiedRepository).ToHashSet(StringComparer.Ordinal);
-                var (added, removed) = store.SetHeld(held);
+                var (added, removed) = store.SetHeld(images.ListRepositories());
                 node.Withdraw([.. removed.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
                 node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
-                foreach (var repository in last is null ? [] : added)
+                foreach (var repository in isFirst ? [] : added)
                 {
                     exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken).Detach("grant exchange");
                 }
             }
 
-            last = snapshot;
+            isFirst = false;
         }
     }
 
