@@ -9,7 +9,7 @@ public sealed record OverlayStatus
     [Range(0, int.MaxValue)]
     public int Members { get; init; }
 
-    /// <summary>Number of agents that respond, including this one.</summary>
+    /// <summary>Number of agents that respond, including this one. Above 100 nodes, it can be an hour old.</summary>
     [Range(0, int.MaxValue)]
     public int Alive { get; init; }
 

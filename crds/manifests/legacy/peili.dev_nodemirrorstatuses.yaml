@@ -286,7 +286,8 @@ spec:
                     minimum: 0
                     maximum: 2147483647
                   alive:
-                    description: "Number of agents that respond, including this one."
+                    description: >-
+                      Number of agents that respond, including this one. Above 100 nodes, it can be an hour old.
                     type: integer
                     format: int32
                     minimum: 0

@@ -8,7 +8,7 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
     /// <summary>Each costs a connection in both directions. Further members without UDP stay cut off, and the status warns of it.</summary>
     public const int MaxMembers = OverlayMember.MaxTunnels;
 
-    /// <summary>A firewall rarely blocks or frees one member only. With this many pings for each one found, a few rounds find all.</summary>
+    /// <summary>A firewall rarely blocks or frees one member only. With this many pings for each, a few rounds find all.</summary>
     private const int FollowUpProbes = 3;
 
     /// <summary>The pings over UDP that blocked members have got in this second, with the sessions of those members.</summary>

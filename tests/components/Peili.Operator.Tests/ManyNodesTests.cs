@@ -20,20 +20,9 @@ public sealed class ManyNodesTests(SharedControlPlane shared)
     public async Task A_death_and_an_arrival_change_only_their_own_statuses()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        await scene.ApplyAsync("default");
-        List<SimulatedAgent> agents = [];
-        while (agents.Count < Nodes)
-        {
-            agents.Add(await scene.AddNodeAsync($"node-{agents.Count}"));
-        }
+        var agents = await AddNodesAsync(scene, Nodes);
 
-        foreach (var agent in agents)
-        {
-            await scene.NodeIsReadyAsync(agent.Node);
-        }
-
-        // The first hour's write has the final counts. The second hour has nothing to write. No query becomes due by itself.
-        scene.Time.Stop();
+        // The first hour's write has the final counts. The second hour has nothing to write.
         await AskAllAsync(scene, agents, TimeSpan.FromMinutes(61));
         await AskAllAsync(scene, agents, TimeSpan.FromMinutes(61));
         var before = await ReadVersionsAsync(scene);
@@ -55,12 +44,7 @@ public sealed class ManyNodesTests(SharedControlPlane shared)
     public async Task A_firewall_is_blamed_only_when_the_peers_have_had_time_to_notice_a_death()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        var agent = await scene.AddNodeAsync("a");
-        await scene.AddNodeAsync("b");
-        await scene.ApplyAsync("default");
-        await scene.NodeIsReadyAsync("a");
-        await scene.NodeIsReadyAsync("b");
-        scene.Time.Stop();
+        var agent = (await AddNodesAsync(scene, count: 2))[0];
 
         // The call times out, as one to a node without power does.
         agent.Change(each => each.Hesitation = TimeSpan.FromHours(1));
@@ -81,6 +65,39 @@ public sealed class ManyNodesTests(SharedControlPlane shared)
                 return (await ReadyAsync(scene, agent)).Message.Contains("In the node's firewall", StringComparison.Ordinal);
             },
             "the firewall is named");
+    }
+
+    [Fact]
+    public async Task An_agent_that_reaches_its_peers_again_is_not_left_waiting_for_its_routine_query()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var agent = (await AddNodesAsync(scene, count: 2))[0];
+        agent.Change(each => each.Differs = reply => reply.Overlay.UdpBlocked.Add("node-1"));
+        await Eventually.IsTrueAsync(async () => (await ReadyAsync(scene, agent)).Reason == "UdpBlocked", "the fault shows");
+
+        agent.Differs = null;
+        scene.Time.Leap(TimeSpan.FromSeconds(10));
+
+        await scene.NodeIsReadyAsync(agent.Node);
+    }
+
+    /// <summary>Adds ready nodes, and stops the date, so that no query becomes due by itself.</summary>
+    private static async Task<List<SimulatedAgent>> AddNodesAsync(OperatorScene scene, int count)
+    {
+        List<SimulatedAgent> agents = [];
+        while (agents.Count < count)
+        {
+            agents.Add(await scene.AddNodeAsync($"node-{agents.Count}"));
+        }
+
+        await scene.ApplyAsync("default");
+        foreach (var agent in agents)
+        {
+            await scene.NodeIsReadyAsync(agent.Node);
+        }
+
+        scene.Time.Stop();
+        return agents;
     }
 
     private static async Task<Condition> ReadyAsync(OperatorScene scene, SimulatedAgent agent) =>

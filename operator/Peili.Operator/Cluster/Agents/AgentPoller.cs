@@ -17,6 +17,9 @@ internal sealed partial class AgentPoller(
     /// <summary>In clusters up to this size whoever sees another number of members is asked at once.</summary>
     public const int SmallCluster = 100;
 
+    /// <summary>An agent does not announce that it reaches its peers again, so one that lacks any is asked this much sooner.</summary>
+    private const int LackingPeersSpeedUp = 6;
+
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_withoutTable = TimeSpan.FromSeconds(10);
@@ -248,6 +251,7 @@ internal sealed partial class AgentPoller(
             || (!report.IsReachable && age >= s_retry)
             || (member is null && age >= s_withoutTable)
             || age >= CounterInterval(nodes)
+            || (report.LacksPeers && age >= CounterInterval(nodes) / LackingPeersSpeedUp)
             || (nodes <= SmallCluster && report is { IsReachable: true, Reply.Overlay: { } overlay } && overlay.Alive != Alive());
     }
 

@@ -61,6 +61,9 @@ internal sealed record AgentReport
     /// <summary>True if it answered that it knows no other living agent.</summary>
     public bool IsIsolated => IsReachable && Reply!.Overlay is not { Alive: > 1 };
 
+    /// <summary>True if it answered that no datagram reaches some of its peers.</summary>
+    public bool LacksPeers => IsReachable && Reply!.Overlay is { UdpBlocked.Count: > 0 };
+
     /// <summary>
     /// The registries that are down for the node. The last answer of an unreachable agent is outdated and does not count.
     /// </summary>
