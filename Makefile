@@ -158,7 +158,7 @@ demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or 
 bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst, healthy or busy: only that)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
 
-bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS="workloads [nodes]": only those)
+bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS="operator 500": a smaller cluster; ARGS="workloads [nodes]": only those)
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(or $(ARGS),operator)
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")

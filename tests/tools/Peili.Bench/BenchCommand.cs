@@ -35,18 +35,18 @@ internal static class BenchCommand
 
     private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Busy, Workloads, Operator];
 
-    /// <summary>Measures the operator with workloads in a smaller cluster.</summary>
-    public static async Task<int> RunWorkloadsAsync(string nodes)
+    /// <summary>Measures the operator, or only its work for workloads, in a smaller cluster.</summary>
+    public static async Task<int> RunSmallerAsync(string part, string nodes)
     {
         const int Step = WorkloadMeasurement.NodeStep;
         const int Max = WorkloadMeasurement.MaxNodes;
         return int.TryParse(nodes, CultureInfo.InvariantCulture, out var count) && count is >= Step and <= Max && count % Step == 0
-            ? await RunAsync(Workloads, count)
+            ? await RunAsync(part, count)
             : Refuse($"the number of nodes is a multiple of {Step}, up to {Max}", Failure);
     }
 
     /// <param name="part">agent or operator, or one of their measurements; null for agent.</param>
-    /// <param name="nodes">The size of the cluster with workloads.</param>
+    /// <param name="nodes">The size of the operator's cluster.</param>
     public static async Task<int> RunAsync(string? part, int nodes = WorkloadMeasurement.MaxNodes)
     {
         if (part is not null && !s_parts.Contains(part, StringComparer.Ordinal))
@@ -86,11 +86,7 @@ internal static class BenchCommand
     {
         IReadOnlyList<Figure> figures = part switch
         {
-            Operator =>
-            [
-                .. await OperatorMeasurement.RunAsync(screen, cancellationToken),
-                .. await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
-            ],
+            Operator => await MeasureOperatorAsync(nodes, screen, cancellationToken),
             Workloads => await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
             Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
             Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
@@ -118,6 +114,17 @@ internal static class BenchCommand
             await using var bench = await Workbench.CreateAsync(release, screen, cancellationToken);
             return await measure(bench, screen, cancellationToken);
         }
+    }
+
+    private static async Task<IReadOnlyList<Figure>> MeasureOperatorAsync(int nodes, Screen screen, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Figure> figures =
+        [
+            .. await OperatorMeasurement.RunAsync(nodes, screen, cancellationToken),
+            .. await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
+        ];
+        PerformancePage.Table = OperatorTable.Create(nodes, figures);
+        return figures;
     }
 
     private static async Task<IReadOnlyList<Figure>> MeasureAgentAsync(Workbench bench, Screen screen, CancellationToken cancellationToken)

@@ -44,7 +44,7 @@ return args switch
     [RolloutCommand.Name, .. var rollout] => await RolloutCommand.RunAsync(rollout),
     [NewNodeCommand.Name, .. var newNode] => await NewNodeCommand.RunAsync(newNode),
     [SoakCommand.Name, .. var soak] => await SoakCommand.RunAsync(soak),
-    [BenchCommand.Workloads, var nodes] => await BenchCommand.RunWorkloadsAsync(nodes),
+    [BenchCommand.Operator or BenchCommand.Workloads, var nodes] => await BenchCommand.RunSmallerAsync(args[0], nodes),
     [var part, ..] => await BenchCommand.RunAsync(part),
     [] => await BenchCommand.RunAsync(null),
 };

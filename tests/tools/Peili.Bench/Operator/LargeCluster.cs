@@ -13,6 +13,7 @@ using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Simulation;
+using Peili.Reporting;
 
 namespace Peili.Bench.Operator;
 
@@ -34,7 +35,7 @@ internal sealed class LargeCluster : IAsyncDisposable
     private static readonly ResourceKind<ApiObject> s_statuses =
         ResourceKinds.Any(CrdKinds.Group, CrdKinds.Version, CrdKinds.NodeMirrorStatus.Plural, CrdKinds.NodeMirrorStatus.Kind, isNamespaced: false);
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(50);
 
@@ -42,11 +43,13 @@ internal sealed class LargeCluster : IAsyncDisposable
     private readonly ApiClient _client;
     private readonly SimulatedAgents _agents;
     private readonly HttpClient _http;
+    private readonly Progress _progress;
     private SimulatedAgent? _last;
 
-    private LargeCluster(ControlPlane controlPlane, ApiClient client, SimulatedAgents agents)
+    private LargeCluster(ControlPlane controlPlane, ApiClient client, SimulatedAgents agents, Screen screen)
     {
         (_controlPlane, _client, _agents) = (controlPlane, client, agents);
+        _progress = new Progress(screen);
         var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         trust.CustomTrustStore.ImportFromPemFile(controlPlane.CertificateAuthority);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = trust } }) { BaseAddress = controlPlane.Server };
@@ -63,7 +66,7 @@ internal sealed class LargeCluster : IAsyncDisposable
     public Task<ApiFront> StartProxyAsync() => ApiFront.StartAsync(_controlPlane, hasAdmission: false);
 
     /// <summary>Starts the API server, and agents of so many nodes; the nodes are still to be added.</summary>
-    public static async Task<LargeCluster> StartAsync(int agents, CancellationToken cancellationToken)
+    public static async Task<LargeCluster> StartAsync(int agents, Screen screen, CancellationToken cancellationToken)
     {
         var controlPlane = await ControlPlane.StartAsync(cancellationToken);
         try
@@ -72,7 +75,7 @@ internal sealed class LargeCluster : IAsyncDisposable
                 .OutputOrThrow("kubectl apply");
             var client = new ApiClient(ClusterConfiguration.Build(Kubernetes.Configuration.KubeConfig.Load(controlPlane.KubeConfig)));
             await client.ApplyAsync(Kinds.Namespace, new ApiObject { Metadata = new ObjectMeta { Name = Namespace } }, "bench", cancellationToken);
-            var cluster = new LargeCluster(controlPlane, client, await SimulatedAgents.StartAsync(client, Namespace));
+            var cluster = new LargeCluster(controlPlane, client, await SimulatedAgents.StartAsync(client, Namespace), screen);
             for (var number = 0; number < agents; number++)
             {
                 cluster._last = cluster._agents.Add(NodeObjects.NameOf(number), NodeObjects.AddressOf(number));
@@ -94,8 +97,8 @@ internal sealed class LargeCluster : IAsyncDisposable
     /// <param name="numbers">The numbers.</param>
     /// <param name="isLabelled">Whether they have the operator's labels, as an operator of before would have left them.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public Task AddNodesAsync(IEnumerable<int> numbers, bool isLabelled, CancellationToken cancellationToken) =>
-        EachAsync(numbers, (number, token) => CreateAsync(s_nodes, NodeObjects.Node(number, isLabelled), token), cancellationToken);
+    public Task AddNodesAsync(IReadOnlyCollection<int> numbers, bool isLabelled, CancellationToken cancellationToken) => EachAsync(
+        numbers, "nodes", (number, token) => CreateAsync(s_nodes, NodeObjects.Node(number, isLabelled), token), cancellationToken);
 
     /// <summary>Adds a RegistryMirror that selects every node.</summary>
     public Task AddMirrorAsync(CancellationToken cancellationToken) => CreateAsync(s_mirrors, NodeObjects.RegistryMirror(_agents.Port), cancellationToken);
@@ -106,6 +109,7 @@ internal sealed class LargeCluster : IAsyncDisposable
         var (written, model) = await FirstStatusAsync(numbers, cancellationToken);
         await EachAsync(
             numbers,
+            "statuses",
             async (number, token) =>
             {
                 var node = await _client.GetAsync(s_nodes, Of(number), token);
@@ -124,6 +128,7 @@ internal sealed class LargeCluster : IAsyncDisposable
         var set = await DaemonSetAsync(cancellationToken);
         await EachAsync(
             numbers,
+            "pods",
             async (number, token) =>
             {
                 var pod = await CreateAsync(s_pods, NodeObjects.Pod(set, number), token);
@@ -135,13 +140,16 @@ internal sealed class LargeCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until the RegistryMirror says that so many nodes are ready.</summary>
-    public async Task WaitReadyAsync(int nodes, CancellationToken cancellationToken)
+    public Task WaitReadyAsync(int nodes, CancellationToken cancellationToken)
     {
-        var mirror = new NamespacedName(null, NodeObjects.Mirror);
-        await new Poll(s_timeout, s_period).UntilAsync(
-            async () => (await _client.GetAsync(CrdKinds.RegistryMirror, mirror, cancellationToken))?.Status?.Nodes?.Ready == nodes,
-            () => $"{nodes} nodes are ready",
-            cancellationToken);
+        return _progress.WaitAsync(DescribeAsync, cancellationToken);
+
+        async Task<string?> DescribeAsync()
+        {
+            var mirror = await _client.GetAsync(CrdKinds.RegistryMirror, new NamespacedName(null, NodeObjects.Mirror), cancellationToken);
+            var ready = mirror?.Status?.Nodes?.Ready ?? 0;
+            return ready == nodes ? null : $"{ready} of {nodes} nodes are ready";
+        }
     }
 
     /// <summary>Changes how much agents log, and tells how long it takes until their DaemonSet and the conditions say so.</summary>
@@ -192,12 +200,18 @@ internal sealed class LargeCluster : IAsyncDisposable
         }
 
         await CreateAsync(s_imageSets, set, cancellationToken);
-        while ((await _client.GetAsync(CrdKinds.ImageSet, new NamespacedName(null, NodeObjects.Mirror), cancellationToken))?.Status?.Nodes is not { Pulling: 0 } nodes || nodes.Ready != agents.Length)
-        {
-            await Task.Delay(s_period, cancellationToken);
-        }
-
+        await _progress.WaitAsync(DescribeAsync, cancellationToken);
         return kubelets.AllPods;
+
+        async Task<string?> DescribeAsync()
+        {
+            var current = await _client.GetAsync(CrdKinds.ImageSet, new NamespacedName(null, NodeObjects.Mirror), cancellationToken);
+            var ready = current?.Status?.Nodes?.Ready ?? 0;
+            var pulling = current?.Status?.Nodes?.Pulling ?? 0;
+            return ready == agents.Length && pulling == 0
+                ? null
+                : $"{ready} of {agents.Length} nodes have the images, {pulling} pull; {kubelets.AllPods} pods so far";
+        }
     }
 
     /// <summary>How many writes the API server was asked for until now, by resource.</summary>
@@ -222,30 +236,33 @@ internal sealed class LargeCluster : IAsyncDisposable
     private async Task<(int Node, string Status)> FirstStatusAsync(IReadOnlyCollection<int> numbers, CancellationToken cancellationToken)
     {
         var byName = numbers.ToDictionary(NodeObjects.NameOf, StringComparer.Ordinal);
-        while (true)
-        {
-            var ready = (await _client.ListAsync(CrdKinds.NodeMirrorStatus, new ListOptions(), cancellationToken)).Items
-                .FirstOrDefault(item => byName.ContainsKey(item.Key.Name) && item.Status?.Conditions.Any(condition => condition is { Type: "Ready", Status: "True" }) == true);
-            if (ready is not null)
-            {
-                var written = await _client.GetAsync(s_statuses, ready.Key, cancellationToken);
-                return (byName[ready.Key.Name], written!.Unknown!["status"].GetRawText());
-            }
+        NodeMirrorStatus? ready = null;
+        await _progress.WaitAsync(FindAsync, cancellationToken);
+        var written = await _client.GetAsync(s_statuses, ready!.Key, cancellationToken);
+        return (byName[ready.Key.Name], written!.Unknown!["status"].GetRawText());
 
-            await Task.Delay(s_period, cancellationToken);
+        async Task<string?> FindAsync()
+        {
+            var statuses = await _client.ListAsync(CrdKinds.NodeMirrorStatus, new ListOptions(), cancellationToken);
+            ready = statuses.Items.FirstOrDefault(item => byName.ContainsKey(item.Key.Name) && IsReady(item));
+            return ready is null ? "no node is ready yet" : null;
         }
+
+        static bool IsReady(NodeMirrorStatus item) =>
+            item.Status?.Conditions.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
     }
 
     private async Task<JsonObject> DaemonSetAsync(CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            if ((await _client.ListAsync(s_daemonSets, new ListOptions { Namespace = Namespace }, cancellationToken)).Items is [var set])
-            {
-                return JsonSerializer.SerializeToNode(set, s_daemonSets.TypeInfo)!.AsObject();
-            }
+        ApiObject? set = null;
+        await _progress.WaitAsync(FindAsync, cancellationToken);
+        return JsonSerializer.SerializeToNode(set!, s_daemonSets.TypeInfo)!.AsObject();
 
-            await Task.Delay(s_period, cancellationToken);
+        async Task<string?> FindAsync()
+        {
+            var sets = await _client.ListAsync(s_daemonSets, new ListOptions { Namespace = Namespace }, cancellationToken);
+            set = sets.Items.SingleOrDefault();
+            return set is null ? "there is no DaemonSet yet" : null;
         }
     }
 
@@ -254,6 +271,7 @@ internal sealed class LargeCluster : IAsyncDisposable
 
     private static NamespacedName Of(int number) => new(null, NodeObjects.NameOf(number));
 
-    private static Task EachAsync(IEnumerable<int> numbers, Func<int, CancellationToken, Task> action, CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        numbers, new ParallelOptions { MaxDegreeOfParallelism = WrittenAtOnce, CancellationToken = cancellationToken }, async (number, token) => await action(number, token));
+    private Task EachAsync(
+        IReadOnlyCollection<int> numbers, string noun, Func<int, CancellationToken, Task> action, CancellationToken cancellationToken) =>
+        _progress.ForEachAsync(numbers, noun, WrittenAtOnce, number => action(number, cancellationToken), cancellationToken);
 }

@@ -56,7 +56,7 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, int nodes, Scree
     public static async Task<IReadOnlyList<Figure>> RunAsync(int nodes, Screen screen, CancellationToken cancellationToken)
     {
         screen.Step("starting an API server");
-        await using var cluster = await LargeCluster.StartAsync(nodes, cancellationToken);
+        await using var cluster = await LargeCluster.StartAsync(nodes, screen, cancellationToken);
         var measurement = new WorkloadMeasurement(cluster, nodes, screen, cancellationToken);
         await measurement.AddNodesAsync();
         await measurement.AddWorkloadsAsync();
@@ -239,9 +239,6 @@ internal sealed class WorkloadMeasurement(LargeCluster cluster, int nodes, Scree
     private Task<ApiObject> CreateAsync(ResourceKind<ApiObject> kind, JsonObject created) =>
         cluster.Client.CreateAsync(kind, created.Deserialize(kind.TypeInfo)!, cancellationToken);
 
-    private Task EachAsync(int count, Func<int, Task> action) => Parallel.ForAsync(
-        0,
-        count,
-        new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = cancellationToken },
-        async (number, _) => await action(number));
+    private Task EachAsync(int count, Func<int, Task> action) =>
+        new Progress(screen).ForEachAsync([.. Enumerable.Range(0, count)], "objects", maxAtOnce: 16, action, cancellationToken);
 }
