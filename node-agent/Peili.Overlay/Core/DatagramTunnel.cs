@@ -35,6 +35,9 @@ internal sealed class DatagramTunnel(Messenger messenger, MemberView view)
 
     public Receiver? Receive { get; set; }
 
+    /// <summary>True while a datagram is handled that came through the tunnel.</summary>
+    public bool IsDelivering => answered != 0;
+
     /// <summary>Called with a member that has sent an authentic datagram in a request.</summary>
     public Action<int>? RequestReceived { get; set; }
 

@@ -164,6 +164,7 @@ internal sealed class FailureDetector(
     {
         HasReceivedAck = true;
         members.ForgetClaim(sender);
+        fallback.NoteAck(sender);
         if (helped.Remove(ack.Number, out var help))
         {
             if (view[help.Requester].Session == help.Session)
@@ -174,7 +175,7 @@ internal sealed class FailureDetector(
             return;
         }
 
-        if (fallback.TryEndRecheck(sender, ack.Number) || !probes.Remove(ack.Number, out var probe))
+        if (!probes.Remove(ack.Number, out var probe))
         {
             return;
         }
@@ -183,7 +184,6 @@ internal sealed class FailureDetector(
         if (sender == probe.Member)
         {
             view.AddRoundTrip(sender, timers.Now - probe.SentAt);
-            fallback.NoteUdpWorks(sender);
             AnsweredDirectly?.Invoke(sender);
             return;
         }
@@ -245,14 +245,23 @@ internal sealed class FailureDetector(
         }
     }
 
+    /// <summary>A member that was only slow has acknowledged the ping by now, or does so next. So a tunnel needs a second probe.</summary>
     private void EndTcpProbe(uint number, bool reached)
     {
-        if (reached && probes.Remove(number, out var probe))
+        if (!reached || !probes.Remove(number, out var probe))
         {
-            health.Improve();
-            view[probe.Member].Flags |= MemberFlags.DirectProbeFailed;
-            fallback.NoteUdpBlocked(probe.Member);
+            return;
         }
+
+        health.Improve();
+        if (view[probe.Member].Flags.HasFlag(MemberFlags.DirectProbeFailed))
+        {
+            fallback.NoteUdpBlocked(probe.Member);
+            return;
+        }
+
+        view[probe.Member].Flags |= MemberFlags.DirectProbeFailed;
+        StartProbe(probe.Member);
     }
 
     public void Suspect(int member, uint incarnation, uint reporter)

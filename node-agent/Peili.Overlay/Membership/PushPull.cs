@@ -30,21 +30,30 @@ internal sealed class PushPull(
 
     private bool isSyncing;
     private long nextSync;
-    private long lastSync;
+
+    /// <summary>When this view was last the same as another member's, or was exchanged with one.</summary>
+    private long lastAgreement;
 
     /// <summary>The last exchange showed more than news on its way: go on at full pace.</summary>
     private bool foundMany;
 
     public void CompareViews(int peer, uint hash)
     {
-        if ((hash == view.Hash && !intake.LacksMembers) || isSyncing || timers.Now < nextSync || !view[peer].IsLive)
+        if (hash == view.Hash && !intake.LacksMembers)
+        {
+            lastAgreement = timers.Now;
+            return;
+        }
+
+        if (isSyncing || timers.Now < nextSync || !view[peer].IsLive)
         {
             return;
         }
 
-        // While news is on its way views differ for a moment; only now and then is that worth an exchange.
+        // While news is on its way views differ for a moment; only a difference that lasts is worth an exchange.
         nextSync = timers.Now + Timing.SyncWhileDifferent.Ticks;
-        if (timers.Now - dissemination.LastNews < Dissemination.OnItsWay && timers.Now - lastSync < Timing.SyncWhileNews.Ticks && !foundMany)
+        var hasRecentNews = timers.Now - dissemination.LastNews < Dissemination.OnItsWay;
+        if (hasRecentNews && timers.Now - lastAgreement < Timing.SyncWhileNews.Ticks && !foundMany)
         {
             return;
         }
@@ -56,7 +65,7 @@ internal sealed class PushPull(
     private void Sync(int peer)
     {
         counters.Syncs++;
-        lastSync = timers.Now;
+        lastAgreement = timers.Now;
         isSyncing = true;
         intake.LacksMembers = false;
         var session = view[peer].Session;

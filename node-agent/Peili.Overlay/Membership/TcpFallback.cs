@@ -11,16 +11,14 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
     /// <summary>A firewall rarely blocks or frees one member only. With this many pings for each, a few rounds find all.</summary>
     private const int FollowUpProbes = 3;
 
-    /// <summary>The pings over UDP that blocked members have got in this second, with the sessions of those members.</summary>
-    private readonly Dictionary<uint, ulong> rechecks = [];
     private bool mayHaveBlocked;
 
     /// <summary>Starts a probe of a member, unless one is under way.</summary>
     public Action<int>? Probe { get; set; }
 
     /// <summary>
-    /// A member has answered a probe over TCP only. An old agent, or one with another key, will not answer this ping. It is sent beyond
-    /// the limit too, to tell these apart from the members that only lack a tunnel.
+    /// A member has answered two probes over TCP only. An old agent, or one with another key, will not answer this ping. It is sent
+    /// beyond the limit too, to tell these apart from the members that only lack a tunnel.
     /// </summary>
     public void NoteUdpBlocked(int member)
     {
@@ -39,34 +37,31 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
         tunnel.Force(member, () => pings.Send(member));
     }
 
-    /// <summary>A member has answered a probe over UDP.</summary>
-    public void NoteUdpWorks(int member)
+    /// <summary>A member has acknowledged a ping. Outside the tunnel that proves UDP in both directions, however late it comes.</summary>
+    public void NoteAck(int member)
     {
+        if (tunnel.IsDelivering)
+        {
+            return;
+        }
+
         var wasBlocked = view[member].Flags.HasFlag(MemberFlags.UdpBlocked);
         view[member].Flags &= ~MemberFlags.UdpTrouble;
         for (var count = 0; wasBlocked && count < FollowUpProbes; count++)
         {
-            RecheckOne();
+            Recheck();
         }
     }
 
-    /// <summary>Pings one blocked member over UDP, once a second. Probes alone would need minutes to find all in a large cluster.</summary>
+    /// <summary>Pings one blocked member over UDP. Probes alone would need minutes to find all in a large cluster.</summary>
     public void Recheck()
     {
-        rechecks.Clear();
-        RecheckOne();
-    }
-
-    /// <summary>Returns true if an acknowledgement answers a recheck.</summary>
-    public bool TryEndRecheck(int sender, uint number)
-    {
-        if (!rechecks.Remove(number, out var session) || session != view[sender].Session)
+        var member = mayHaveBlocked ? view.Choose(choice, view.Self, default(NotReachedByUdp)) : -1;
+        mayHaveBlocked = member >= 0;
+        if (member >= 0)
         {
-            return false;
+            pings.Send(member);
         }
-
-        NoteUdpWorks(sender);
-        return true;
     }
 
     /// <summary>A member has replied to a call of the tunnel, but with no datagram that this one can read.</summary>
@@ -109,16 +104,6 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
         if (member != view.Self && view[member].IsLive && !view[member].Flags.HasFlag(MemberFlags.Tunneled))
         {
             Probe?.Invoke(member);
-        }
-    }
-
-    private void RecheckOne()
-    {
-        var member = mayHaveBlocked ? view.Choose(choice, view.Self, default(NotReachedByUdp)) : -1;
-        mayHaveBlocked = member >= 0;
-        if (member >= 0)
-        {
-            rechecks[pings.Send(member)] = view[member].Session;
         }
     }
 
