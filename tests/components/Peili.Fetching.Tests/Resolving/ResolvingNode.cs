@@ -123,6 +123,9 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         return Task.FromResult(merged);
     }
 
+    Task<GrantList> IGrantExchange.ReadAsync(GrantList list, Func<GrantList, bool> isSufficient, CancellationToken cancellationToken) =>
+        ((IGrantExchange)this).ExchangeAsync(list, Reach.Few, cancellationToken);
+
     private ServiceProvider Build()
     {
         var services = new ServiceCollection().AddLogging().AddSingleton(_options).AddSingleton<TimeProvider>(_scene.Clock);

@@ -44,20 +44,29 @@ internal sealed partial class GrantExchange(
             Reach.EveryZone => await all.FindAsync(key, cancellationToken, isThorough: true, SampleSize),
             _ => await all.FindAsync(key, cancellationToken, isThorough: true),
         };
-        using var deadline = new CancellationTokenSource(s_timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var body = list.ToByteArray();
-        var replies = holders.Select(peer => client.PostAsync(peer.Address, Path, body, MaxLength, either.Token));
-        foreach (var reply in await Task.WhenAll(replies))
+        return await ExchangeWithAsync(holders, list, cancellationToken);
+    }
+
+    /// <summary>
+    /// Exchanges a list with one holder, and with a few more only if its answer is not sufficient. Each holder costs a TLS handshake.
+    /// </summary>
+    /// <param name="list">This node's list.</param>
+    /// <param name="isSufficient">Returns true for a list that has what the caller needs.</param>
+    /// <param name="cancellationToken">Ends the exchange.</param>
+    public async Task<GrantList> ReadAsync(GrantList list, Func<GrantList, bool> isSufficient, CancellationToken cancellationToken)
+    {
+        var holders = await peers.LocateAsync(KeyOf(list.Repository), cancellationToken);
+        if (holders.Count > 0 && await AskAsync(holders[0], list, cancellationToken) is { } theirs)
         {
-            if (Parse(reply) is { } theirs && theirs.Repository == list.Repository)
+            list = list.Merge(theirs, time.GetUtcNow());
+            if (isSufficient(list))
             {
-                list = list.Merge(theirs, time.GetUtcNow());
+                store.Merge(list);
+                return list;
             }
         }
 
-        store.Merge(list);
-        return list;
+        return await ExchangeWithAsync(holders.Skip(1), list, cancellationToken);
     }
 
     /// <summary>Answers another agent.</summary>
@@ -80,12 +89,30 @@ internal sealed partial class GrantExchange(
             return;
         }
 
-        if (store.Merge(theirs))
+        var known = store.Get(theirs.Repository);
+        if (store.Merge(theirs) && store.Get(theirs.Repository).HasNewsFor(known))
         {
             ExchangeAsync(store.Get(theirs.Repository), Reach.Few, CancellationToken.None).Detach("grant exchange");
         }
 
         await ProtobufBody.WriteAsync(http, store.Get(theirs.Repository).ToByteArray(), time);
+    }
+
+    private async Task<GrantList> ExchangeWithAsync(IEnumerable<Peer> holders, GrantList list, CancellationToken cancellationToken)
+    {
+        var replies = await Task.WhenAll(holders.Select(holder => AskAsync(holder, list, cancellationToken)));
+        var merged = replies.OfType<GrantList>().Aggregate(list, (known, theirs) => known.Merge(theirs, time.GetUtcNow()));
+        store.Merge(merged);
+        return merged;
+    }
+
+    /// <summary>Sends a list to a holder, and returns that holder's; null if it gives none in time.</summary>
+    private async Task<GrantList?> AskAsync(Peer holder, GrantList list, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(s_timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var theirs = Parse(await client.PostAsync(holder.Address, Path, list.ToByteArray(), MaxLength, either.Token));
+        return theirs?.Repository == list.Repository ? theirs : null;
     }
 
     private GrantList? Parse(byte[]? body)

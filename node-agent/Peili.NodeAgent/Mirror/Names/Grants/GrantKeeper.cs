@@ -54,9 +54,11 @@ internal sealed class GrantKeeper(
                 var (added, removed) = store.SetHeld(images.ListRepositories());
                 node.Withdraw([.. removed.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
                 node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
-                foreach (var repository in isFirst ? [] : added)
+
+                // The next check compares the list anyway. Until then, the node should not be without one.
+                foreach (var list in isFirst ? [] : added.Select(store.Get).Where(list => list.Grants.Count == 0))
                 {
-                    exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken).Detach("grant exchange");
+                    exchange.ReadAsync(list, isSufficient: _ => true, cancellationToken).Detach("grant exchange");
                 }
             }
 
@@ -110,7 +112,7 @@ internal sealed class GrantKeeper(
     /// <summary>Returns false if the registry is needed, but has an outage. That is added to <paramref name="failing"/>.</summary>
     private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
     {
-        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
+        var list = await exchange.ReadAsync(store.Get(repository), list => !scope.IsDue(list), cancellationToken);
         if (!scope.IsDue(list) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
         {
             return true;

@@ -25,6 +25,9 @@ internal static class GrantLists
 
     private static readonly long s_refusalRenewal = (long)TimeSpan.FromMinutes(10).TotalMilliseconds;
 
+    /// <summary>Nodes that pull at the same time record the same fact, with times that are less than this apart.</summary>
+    private static readonly long s_sameTime = (long)TimeSpan.FromMinutes(1).TotalMilliseconds;
+
     private static readonly long s_day = (long)TimeSpan.FromDays(1).TotalMilliseconds;
 
     /// <summary>The ID of the grant that says that a repository is public.</summary>
@@ -42,6 +45,27 @@ internal static class GrantLists
 
     /// <summary>Returns true if the daily check is due.</summary>
     public static bool NeedsCheck(this GrantList list, DateTimeOffset now) => now.ToUnixTimeMilliseconds() - list.CheckedAt >= s_day;
+
+    /// <summary>
+    /// Returns true if a list is worth passing on to holders that have an earlier one. Slightly later times are not: in a rollout,
+    /// every node's version would make its own round through all holders.
+    /// </summary>
+    public static bool HasNewsFor(this GrantList list, GrantList earlier)
+    {
+        return IsLater(list.CheckedAt, earlier.CheckedAt)
+            || IsLater(list.FullyCheckedAt, earlier.FullyCheckedAt)
+            || IsLater(list.RefusedAt, earlier.RefusedAt)
+            || !list.Hosts.All(IsKnownHost)
+            || !list.Grants.All(IsKnownGrant);
+
+        bool IsKnownHost(ServingHost host) => earlier.Hosts.Any(known => known.Url == host.Url && !IsLater(host.ServedAt, known.ServedAt));
+
+        bool IsKnownGrant(Grant grant) => earlier.Grants.Any(known =>
+            known.Id == grant.Id && known.Alias == grant.Alias && known.IsValid() == grant.IsValid()
+            && !IsLater(grant.ChangedAt, known.ChangedAt));
+
+        static bool IsLater(long time, long other) => time - other >= s_sameTime;
+    }
 
     /// <summary>Returns the list with a grant made, renewed or revoked. The change wins also if this node's clock is behind.</summary>
     public static GrantList With(this GrantList list, ByteString id, bool isRevoked, DateTimeOffset now)

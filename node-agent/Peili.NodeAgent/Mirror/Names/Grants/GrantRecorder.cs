@@ -94,7 +94,7 @@ internal sealed partial class GrantRecorder(
     /// <summary>Renews the grant by which a pull got an image that the registry has deleted.</summary>
     public async Task RenewAsync(ProbeRequest request, Access access, CancellationToken cancellationToken)
     {
-        var known = await ReadAsync(request.Repository, cancellationToken);
+        var known = await ReadLatestAsync(request.Repository, cancellationToken);
         var key = access == Access.Public ? GrantKey.Public : await hashes.ComputeAsync(request, known, cancellationToken);
         await UpdateAsync(request.Repository, list => list.FindValid(key.Id) is null ? list : list.WithUse(key, Now), cancellationToken);
     }
@@ -146,10 +146,16 @@ internal sealed partial class GrantRecorder(
         return mayBePublicBehind ? null : await CheckPublicUpToAsync(request, lastHost, cancellationToken);
     }
 
-    private async Task<bool> IsPublicCheckDueAsync(ProbeRequest request, CancellationToken cancellationToken) =>
-        !_recentChecks.Contains(request.Repository)
-        && IsPublicCheckDue(store.Get(request.Repository), request)
-        && IsPublicCheckDue(await ReadAsync(request.Repository, cancellationToken), request);
+    private async Task<bool> IsPublicCheckDueAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        if (_recentChecks.Contains(request.Repository))
+        {
+            return false;
+        }
+
+        var list = await ReadAsync(request.Repository, list => !IsPublicCheckDue(list, request), cancellationToken);
+        return IsPublicCheckDue(list, request);
+    }
 
     private bool IsPublicCheckDue(GrantList list, ProbeRequest request)
     {
@@ -174,13 +180,8 @@ internal sealed partial class GrantRecorder(
 
     private async Task GrantAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
     {
-        var known = store.Get(request.Repository);
-        if (!known.HasCredentials())
-        {
-            // Another holder's grant spares this node a slow hash.
-            known = await ReadAsync(request.Repository, cancellationToken);
-        }
-
+        // Another holder's grant spares this node a slow hash.
+        var known = await ReadAsync(request.Repository, GrantLists.HasCredentials, cancellationToken);
         var key = await hashes.ComputeAsync(request, known, cancellationToken);
         var hasProof = answer is { IsProof: true };
         if (!hasProof && !known.NeedsProof(key, Now))
@@ -206,7 +207,7 @@ internal sealed partial class GrantRecorder(
     /// <summary>Removes the grant of a request's credentials, if they have one. Returns the list as it is then.</summary>
     private async Task<GrantList> RemoveAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var list = await ReadAsync(request.Repository, cancellationToken);
+        var list = await ReadLatestAsync(request.Repository, cancellationToken);
         if (request.Credentials.HasSecret && !list.HasCredentials())
         {
             return list;
@@ -227,13 +228,7 @@ internal sealed partial class GrantRecorder(
     /// <summary>Applies a change on all holders. One that this node's list already has costs no request.</summary>
     private async Task UpdateAsync(string repository, Func<GrantList, GrantList> change, CancellationToken cancellationToken)
     {
-        var own = store.Get(repository);
-        if (change(own).Equals(own))
-        {
-            return;
-        }
-
-        var list = await ReadAsync(repository, cancellationToken);
+        var list = await ReadAsync(repository, list => change(list).Equals(list), cancellationToken);
         var changed = change(list);
         if (!changed.Equals(list))
         {
@@ -242,7 +237,20 @@ internal sealed partial class GrantRecorder(
         }
     }
 
-    private async Task<GrantList> ReadAsync(string repository, CancellationToken cancellationToken)
+    /// <summary>Returns this node's list if it is sufficient, and otherwise asks as few holders as possible.</summary>
+    private async Task<GrantList> ReadAsync(string repository, Func<GrantList, bool> isSufficient, CancellationToken cancellationToken)
+    {
+        var list = store.Get(repository);
+        if (!isSufficient(list))
+        {
+            list = await exchange.ReadAsync(list, isSufficient, cancellationToken);
+            store.Merge(list, isAwaited: true);
+        }
+
+        return list;
+    }
+
+    private async Task<GrantList> ReadLatestAsync(string repository, CancellationToken cancellationToken)
     {
         var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
         store.Merge(list, isAwaited: true);

@@ -7,4 +7,7 @@ internal interface IGrantExchange
 {
     /// <inheritdoc cref="GrantExchange.ExchangeAsync"/>
     Task<GrantList> ExchangeAsync(GrantList list, Reach reach, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="GrantExchange.ReadAsync"/>
+    Task<GrantList> ReadAsync(GrantList list, Func<GrantList, bool> isSufficient, CancellationToken cancellationToken);
 }
