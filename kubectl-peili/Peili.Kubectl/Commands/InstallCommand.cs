@@ -153,12 +153,15 @@ internal static partial class InstallCommand
     }
 
     [GeneratedRegex(
-        @"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?\z", RegexOptions.ExplicitCapture, 1000)]
+        @"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?\z",
+        RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
     private static partial Regex TaintKeyPattern();
 
-    [GeneratedRegex(@"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex RegistryPattern();
 
-    [GeneratedRegex(@"^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}\z", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(/[A-Za-z0-9_-][A-Za-z0-9._-]*){2,}\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex SocketPattern();
 }

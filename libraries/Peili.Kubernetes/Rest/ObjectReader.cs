@@ -14,7 +14,6 @@ namespace Peili.Kubernetes.Rest;
 internal static partial class ObjectReader
 {
     private const int MaxDepth = 256;
-    private const int MostMilliseconds = 1000;
 
     /// <exception cref="JsonException">The text is no JSON object, or its metadata does not fit the record.</exception>
     public static T Read<T>(ReadOnlySpan<byte> json, ResourceKind<T> kind)
@@ -78,6 +77,6 @@ internal static partial class ObjectReader
     }
 
     // As in $.spec.labels['example.com/a'][0].name
-    [GeneratedRegex(@"\['(?<name>.*?)'\]|\[(?<index>[0-9]+)\]|\.(?<name>[^.\[]+)", RegexOptions.ExplicitCapture, MostMilliseconds)]
+    [GeneratedRegex(@"\['(?<name>.*?)'\]|\[(?<index>[0-9]+)\]|\.(?<name>[^.\[]+)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Steps();
 }

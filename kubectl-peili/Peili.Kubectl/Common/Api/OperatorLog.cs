@@ -57,6 +57,6 @@ internal static partial class OperatorLog
     [GeneratedRegex(
         """Watch of the API server failed, retrying in [0-9.]+ s: (GET \S+: )?(?<error>([^"\\\n]|\\["\\nrt]|\\u[0-9a-fA-F]{4})+)""",
         RegexOptions.ExplicitCapture,
-        1000)]
+        Timeout.Infinite)]
     private static partial Regex FailedWatch();
 }

@@ -10,8 +10,6 @@ namespace Peili.NodeAgent.Mirror.Upstream;
 /// <param name="IsRegistry">Whether it is the registry itself, which is not told whose images are meant.</param>
 internal sealed record UpstreamHost(string Url, bool IsRegistry)
 {
-    private static readonly TimeSpan s_rewriteTimeout = TimeSpan.FromMilliseconds(100);
-
     /// <summary>What hosts.toml says of it.</summary>
     public RegistryHost Settings { get; private init; } = new(string.Empty);
 
@@ -66,9 +64,11 @@ internal sealed record UpstreamHost(string Url, bool IsRegistry)
         try
         {
             var named = pattern.Replace("(?P<", "(?<", StringComparison.Ordinal);
-            return Regex.Replace(repository, named, replacement, RegexOptions.CultureInvariant, s_rewriteTimeout);
+
+            // Like Go's engine, this one takes linear time, and refuses lookarounds.
+            return Regex.Replace(repository, named, replacement, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
         }
-        catch (Exception exception) when (exception is ArgumentException or RegexMatchTimeoutException)
+        catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
         {
             // k3s skips an invalid pattern too.
             return repository;

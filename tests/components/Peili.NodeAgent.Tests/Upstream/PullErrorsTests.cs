@@ -44,6 +44,18 @@ public sealed class PullErrorsTests
         ($"blocking pull of {Reference} with digest {Marker}: image verifier bindir returned error: timeout", "Found"),
     ];
 
+    [Theory]
+    [InlineData("unexpected status from HEAD request to https://reg.test: 503 Service Unavailable: PAGE", "ServerError")]
+    [InlineData("failed to resolve reference: PAGE: not found", "Missing")]
+    public void An_error_that_quotes_megabytes_is_classified(string error, string outcome)
+    {
+        var page = string.Concat(Enumerable.Repeat("http://?", 500_000));
+
+        var answer = PullErrors.Classify(error.Replace("PAGE", page, StringComparison.Ordinal), Marker, Url);
+
+        answer.ShouldNotBeNull().Outcome.ToString().ShouldBe(outcome);
+    }
+
     /// <summary>Repositories are the user's text, and may contain the words that the classification looks for.</summary>
     [Theory]
     [InlineData(1)]

@@ -40,6 +40,6 @@ internal sealed partial record PushPath(string Repository, string Kind, string R
     [GeneratedRegex(
         @"^/v2/(?<repository>[a-z0-9][a-z0-9._/-]*?)/(?<kind>manifests|blobs/uploads|blobs|tags)(?:/(?<reference>[A-Za-z0-9_.:-]*))?\z",
         RegexOptions.ExplicitCapture,
-        matchTimeoutMilliseconds: 60_000)]
+        Timeout.Infinite)]
     private static partial Regex Syntax();
 }

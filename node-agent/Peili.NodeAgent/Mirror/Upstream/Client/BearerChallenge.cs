@@ -47,6 +47,10 @@ internal sealed partial record BearerChallenge(Uri Realm, string? Service, IRead
         return null;
     }
 
-    [GeneratedRegex("(?<name>[a-z]+)=\"(?<value>[^\"]*)\"", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    /// <summary>The limit on a response's headers bounds its input.</summary>
+    [GeneratedRegex(
+        "(?<name>[a-z]+)=\"(?<value>[^\"]*)\"",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        Timeout.Infinite)]
     private static partial Regex Part();
 }

@@ -11,6 +11,9 @@ internal static partial class PullErrors
 {
     private const int MaxMessageLength = 400;
 
+    /// <summary>Bounds the time of the regular expressions. An error can quote a whole page of the registry.</summary>
+    private const int MaxErrorLength = 8192;
+
     /// <summary>Phrases of a 401, whose status containerd does not report.</summary>
     private static readonly string[] s_denials = [ErrorTexts.AccessDenied, "no token", ErrorTexts.TokenMissing];
 
@@ -38,6 +41,12 @@ internal static partial class PullErrors
     /// <param name="url">The URL that containerd was redirected to.</param>
     public static HostAnswer? Classify(string error, string marker, string url)
     {
+        if (error.Length > MaxErrorLength)
+        {
+            // The phrases stand at its beginning or its end.
+            error = $"{error[..(MaxErrorLength / 2)]} {error[^(MaxErrorLength / 2)..]}";
+        }
+
         // Names of images and URLs are the user's text, and must not be taken for phrases.
         var words = QuotedOrUrl().Replace(error, "\"\"");
         var message = Describe(error, marker, url);
@@ -98,18 +107,18 @@ internal static partial class PullErrors
         return text.Length <= MaxMessageLength ? text : $"{text[..MaxMessageLength]}...";
     }
 
-    [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("""("[^"]*"|https?://\S+(?=: )|\S+@sha256:\w+)""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex QuotedOrUrl();
 
-    [GeneratedRegex(ErrorTexts.VerifierPattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.VerifierPattern, RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Verifier();
 
-    [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("""\?[^\s"]*[^\s":]""", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Query();
 
-    [GeneratedRegex(ErrorTexts.StatusPattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.StatusPattern, RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Status();
 
-    [GeneratedRegex(ErrorTexts.PreamblePattern, RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(ErrorTexts.PreamblePattern, RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Preamble();
 }
