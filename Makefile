@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-many bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
 .PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites
 
@@ -163,6 +163,9 @@ bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000
 
 bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench herd $(ARGS)
+
+bench-many: setup native ## Measure 140 real nodes, with agents and without: idle cost, two rollouts and an outage (ARGS="--nodes 40")
+	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench many $(ARGS)
 
 bench-worst: setup native ## Measure a pull with and without an agent, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)

@@ -5,6 +5,7 @@ using Peili.Bench.Field;
 using Peili.Bench.Herd;
 using Peili.Bench.Large;
 using Peili.Bench.LoadedImages;
+using Peili.Bench.Many;
 using Peili.Bench.NewNodes;
 using Peili.Bench.Results;
 using Peili.Bench.Rollout;
@@ -36,6 +37,7 @@ return args switch
 {
     [LoadClient.Command, .. var load] => await LoadClient.RunAsync(Load.Parse(load)),
     [HerdCommand.Name, .. var herd] => await HerdCommand.RunAsync(herd),
+    [ManyCommand.Name, .. var many] => await ManyCommand.RunAsync(many),
     [LargeCommand.Name, .. var large] => await LargeCommand.RunAsync(large),
     [WorstCommand.Name, .. var worst] => await WorstCommand.RunAsync(worst),
     [FieldCommand.Name, .. var field] => await FieldCommand.RunAsync(field),

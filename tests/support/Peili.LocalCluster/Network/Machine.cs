@@ -173,6 +173,19 @@ public sealed class Machine : IAsyncDisposable
         return ChangeUdpAsync("del", to, cancellationToken);
     }
 
+    /// <summary>
+    /// Replaces ARP with fixed entries, as a cloud's network does. The kernel's table of learned neighbors is shared by all namespaces,
+    /// and overflows at about 32 machines that all talk to each other. Call it on every machine of an IPv4 cluster, before any traffic.
+    /// </summary>
+    public Task UseStaticNeighborsAsync(CancellationToken cancellationToken)
+    {
+        var neighbors = Enumerable.Range(1, 254).Select(_hosts.Addresses.Of)
+            .Select(address => $"neighbor replace {address} lladdr {HardwareAddressOf(address)} dev eth0 nud permanent");
+        return ConfigureNetworkAsync([$"link set eth0 address {HardwareAddressOf(Address)}", .. neighbors], cancellationToken);
+
+        static string HardwareAddressOf(IPAddress address) => $"02:00:00:00:00:{Convert.ToHexString(address.GetAddressBytes()[^1..])}";
+    }
+
     /// <summary>What passed this machine's link so far.</summary>
     public LinkCounters ReadLinkCounters() => LinkCounters.Read(_initProcessId);
 

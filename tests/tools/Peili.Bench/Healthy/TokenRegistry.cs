@@ -56,6 +56,9 @@ internal sealed class TokenRegistry : IAsyncDisposable
     /// <summary>The delay of each request. A new connection waits twice as long, for the handshakes of TCP and TLS.</summary>
     public TimeSpan RoundTrip { get; set; }
 
+    /// <summary>While this is true, every request gets 503.</summary>
+    public bool IsDown { get; set; }
+
     /// <summary>The bytes of all manifests and blobs that it has begun to send.</summary>
     public long SentBytes => Interlocked.Read(ref _sentBytes);
 
@@ -152,6 +155,12 @@ internal sealed class TokenRegistry : IAsyncDisposable
     private async Task AnswerAsync(HttpContext context)
     {
         await Task.Delay(RoundTrip, context.RequestAborted);
+        if (IsDown)
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            return;
+        }
+
         await (context.Connection.LocalPort == TokenPort ? IssueTokenAsync(context) : ServeAsync(context));
     }
 

@@ -8,7 +8,8 @@ internal static class PerformancePage
 {
     private const string End = "<!-- end -->";
 
-    private static readonly string[] s_targets = ["herd", "large", "worst", "field", "load", "coverage", "rollout", "new-node", "operator"];
+    private static readonly string[] s_targets =
+        ["herd", "many", "large", "worst", "field", "load", "coverage", "rollout", "new-node", "operator"];
 
     /// <summary>The running benchmark's table; null if it has none for the manual.</summary>
     public static PageTable? Table { get; set; }
