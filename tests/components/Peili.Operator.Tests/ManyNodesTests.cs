@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.Crds;
 using Peili.Kubernetes.Models;
@@ -38,6 +39,32 @@ public sealed class ManyNodesTests(SharedControlPlane shared)
 
         var after = await ReadVersionsAsync(scene);
         before.Keys.Where(node => after[node] != before[node]).ShouldBe([agents[0].Node]);
+    }
+
+    /// <summary>A slower machine only allows more writes, because the bound grows with the time that has passed.</summary>
+    [Fact]
+    public async Task A_stream_of_new_nodes_changes_the_mirrors_status_once_for_each_batch()
+    {
+        var batchDelay = TimeSpan.FromMilliseconds(300);
+        await using var scene = await OperatorScene.StartAsync(shared);
+        await scene.AddNodeAsync("first");
+        await scene.ApplyAsync("default");
+        await scene.NodeIsReadyAsync("first");
+        var writes = 0;
+        var start = Stopwatch.GetTimestamp();
+        using var counter = scene.Api.Refuse(write =>
+        {
+            Interlocked.Add(ref writes, write.Path.Contains("/registrymirrors/default/status", StringComparison.Ordinal) ? 1 : 0);
+            return null;
+        });
+
+        for (var number = 0; number < 60; number++)
+        {
+            await scene.AddNodeAsync($"node-{number}");
+        }
+
+        await Eventually.IsTrueAsync(async () => (await scene.MirrorAsync())!.Status!.Nodes!.Ready == 61, "all nodes are counted");
+        writes.ShouldBeInRange(1, 3 + (int)(Stopwatch.GetElapsedTime(start) / batchDelay));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Peili.Crds.BuiltIn;
 using Peili.Hosting;
+using Peili.Kubernetes.Models;
 using Peili.Operator.Cluster;
 using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Controllers;
@@ -19,7 +20,7 @@ internal sealed class MirrorWatches(
 {
     public void Subscribe()
     {
-        cache.Mirrors.Subscribe(key => queue.Add(key.Name));
+        cache.Mirrors.Subscribe(Enqueue);
         cache.Mirrors.SubscribeToSpecs(EnqueueAll);
         cache.Nodes.Subscribe(_ => EnqueueAll());
         cache.Statuses.Subscribe(_ => EnqueueAll());
@@ -45,4 +46,18 @@ internal sealed class MirrorWatches(
 
     public Task RunAsync(CancellationToken cancellationToken) =>
         runner.RunAsync(queue, controller, cache.Mirrors, name => new(MirrorController.SubjectOf(name), name), cancellationToken);
+
+    /// <summary>A new spec is applied at once. The echo of a status waits, or each write would start the next while nodes join.</summary>
+    private void Enqueue(NamespacedName key)
+    {
+        if (cache.Mirrors.Items.GetValueOrDefault(key) is { Status: { } status } mirror
+            && status.ObservedGeneration == mirror.Metadata.Generation)
+        {
+            queue.AddSoon(key.Name);
+        }
+        else
+        {
+            queue.Add(key.Name);
+        }
+    }
 }
