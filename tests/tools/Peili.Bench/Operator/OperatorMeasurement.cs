@@ -35,7 +35,7 @@ internal static class OperatorMeasurement
             await cluster.AddPodsAsync(standing, cancellationToken);
             await first.WhileItRunsAsync(cluster.WaitReadyAsync(standing.Length, cancellationToken));
             screen.Step(string.Create(CultureInfo.InvariantCulture, $"{joining.Length} nodes more join ({Describe(first)})"));
-            var join = JoinAsync(cluster, joining, cancellationToken);
+            var join = JoinAsync(cluster, joining, screen, cancellationToken);
             await first.WhileItRunsAsync(join);
             (joinRate, joinWrites) = await join;
             firstPeak = first.Usage.PeakResidentBytes / Units.Mebibyte;
@@ -114,13 +114,16 @@ internal static class OperatorMeasurement
         return (await process.CaughtUp, process.Usage.PeakResidentBytes / Units.Mebibyte);
     }
 
-    private static async Task<(double Rate, double PerNode)> JoinAsync(LargeCluster cluster, int[] joining, CancellationToken cancellationToken)
+    private static async Task<(double Rate, double PerNode)> JoinAsync(
+        LargeCluster cluster, int[] joining, Screen screen, CancellationToken cancellationToken)
     {
         var begun = await cluster.WritesAsync(cancellationToken);
         await cluster.AddNodesAsync(joining, isLabelled: false, cancellationToken);
         var (before, start) = (await cluster.WritesAsync(cancellationToken), Stopwatch.GetTimestamp());
         await cluster.WaitReadyAsync(joining[^1] + 1, cancellationToken);
         var (after, seconds) = (await cluster.WritesAsync(cancellationToken), Stopwatch.GetElapsedTime(start).TotalSeconds);
+
+        ShowWrites(screen, Difference(begun, after));
 
         // The nodes themselves were made here.
         var all = OperatorsOf(Difference(begun, after)) - joining.Length;
@@ -142,12 +145,16 @@ internal static class OperatorMeasurement
         var before = await cluster.WritesAsync(cancellationToken);
         await Task.Delay(s_idle, cancellationToken);
         var writes = Difference(before, await cluster.WritesAsync(cancellationToken));
+        ShowWrites(screen, writes);
+        return (OperatorsOf(writes), writes.GetValueOrDefault("leases"));
+    }
+
+    private static void ShowWrites(Screen screen, Dictionary<string, long> writes)
+    {
         foreach (var (resource, count) in writes.Where(entry => entry.Value > 0))
         {
-            screen.Step(string.Create(CultureInfo.InvariantCulture, $"{count} writes of {resource}"));
+            screen.Step($"  {count} writes of {resource}");
         }
-
-        return (OperatorsOf(writes), writes.GetValueOrDefault("leases"));
     }
 
     // The lease must be renewed; the endpoints of the service kubernetes are the API server's own.
