@@ -64,7 +64,7 @@ internal sealed class ManyMeasurement(ManyCluster cluster, Screen screen, Cancel
         var results = await Task.WhenAll(nodes.Select(PullInTurnAsync));
         var pulls = new Pulls(
             results,
-            Downloads: (double)(cluster.Registry.SentBytes - sentBytes) / image.Image.AllBlobs().Sum(blob => blob.Size),
+            Downloads: (double)(cluster.Registry.SentBytes - sentBytes) / image.Image.Blobs.Sum(blob => blob.Size),
             CpuRatio: (ReadAgentSeconds() - agentSeconds) / (ReadContainerdSeconds() - containerdSeconds));
         if (Array.Find(results, result => !result.Succeeded) is { } failed)
         {
