@@ -53,7 +53,7 @@ internal sealed class MemberCore
         var confirmations = new Confirmations(timers, View);
         Pings = new PingSender(View, dissemination, Messenger);
         Members = new MemberTable(timers, View, Placement, dissemination, confirmations, Pings, Counters);
-        Tcp = new TcpProbe(View, Members, Messenger);
+        Tcp = new TcpProbe(timers, View, Members, Messenger);
         Avoided = new AvoidedMembers(View, Tcp);
         fallback = new TcpFallback(choice, View, Pings, Messenger.Tunnel);
         detector = new FailureDetector(timers, choice, View, Members, dissemination, Pings, Tcp, fallback, health, Messenger, Counters);

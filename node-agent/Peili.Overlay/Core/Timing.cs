@@ -21,6 +21,9 @@ internal static class Timing
     /// <summary>The bound of a TCP probe that no verdict waits for.</summary>
     public static readonly TimeSpan TcpCheck = TimeSpan.FromSeconds(2);
 
+    /// <summary>The same bound for a member that has had a long stall within this time. It outlasts the timeout of a handshake.</summary>
+    public static readonly TimeSpan TcpCheckWhileStarved = TimeSpan.FromSeconds(20);
+
     /// <summary>The bound of a list of holders: two silent trackers, and the third one's reply.</summary>
     public static readonly TimeSpan HolderList = TimeSpan.FromSeconds(5);
 

@@ -63,7 +63,7 @@ internal sealed class AvoidedMembers(MemberView view, TcpProbe tcp)
 
     private bool IsAvoided(int member) => view[member].IsLive && view[member].Flags.HasFlag(MemberFlags.Avoided);
 
-    private void Probe(int member) => tcp.Reach(member, Timing.TcpCheck, reached =>
+    private void Probe(int member) => tcp.Check(member, reached =>
     {
         if (reached)
         {

@@ -50,6 +50,7 @@ internal sealed class FailureDetector(
     public void HandleStall(long stalled)
     {
         health.Worsen();
+        tcp.HandleStall(stalled);
         foreach (var suspicion in view.Suspicions.Values)
         {
             suspicion.Stalled += stalled;
@@ -123,7 +124,7 @@ internal sealed class FailureDetector(
                 var timeout = StageTimeout(probe.Member, Timing.ProbeTcp, 3);
 
                 // The call outlasts the verdict, so that a slow handshake completes and the next probe finds a connection.
-                tcp.Reach(probe.Member, TimeSpan.FromTicks(timeout) + Timing.TcpCheck, reached => EndTcpProbe(number, reached));
+                tcp.Reach(probe.Member, TimeSpan.FromTicks(timeout) + tcp.CheckTimeout, reached => EndTcpProbe(number, reached));
                 timers.Add(timers.Now + timeout, TimerKind.Probe, number);
                 break;
             case ProbeStage.Tcp:
@@ -207,7 +208,7 @@ internal sealed class FailureDetector(
             return;
         }
 
-        tcp.Reach(probe.Member, Timing.TcpCheck, reached =>
+        tcp.Check(probe.Member, reached =>
         {
             if (reached && view[probe.Member].Flags.HasFlag(MemberFlags.DirectProbeFailed))
             {
@@ -334,7 +335,7 @@ internal sealed class FailureDetector(
             pings.Send(dead);
             if (choice.Below(view.LiveCount) < TcpRetries * (view.Count - view.LiveCount))
             {
-                tcp.Reach(dead, Timing.TcpCheck, static _ => { });
+                tcp.Check(dead);
             }
         }
     }

@@ -250,7 +250,7 @@ internal sealed class PushPull(
         }
         else if (overTcp)
         {
-            tcp.Reach(member, Timing.TcpCheck, static _ => { });
+            tcp.Check(member);
         }
     }
 

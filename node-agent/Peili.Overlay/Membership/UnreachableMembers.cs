@@ -74,7 +74,7 @@ internal sealed class UnreachableMembers(TimerQueue timers, MemberView view, Tcp
             }
             else if (view[member].IsLive)
             {
-                tcp.Reach(member, Timing.TcpCheck, static _ => { });
+                tcp.Check(member);
             }
         }
     }

@@ -60,6 +60,50 @@ public sealed class OverloadTests
         (simulation.Nodes.Sum(node => node.Node!.Counters.Syncs) - before).ShouldBeLessThan(30);
     }
 
+    /// <summary>A probe that gives up on its handshake leaves the member avoided, and the next handshake makes all others slower.</summary>
+    [Fact]
+    public void A_starved_member_waits_for_the_slow_handshakes_of_those_that_it_avoids()
+    {
+        using var simulation = FactFromSimulation.Settled(4);
+        var asker = simulation.Nodes[0].Node!;
+        simulation.Network.HandshakeTime = TimeSpan.FromSeconds(8);
+        StarveFirstNode(simulation, seconds: 10);
+
+        simulation.Nodes.Skip(1).ToList().ForEach(node => asker.ReportFailure(node.Name));
+        StarveFirstNode(simulation, seconds: 36);
+
+        asker.GetAvoided().ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 7)]
+    public void Only_a_starved_member_rechecks_its_failed_peers_one_after_the_other(bool isStarved, int expectedProbes)
+    {
+        using var simulation = FactFromSimulation.Settled(8);
+        StarveFirstNode(simulation, seconds: isStarved ? 10 : 0);
+        var probes = 0;
+        simulation.Network.IsTcpCut = (_, _) =>
+        {
+            probes++;
+            return true;
+        };
+
+        simulation.Nodes.Skip(1).ToList().ForEach(node => simulation.Nodes[0].Node!.ReportFailure(node.Name));
+
+        probes.ShouldBe(expectedProbes);
+    }
+
+    /// <summary>Lets it run only for a moment in every two seconds.</summary>
+    private static void StarveFirstNode(Simulation.Simulation simulation, int seconds)
+    {
+        for (var second = 0; second < seconds; second += 2)
+        {
+            simulation.Nodes[0].Stall(TimeSpan.FromSeconds(1.99));
+            simulation.RunFor(TimeSpan.FromSeconds(2));
+        }
+    }
+
     private static int CountBlocked(Simulation.Simulation simulation) =>
         simulation.Nodes.Where(node => !node.IsStalled).Sum(node => node.Node!.GetMembers().Count(member => member.UdpBlocked));
 }

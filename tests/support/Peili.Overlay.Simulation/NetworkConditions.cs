@@ -12,6 +12,9 @@ internal sealed class NetworkConditions
     /// <summary>The chance that a datagram is lost; a bulk call is delayed by retransmission instead.</summary>
     public double Loss { get; set; }
 
+    /// <summary>What a bulk call waits for besides the network. Machines that are short of CPU need seconds for a handshake.</summary>
+    public TimeSpan HandshakeTime { get; set; }
+
     /// <summary>Sees every datagram as it is sent: from, to, bytes.</summary>
     public Action<SimulatedNode, SimulatedNode, byte[]>? Tap { get; set; }
 

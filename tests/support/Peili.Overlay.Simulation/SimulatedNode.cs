@@ -252,7 +252,8 @@ internal sealed class SimulatedNode : IOverlayTransport
 
         BytesSent += ConnectionBytes + (long)(body.Length * BulkOverhead);
         simulation.Trace(Index, target.Index, body.Span);
-        simulation.At((5 * simulation.Network.Latency) + Transfer(body.Length), () => target.RunOrQueue(() =>
+        var connecting = (5 * simulation.Network.Latency) + simulation.Network.HandshakeTime;
+        simulation.At(connecting + Transfer(body.Length), () => target.RunOrQueue(() =>
         {
             if (simulation.Now < deadline)
             {

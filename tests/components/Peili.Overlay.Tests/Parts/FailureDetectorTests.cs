@@ -13,7 +13,7 @@ public sealed class FailureDetectorTests : IDisposable
 
     public FailureDetectorTests()
     {
-        var tcp = new TcpProbe(parts.View, parts.Members, parts.Messenger);
+        var tcp = new TcpProbe(parts.Timers, parts.View, parts.Members, parts.Messenger);
         var fallback = new TcpFallback(parts.Choice, parts.View, parts.Pings, parts.Messenger.Tunnel);
         detector = new FailureDetector(
             parts.Timers, parts.Choice, parts.View, parts.Members, parts.Dissemination, parts.Pings, tcp, fallback, new LocalHealth(),
