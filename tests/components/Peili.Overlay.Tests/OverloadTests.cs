@@ -1,5 +1,3 @@
-using Peili.Overlay.Simulation;
-
 namespace Peili.Overlay.Tests;
 
 /// <summary>Members that are short of CPU must not answer that with more work.</summary>
