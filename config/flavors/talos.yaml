@@ -38,7 +38,8 @@ tools:
 podSecurity: 'Enforces the level baseline. The namespace needs the level privileged.'
 steps:
 - finding: LayersDiscarded
-  text: 'Add this file to the machine configuration, then reboot.'
+  text: 'Add this file to the machine configuration, then reboot. From Talos 1.14 on, add the document in the comment instead, which
+    needs no reboot.'
   snippet: |
     machine:
       files:
@@ -47,6 +48,12 @@ steps:
         content: |
           [plugins."io.containerd.cri.v1.images"]
             discard_unpacked_layers = false
+    # apiVersion: v1alpha1
+    # kind: CRICustomizationConfig
+    # name: keep-layers
+    # content: |
+    #   [plugins."io.containerd.cri.v1.images"]
+    #     discard_unpacked_layers = false
 - finding: HostsDirectoryOwned
   text: 'If the agent cannot write the hosts directory, add it as a mirror to the machine configuration (talosctl patch machineconfig). If
     that already has mirrors for "*", make the agent the first of them (talosctl edit machineconfig).'

@@ -19,9 +19,27 @@ public sealed class ArgoHealthTests
     [InlineData("""[{"type":"Stalled","status":"False","observedGeneration":2},{"type":"Ready","status":"True","reason":"Mirroring","message":"All 3 nodes mirror.","observedGeneration":2}]""", "Healthy All 3 nodes mirror.")]
     [InlineData("""[{"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2},{"type":"Degraded","status":"False","observedGeneration":2}]""", "Progressing wait")]
     [InlineData("""
-        [{"type":"Degraded","status":"True","message":"cannot pull","observedGeneration":2},
+        [{"type":"Degraded","status":"True","reason":"RolloutStopped","message":"cannot pull","observedGeneration":2},
          {"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2}]
         """, "Degraded cannot pull")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","reason":"IneffectiveSetting","message":"a typo","observedGeneration":2},
+         {"type":"Ready","status":"False","reason":"RollingOut","message":"wait","observedGeneration":2}]
+        """, "Progressing wait")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","reason":"NeedsConfiguration","message":"one node","observedGeneration":2},
+         {"type":"Ready","status":"False","reason":"NodesNotReady","message":"wait","observedGeneration":2}]
+        """, "Progressing wait")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","reason":"IneffectiveSetting","message":"a typo","observedGeneration":2},
+         {"type":"Progressing","status":"True","reason":"Remediating","observedGeneration":2},
+         {"type":"Ready","status":"False","reason":"NeedsConfiguration","message":"wait","observedGeneration":2}]
+        """, "Progressing wait")]
+    [InlineData("""
+        [{"type":"Degraded","status":"True","reason":"RemediationFailed","message":"no restart","observedGeneration":2},
+         {"type":"Progressing","status":"False","reason":"RolledOut","observedGeneration":2},
+         {"type":"Ready","status":"False","reason":"NeedsConfiguration","message":"wait","observedGeneration":2}]
+        """, "Degraded no restart")]
     [InlineData("""
         [{"type":"Degraded","status":"True","message":"one node fails","observedGeneration":2},
          {"type":"Ready","status":"True","message":"most mirror","observedGeneration":2}]

@@ -21,7 +21,7 @@ internal static class LeftoverChecks
                 FindingSeverity.Information,
                 $"Spegel has moved the node's hosts files to {backup}, where containerd does not read them",
                 backup,
-                "Uninstall Spegel. If the directory stays, delete Spegel's hosts files, move its contents back, and delete it.");
+                "Uninstall Spegel. If the directory stays, install and uninstall Spegel again, so that its hook restores the files.");
         }
 
         if (node.StatePath is not { } statePath)
