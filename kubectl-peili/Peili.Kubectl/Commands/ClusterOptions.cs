@@ -73,12 +73,9 @@ internal static class ClusterOptions
         timeout = timeout > TimeSpan.Zero ? timeout : options.Timeout;
         return new Installation(
             new ApiClient(configuration, options with { Timeout = longest < timeout ? longest.Value : timeout }),
-            new Uri(configuration.Host),
+            configuration,
             inNamespace ?? NamespaceOf(parsed) ?? DefaultNamespace,
-            [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }])
-        {
-            ContextNamespace = configuration.Namespace,
-        };
+            [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }]);
     }
 
     /// <summary>Connects, and looks up the installation's namespace unless <c>--namespace</c> names it.</summary>

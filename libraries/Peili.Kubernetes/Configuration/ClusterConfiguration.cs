@@ -1,5 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
 using k8s;
 using k8s.Exceptions;
 
@@ -85,5 +87,21 @@ public sealed class ClusterConfiguration : KubernetesClientConfiguration
         {
             throw new KubeConfigException($"the pod's service account or KUBERNETES_SERVICE_PORT cannot be read: {exception.Message}", exception);
         }
+    }
+
+    /// <summary>Returns how the server is reached, in the fields of a kubeconfig's cluster.</summary>
+    /// <exception cref="KubeConfigException">The certificate authority cannot be read.</exception>
+    internal JsonObject DescribeServer()
+    {
+        var fields = new Dictionary<string, JsonNode?>
+        {
+            ["server"] = Host,
+            ["tls-server-name"] = TlsServerName,
+            ["certificate-authority-data"] =
+                ServerTrust.PemOf(this) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
+            ["proxy-url"] = ProxyUrl?.OriginalString,
+            ["insecure-skip-tls-verify"] = SkipTlsVerify ? true : null,
+        };
+        return new JsonObject(fields.Where(field => field.Value is not null));
     }
 }

@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s.Exceptions;
@@ -39,7 +38,7 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
     };
 
     private Credential? _current;
-    private DateTimeOffset? _expires;
+    private volatile ExecCredentialResponse.ExecStatus? _status;
 
     /// <summary>Whether the program may read the terminal, and so ask a person.</summary>
     public bool IsInteractive { get; init; }
@@ -47,15 +46,19 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
     /// <summary>What the cluster's entry has for credential plugins; null for nothing.</summary>
     public JsonNode? ClusterExtension { get; init; }
 
+    /// <summary>The version of the protocol that the program speaks.</summary>
+    public string ApiVersion => exec.ApiVersion;
+
     public async ValueTask<Credential> GetAsync(Credential? rejected, CancellationToken cancellationToken)
     {
         await _running.WaitAsync(cancellationToken);
         try
         {
-            if (_current is null || ReferenceEquals(_current, rejected) || _expires <= time.GetUtcNow())
+            if (_current is null || ReferenceEquals(_current, rejected) || _status?.ExpirationTimestamp <= time.GetUtcNow())
             {
                 var status = Check(await RunAsync(cancellationToken));
-                (_current, _expires) = (ToCredential(status), status.ExpirationTimestamp);
+                _current = ToCredential(status);
+                _status = status;
             }
 
             return _current;
@@ -64,6 +67,20 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
         {
             _running.Release();
         }
+    }
+
+    /// <summary>Returns the current credential as a plugin prints it.</summary>
+    public async Task<string> PrintAsync(CancellationToken cancellationToken)
+    {
+        await GetAsync(rejected: null, cancellationToken);
+        var current = _status!;
+        var status = new JsonObject
+        {
+            ["token"] = current.Token?.Trim(),
+            ["clientCertificateData"] = current.ClientCertificateData,
+            ["clientKeyData"] = current.ClientKeyData,
+        };
+        return new JsonObject { ["apiVersion"] = ApiVersion, ["kind"] = Kind, ["status"] = status }.ToJsonString();
     }
 
     public void Dispose() => _running.Dispose();
@@ -90,17 +107,13 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
 
     private JsonObject TellCluster()
     {
-        var fields = new Dictionary<string, JsonNode?>
+        var fields = cluster.DescribeServer();
+        if (ClusterExtension is { } extension)
         {
-            ["server"] = cluster.Host,
-            ["tls-server-name"] = cluster.TlsServerName,
-            ["certificate-authority-data"] =
-                ServerTrust.PemOf(cluster) is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
-            ["proxy-url"] = cluster.ProxyUrl?.OriginalString,
-            ["insecure-skip-tls-verify"] = cluster.SkipTlsVerify ? true : null,
-            ["config"] = ClusterExtension?.DeepClone(),
-        };
-        return new JsonObject(fields.Where(field => field.Value is not null));
+            fields["config"] = extension.DeepClone();
+        }
+
+        return fields;
     }
 
     /// <summary>kubectl also accepts YAML.</summary>

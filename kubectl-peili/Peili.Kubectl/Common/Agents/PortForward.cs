@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Peili.Kubectl.Common.Api;
+using Peili.Kubernetes.Configuration;
 
 namespace Peili.Kubectl.Common.Agents;
 
@@ -58,10 +59,14 @@ internal sealed class PortForward : IAsyncDisposable
     /// <exception cref="AgentException">kubectl is not there, or refused, or did not begin in time.</exception>
     public static async Task<PortForward> OpenAsync(Installation installation, string pod, int port, CancellationToken cancellationToken)
     {
-        var forward = new PortForward(Start(
+        using var login = await KubectlLogin.CreateAsync(installation.Configuration, cancellationToken);
+        string[] arguments =
         [
-            .. installation.KubectlArguments, "--namespace", installation.Namespace, "port-forward", "--address", "127.0.0.1", $"pod/{pod}", string.Create(CultureInfo.InvariantCulture, $":{port}"),
-        ]));
+            .. login is null ? installation.KubectlArguments : ["--kubeconfig", login.KubeConfigPath],
+            "--namespace", installation.Namespace, "port-forward", "--address", "127.0.0.1", $"pod/{pod}",
+            string.Create(CultureInfo.InvariantCulture, $":{port}"),
+        ];
+        var forward = new PortForward(Start(arguments, login));
         try
         {
             forward.LocalPort = await forward.ReadPortAsync(pod, cancellationToken);
@@ -85,17 +90,23 @@ internal sealed class PortForward : IAsyncDisposable
         _process.Dispose();
     }
 
-    private static Process Start(IEnumerable<string> arguments)
+    private static Process Start(IEnumerable<string> arguments, KubectlLogin? login)
     {
+        var start = new ProcessStartInfo("kubectl", arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (var (name, value) in login?.Variables ?? new Dictionary<string, string>())
+        {
+            start.Environment[name] = value;
+        }
+
         try
         {
-            return Process.Start(new ProcessStartInfo("kubectl", arguments)
-            {
-                UseShellExecute = false,
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
+            return Process.Start(start)!;
         }
         catch (Win32Exception exception)
         {

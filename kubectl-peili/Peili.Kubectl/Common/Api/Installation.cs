@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 
@@ -7,10 +8,11 @@ namespace Peili.Kubectl.Common.Api;
 
 /// <summary>Peili in one cluster: what of it stands in the API server.</summary>
 /// <param name="client">Calls to the API server.</param>
-/// <param name="server">Its address.</param>
+/// <param name="configuration">Its address, and the user's login.</param>
 /// <param name="inNamespace">The installation's namespace.</param>
 /// <param name="kubectl">What kubectl has to be told to reach the same cluster as the same user.</param>
-internal sealed class Installation(ApiClient client, Uri server, string inNamespace, IReadOnlyList<string> kubectl) : IDisposable
+internal sealed class Installation(ApiClient client, ClusterConfiguration configuration, string inNamespace, IReadOnlyList<string> kubectl)
+    : IDisposable
 {
     public const string DefaultNamespace = "peili-system";
     public const string FieldManager = "kubectl-peili";
@@ -24,12 +26,14 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
 
     public ApiClient Client => client;
 
-    public Uri Server => server;
+    public ClusterConfiguration Configuration => configuration;
+
+    public Uri Server { get; } = new(configuration.Host);
 
     public string Namespace { get; private set; } = inNamespace;
 
     /// <summary>The namespace of the kubeconfig's context.</summary>
-    public string ContextNamespace { get; init; } = "default";
+    public string ContextNamespace => configuration.Namespace;
 
     public IReadOnlyList<string> KubectlArguments => kubectl;
 
@@ -102,7 +106,7 @@ internal sealed class Installation(ApiClient client, Uri server, string inNamesp
         catch (ApiException exception) when (exception.IsNotFound)
         {
             throw new IOException(
-                $"{server} has no {kind.Plural}.{kind.Group}: Peili is not installed in this cluster. "
+                $"{Server} has no {kind.Plural}.{kind.Group}: Peili is not installed in this cluster. "
                 + $"Install it ({Advice.Install}), or select another cluster with --context",
                 exception);
         }

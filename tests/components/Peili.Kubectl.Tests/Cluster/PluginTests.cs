@@ -132,6 +132,24 @@ public sealed class PluginTests : IClassFixture<Scene>
     }
 
     [Fact]
+    public async Task The_kubectl_that_forwards_gets_the_result_of_the_login()
+    {
+        using var folder = new TestDirectory();
+        const string version = "client.authentication.k8s.io/v1beta1";
+        var credential = folder.Write(
+            "credential", $$"""{"apiVersion": "{{version}}", "kind": "ExecCredential", "status": {"token": "t1"} }""");
+        var config = await File.ReadAllTextAsync(_scene.KubeConfig, Cancellation);
+        var user = $"user: {{exec: {{apiVersion: {version}, command: cat, args: [{credential}]}}}}";
+        var kubeConfig = folder.Write("config", config.Replace("user: {}", user, StringComparison.Ordinal));
+        var kubectl = folder.Write("kubectl", "#!/bin/sh\necho \"$1 $(cat \"$2\") $KUBECTL_EXEC_CREDENTIAL\" >&2\nexit 1\n");
+        File.SetUnixFileMode(kubectl, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+
+        var located = await Plugin.RunAsync(kubeConfig, folder.Path, "peili", "locate", "redis:7");
+
+        located.Error.ShouldMatch("""--kubeconfig .*"interactiveMode":"Never".*"token":"t1",""");
+    }
+
+    [Fact]
     public async Task Check_has_the_findings_of_the_operator_where_the_agent_does_not_answer()
     {
         using var agent = new AgentStandIn().Forwarding("agent-b");
