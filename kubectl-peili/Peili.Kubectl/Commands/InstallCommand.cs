@@ -13,6 +13,9 @@ internal static partial class InstallCommand
 {
     private const int MaxSocketLength = 107;
 
+    /// <summary>The limit of <c>spec.agent.labels</c>.</summary>
+    private const int MaxPodLabels = 32;
+
     private static readonly Option<string?> s_mode = new("--mode")
     {
         Description = "Mode of the RegistryMirror default. With Inspect, agents only report (default: Mirror; in an upgrade, unchanged).",
@@ -45,6 +48,12 @@ internal static partial class InstallCommand
         HelpName = "KEY",
     };
 
+    private static readonly Option<string[]> s_podLabel = new("--pod-label")
+    {
+        Description = "Label for all of Peili's pods. Repeatable; an empty entry clears the list (default: the last run's).",
+        HelpName = "KEY=VALUE",
+    };
+
     public static Command Create()
     {
         var command = new HelpfulCommand(
@@ -58,7 +67,7 @@ internal static partial class InstallCommand
             kubectl peili install --registry registry.example/team
             """)
         {
-            s_mode, s_registry, s_images, s_socket, s_tolerate, SetupOptions.DryRun, SetupOptions.Timeout,
+            s_mode, s_registry, s_images, s_socket, s_tolerate, s_podLabel, SetupOptions.DryRun, SetupOptions.Timeout,
         };
         command.SetAction(RunAsync);
         return command;
@@ -133,6 +142,7 @@ internal static partial class InstallCommand
             version, registry, images ?? ReleaseImages.DefaultFolder, mode, socket, parsed.GetValue(SetupOptions.DryRun))
         {
             ToleratedTaints = ReadTaintKeys(parsed),
+            PodLabels = ReadPodLabels(parsed),
         };
     }
 
@@ -144,7 +154,7 @@ internal static partial class InstallCommand
         }
 
         string[] keys = [.. values.Where(key => key.Length > 0).Distinct(StringComparer.Ordinal)];
-        if (keys.FirstOrDefault(key => !TaintKeyPattern().IsMatch(key)) is { } invalid)
+        if (keys.FirstOrDefault(key => !KeyPattern().IsMatch(key)) is { } invalid)
         {
             throw new UsageException($"--tolerate must be the key of a taint, without value and effect, not \"{invalid}\"");
         }
@@ -152,11 +162,33 @@ internal static partial class InstallCommand
         return keys;
     }
 
+    private static Dictionary<string, string>? ReadPodLabels(ParseResult parsed)
+    {
+        if (parsed.GetValue(s_podLabel) is not [_, ..] entries)
+        {
+            return null;
+        }
+
+        if (entries.FirstOrDefault(entry => entry.Length > 0 && !IsLabel(entry)) is { } invalid)
+        {
+            throw new UsageException($"--pod-label must be one label, such as example.com/team=platform, not \"{invalid}\"");
+        }
+
+        var labels = PodLabels.Parse(entries);
+        return labels.Count <= MaxPodLabels ? labels : throw new UsageException($"--pod-label takes at most {MaxPodLabels} labels");
+
+        static bool IsLabel(string entry) =>
+            entry.Split('=') is [var key, var value] && KeyPattern().IsMatch(key) && LabelValuePattern().IsMatch(value);
+    }
+
+    [GeneratedRegex(@"^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex LabelValuePattern();
+
     [GeneratedRegex(
         @"^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?\z",
         RegexOptions.ExplicitCapture,
         Timeout.Infinite)]
-    private static partial Regex TaintKeyPattern();
+    private static partial Regex KeyPattern();
 
     [GeneratedRegex(
         @"^[a-z0-9]([a-z0-9.-]*[a-z0-9])?(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]

@@ -36,7 +36,8 @@ internal static class PipeAdmission
 
         throw new DeliveryException(
             $"the cluster rejects the pod that copies images: {rejection!.Message.TrimEnd('.')}. Like the agents, it needs the host's "
-            + $"network, containerd's socket and the image {image}. Allow that in the namespace {target.Namespace}",
+            + $"network, containerd's socket and the image {image}. Allow that in the namespace {target.Namespace}. "
+            + "If the policy requires a label, add it with kubectl peili install --pod-label KEY=VALUE",
             rejection)
         { IsPolicy = true };
     }

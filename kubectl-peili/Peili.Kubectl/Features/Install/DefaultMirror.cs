@@ -7,27 +7,31 @@ using Peili.Kubernetes.Rest;
 namespace Peili.Kubectl.Features.Install;
 
 /// <summary>The RegistryMirror <c>default</c>: created if the cluster has none, and otherwise changed only as the options say.</summary>
-internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IReadOnlyList<RegistryMirror> existing)
+/// <remarks>Pod labels go into every RegistryMirror.</remarks>
+internal sealed class DefaultMirror(ApiClient client, InstallOptions options, PodLabels labels, IReadOnlyList<RegistryMirror> existing)
 {
     private const string Name = "default";
 
     private bool HasChanges => options.Mode is not null || options.Socket is not null;
 
-    /// <summary>The change, for a dry run; null for none.</summary>
-    public string? Description
+    /// <summary>The changes, for a dry run.</summary>
+    public IEnumerable<string> DescribeChanges()
     {
-        get
+        if (existing.Count == 0)
         {
-            var verb = existing.Count == 0 ? "create" : "update";
-            return existing.Count == 0 || HasChanges ? $"{verb} RegistryMirror {Name} with the spec {Spec().ToJsonString()}" : null;
+            return [$"create RegistryMirror {Name} with the spec {NewSpec().ToJsonString()}"];
         }
+
+        return ListPatches().Select(patch => $"update RegistryMirror {patch.Name} with the spec {patch.Spec.ToJsonString()}")
+            .DefaultIfEmpty("leave the RegistryMirrors as they are");
     }
 
     /// <exception cref="UsageException">The options are for a RegistryMirror that will not exist.</exception>
-    public static async Task<DefaultMirror> ReadAsync(ApiClient client, InstallOptions options, CancellationToken cancellationToken)
+    public static async Task<DefaultMirror> ReadAsync(
+        ApiClient client, InstallOptions options, PodLabels labels, CancellationToken cancellationToken)
     {
         var all = await OwnResources.ListAsync(client, CrdKinds.RegistryMirror, cancellationToken);
-        var mirror = new DefaultMirror(client, options, [.. all.Where(item => item.Metadata.DeletionTimestamp is null)]);
+        var mirror = new DefaultMirror(client, options, labels, [.. all.Where(item => item.Metadata.DeletionTimestamp is null)]);
         mirror.RequireDefault();
         return mirror;
     }
@@ -36,6 +40,7 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
     public RegistryMirrorSpec SpecOf(string? mirror)
     {
         var spec = existing.FirstOrDefault(item => item.Key.Name == (mirror ?? Name))?.Spec ?? new RegistryMirrorSpec();
+        spec = spec with { Agent = labels.AddTo(spec.Agent) };
         return options.Socket is { } socket && mirror is null or Name
             ? spec with { Containerd = spec.Containerd with { SocketPath = socket } }
             : spec;
@@ -47,9 +52,10 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
         var key = new NamespacedName(null, Name);
         if (existing.Count > 0)
         {
-            if (HasChanges)
+            foreach (var (name, spec) in ListPatches())
             {
-                await client.PatchAsync(CrdKinds.RegistryMirror, key, Patch.Merge(new JsonObject { ["spec"] = Spec() }), cancellationToken);
+                var patch = Patch.Merge(new JsonObject { ["spec"] = spec });
+                await client.PatchAsync(CrdKinds.RegistryMirror, new NamespacedName(null, name), patch, cancellationToken);
             }
 
             return null;
@@ -71,7 +77,7 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
                 ["apiVersion"] = CrdKinds.RegistryMirror.ApiVersion,
                 ["kind"] = CrdKinds.RegistryMirror.Kind,
                 ["metadata"] = new JsonObject { ["name"] = Name, ["annotations"] = annotations },
-                ["spec"] = Spec(),
+                ["spec"] = NewSpec(),
             }).ApplyAsync(client, cancellationToken);
             return null;
         }
@@ -88,6 +94,35 @@ internal sealed class DefaultMirror(ApiClient client, InstallOptions options, IR
             throw new UsageException(
                 $"--mode and --containerd-socket are for the RegistryMirror {Name}, and this cluster has only others. Edit their specs");
         }
+    }
+
+    private IEnumerable<(string Name, JsonObject Spec)> ListPatches()
+    {
+        foreach (var name in existing.Select(mirror => mirror.Key.Name))
+        {
+            var spec = name == Name ? Spec() : [];
+            if (labels.AreRequested)
+            {
+                spec["agent"] = labels.ToAgentPatch();
+            }
+
+            if (spec.Count > 0)
+            {
+                yield return (name, spec);
+            }
+        }
+    }
+
+    private JsonObject NewSpec()
+    {
+        var spec = Spec();
+        if (labels.Current.Count > 0)
+        {
+            var entries = labels.Current.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value));
+            spec["agent"] = new JsonObject { ["labels"] = new JsonObject(entries) };
+        }
+
+        return spec;
     }
 
     private JsonObject Spec()

@@ -13,4 +13,7 @@ internal sealed record InstallOptions(string Version, string? Registry, string I
 {
     /// <summary>The keys of further taints that the operator tolerates; null to leave them.</summary>
     public IReadOnlyList<string>? ToleratedTaints { get; init; }
+
+    /// <summary>Further labels of all pods; null to leave them.</summary>
+    public IReadOnlyDictionary<string, string>? PodLabels { get; init; }
 }

@@ -28,7 +28,9 @@ internal sealed class Installer(Installation installation, InstallOptions option
         steps.Progress.Say($"querying {installation.Server}");
         var manifests = Manifests.For((await _client.GetVersionAsync(cancellationToken)).GitVersion, installation.Namespace);
         var isUpgrade = await Ownership.CheckAsync(installation, "upgrade", cancellationToken);
-        var mirror = await DefaultMirror.ReadAsync(_client, options, cancellationToken);
+        var labels = await PodLabels.ReadAsync(_client, manifests, options.PodLabels, cancellationToken);
+        labels.Apply(manifests);
+        var mirror = await DefaultMirror.ReadAsync(_client, options, labels, cancellationToken);
         var space = new InstallNamespace(_client, manifests, steps);
         var isPrivileged = await space.CheckAsync(cancellationToken);
         var nodes = (await _client.ListAsync(CoreKinds.Node, new ListOptions(), cancellationToken)).Items;
@@ -45,7 +47,11 @@ internal sealed class Installer(Installation installation, InstallOptions option
 
             await ShowPlanAsync(manifests, candidates, cancellationToken);
             steps.Report($"would run agents of {agentImage}");
-            steps.Report($"would {mirror.Description ?? "leave the RegistryMirrors as they are"}");
+            foreach (var change in mirror.DescribeChanges())
+            {
+                steps.Report($"would {change}");
+            }
+
             Warn(placement);
             return null;
         }

@@ -56,7 +56,8 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
         await _client.DeleteAsync(
             Kinds.Deployment, new NamespacedName(installation.Namespace, Installation.OperatorName), cancellationToken);
         await steps.WaitAsync(FindRunningPodAsync, cancellationToken);
-        var isComplete = await RemoveImagesAsync(space, cancellationToken);
+        var labels = await PodLabels.ReadAsync(_client, manifests, requested: null, cancellationToken);
+        var isComplete = await RemoveImagesAsync(space, labels, cancellationToken);
 
         steps.Progress.Say("deleting the manifests");
         foreach (var manifest in objects)
@@ -154,9 +155,9 @@ internal sealed class Uninstaller(Installation installation, Steps steps)
            select new PipeTarget(installation.Namespace, Installer.PipeOwner, node, socket),
     ];
 
-    private async Task<bool> RemoveImagesAsync(InstallNamespace space, CancellationToken cancellationToken)
+    private async Task<bool> RemoveImagesAsync(InstallNamespace space, PodLabels labels, CancellationToken cancellationToken)
     {
-        var holders = await FindImageHoldersAsync(cancellationToken);
+        var holders = (await FindImageHoldersAsync(cancellationToken)).ConvertAll(node => node with { Agent = labels.AddTo(node.Agent) });
         if (holders.Count == 0)
         {
             return true;

@@ -55,6 +55,9 @@ public sealed class RefusalTests : IDisposable
     [InlineData("--mode Dry", "Mirror or Inspect")]
     [InlineData("--containerd-socket ../containerd.sock", "absolute path")]
     [InlineData("--tolerate dedicated=edge:NoSchedule", "key of a taint")]
+    [InlineData("--pod-label owner", "must be one label")]
+    [InlineData("--pod-label owner=a,tier=1", "must be one label")]
+    [InlineData("--pod-label owner=-a", "must be one label")]
     [InlineData("--timeout 0s", "positive duration")]
     public async Task Invalid_option_is_named(string options, string message)
     {

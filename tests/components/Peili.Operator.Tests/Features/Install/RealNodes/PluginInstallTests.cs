@@ -13,6 +13,15 @@ namespace Peili.Operator.Tests.Features.Install.RealNodes;
 /// <summary><c>kubectl peili install</c> and <c>uninstall</c> on nodes that have only the sandbox image.</summary>
 public sealed class PluginInstallTests(ITestOutputHelper output)
 {
+    private const string RequiredLabel = """
+        {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy", "metadata": {"name": "owner"}, "spec": {
+          "matchConstraints": {
+            "resourceRules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}]},
+          "validations": [{"expression": "has(object.metadata.labels) && 'owner' in object.metadata.labels", "message": "needs an owner"}]}}
+        {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding", "metadata": {"name": "owner"},
+         "spec": {"policyName": "owner", "validationActions": ["Deny"]}}
+        """;
+
     private static readonly string s_version = Common.OperatorVersion.Current.Split('+')[0];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -174,6 +183,32 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         result.Output.ShouldContain("stopped waiting: the agent of node1 does not start: FailedMount");
         result.Output.ShouldContain("kubelet cannot create the agent on node1.");
         result.Output.ShouldNotContain("status --watch");
+    }
+
+    [Fact]
+    public async Task Under_a_policy_that_requires_a_label_every_pod_gets_it_until_Peili_is_removed()
+    {
+        await using var cluster = await RealCluster.StartAsync(nodes: 1, importsImages: false);
+        using var release = await UnpackedRelease.CreateAsync();
+        var before = await SnapshotAsync(cluster);
+        var kubectl = new TestSupport.Kubernetes.Kubectl(cluster.Kubernetes.KubeConfig);
+        await kubectl.RunWithAsync(RequiredLabel, "create", "-f", "-");
+        await RealCluster.IsTrueAsync(
+            async () => (await kubectl.TryAsync("", "run", "probe", "--image=none", "--dry-run=server"))
+                .Error.Contains("needs an owner", StringComparison.Ordinal),
+            "the policy is in effect");
+
+        (await release.RunAsync(cluster, "install")).Error.ShouldContain("--pod-label");
+        await InstallAsync(cluster, release, "--pod-label", "owner=platform", "--pod-label", "example.com/tier=1");
+        await InstallAsync(cluster, release);
+
+        var labels = await cluster.KubectlAsync(
+            "get", "deployments,daemonsets", "-n", "peili-system", "-o", "jsonpath={..template.metadata.labels.example\\.com/tier}");
+        labels.ShouldBe("1 1");
+        (await release.RunAsync(cluster, "install", "--dry-run", "--pod-label", "owner=other")).OutputOrThrow("install")
+            .ShouldContain("""RegistryMirror default with the spec {"agent":{"labels":{"owner":"other","example.com/tier":null}}}""");
+        await UninstallAsync(cluster, release);
+        (await SnapshotAsync(cluster)).ShouldBe(before);
     }
 
     private static Task<string> PodsAsync(RealCluster cluster) => cluster.KubectlAsync("get", "pods", "-n", "peili-system");
