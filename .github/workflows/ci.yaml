@@ -1,21 +1,24 @@
-# Tests every push. A tag vX.Y.Z is released only if every job has passed.
+# Pull requests and main get lint and the short tests first, and then the long ones. All tests run at night, and for a tag vX.Y.Z,
+# which is released only if every job has passed.
 name: ci
 on:
   push:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+  - cron: "23 1 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
-  # All tests on Debian's containerd, and the pull tests once more on containerd's long-term and newest release.
-  test:
-    strategy:
-      fail-fast: false
-      matrix:
-        containerd: [debian, "2.3", "2.4"] # https://containerd.io/releases/
+  short:
     runs-on: ubuntu-24.04
     # The tests install packages of Debian 12, for which .NET has no image, and run containerd in network namespaces.
     container:
@@ -23,22 +26,74 @@ jobs:
       options: --privileged --cgroupns=host
       volumes:
       - /tmp # containerd cannot keep snapshots on the container's overlayfs
-    timeout-minutes: 120
+    timeout-minutes: 30
+    outputs:
+      all: ${{ github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     steps:
-    - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make
+    - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
     - uses: actions/checkout@v7
       with:
         fetch-depth: 0 # the upgrade tests build earlier releases from their commits
-    - uses: actions/setup-dotnet@v6
+    - uses: ./.github/actions/setup
+    - run: .ci/run lint test
+    - uses: actions/upload-artifact@v7
+      if: ${{ failure() }}
       with:
-        dotnet-version: 10.0.x
-    - uses: azure/setup-kubectl@v5
-    - uses: mamba-org/setup-micromamba@v3 # setup fetches Kubernetes, Helm and other clients by it
-    - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        name: logs-short
+        path: artifacts/test-logs
+
+  long:
+    needs: short
+    if: needs.short.outputs.all == 'false'
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --cgroupns=host
+      volumes:
+      - /tmp # containerd cannot keep snapshots on the container's overlayfs
+    timeout-minutes: 60
+    steps:
+    - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
+    - uses: actions/checkout@v7
+      with:
+        fetch-depth: 0 # the upgrade tests build earlier releases from their commits
+    - uses: ./.github/actions/setup
+    # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
+    - run: umount /var/run/docker.sock && .ci/run test-e2e SHARD=${{ matrix.shard }}/${{ strategy.job-total }}
+    - uses: actions/upload-artifact@v7
+      if: ${{ failure() }}
+      with:
+        name: logs-long-${{ matrix.shard }}
+        path: artifacts/test-logs
+
+  # All tests on Debian's containerd, and the pull tests once more on containerd's long-term and newest release.
+  all:
+    needs: short
+    if: needs.short.outputs.all == 'true'
+    strategy:
+      fail-fast: false
+      matrix:
+        containerd: [debian, "2.3", "2.4"] # https://containerd.io/releases/
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --cgroupns=host
+      volumes:
+      - /tmp # containerd cannot keep snapshots on the container's overlayfs
+    timeout-minutes: 120
+    steps:
+    - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
+    - uses: actions/checkout@v7
+      with:
+        fetch-depth: 0 # the upgrade tests build earlier releases from their commits
+    - uses: ./.github/actions/setup
     - name: All tests, with the walk on kubeadm and minikube
       if: matrix.containerd == 'debian'
-      # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
-      run: umount /var/run/docker.sock && .ci/run lint test-all
+      run: umount /var/run/docker.sock && .ci/run test-all
     - name: Fetch the newest official release of containerd ${{ matrix.containerd }}
       if: matrix.containerd != 'debian'
       shell: bash
@@ -64,11 +119,13 @@ jobs:
     - uses: actions/upload-artifact@v7
       if: ${{ !cancelled() }}
       with:
-        name: logs-test-${{ matrix.containerd }}
+        name: logs-all-${{ matrix.containerd }}
         path: artifacts/test-logs
 
   # The walk on clusters whose images only the internet has.
   walk:
+    needs: short
+    if: needs.short.outputs.all == 'true'
     strategy:
       fail-fast: false
       matrix:
@@ -102,6 +159,7 @@ jobs:
         path: artifacts/test-logs
 
   k3s:
+    needs: short
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
@@ -123,6 +181,7 @@ jobs:
         path: artifacts/k3s.log
 
   demo:
+    needs: short
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -130,8 +189,8 @@ jobs:
     - run: make demo ARGS=--docker
 
   release:
-    if: startsWith(github.ref, 'refs/tags/v')
-    needs: [test, walk, k3s, demo]
+    if: github.event_name == 'push' && github.ref_type == 'tag'
+    needs: [all, walk, k3s, demo]
     uses: ./.github/workflows/release.yaml
     permissions:
       contents: write

@@ -15,6 +15,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [RunsAlone]
     public async Task An_image_that_all_nodes_pull_at_once_leaves_upstream_once()
     {
         await PrepareHerdAsync();
@@ -33,6 +34,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
+    [RunsAlone]
     public async Task A_manifest_that_all_nodes_want_at_once_counts_once_against_a_rate_limit()
     {
         await PrepareHerdAsync();
@@ -106,6 +108,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
+    [RunsAlone]
     public async Task While_the_upstream_hesitates_the_image_still_leaves_it_once()
     {
         await PrepareHerdAsync();
@@ -166,6 +169,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
+    [RunsAlone]
     public async Task A_slow_origin_with_a_thin_way_to_upstream_is_left_by_nodes_that_have_measured_it()
     {
         await PrepareUsualAgentsAsync();
@@ -201,6 +205,7 @@ public abstract class ColdStartTests(MirroredCluster nodes) : ClusterTest(nodes)
     }
 
     [Fact]
+    [RunsAlone]
     public async Task A_slow_origin_behind_a_full_link_is_left_by_nodes_that_have_measured_nothing()
     {
         await PrepareUsualAgentsAsync();

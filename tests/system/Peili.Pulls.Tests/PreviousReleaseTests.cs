@@ -13,6 +13,7 @@ public sealed class PreviousReleaseTests(Herd2_1 nodes) : ClusterTest(nodes), IC
 
     [Theory]
     [MemberData(nameof(Releases))]
+    [RunsAlone]
     public async Task An_image_leaves_upstream_once_and_either_release_serves_the_other_in_an_outage(string version)
     {
         await MixAsync(new PreviousRelease(version));

@@ -8,6 +8,7 @@ public sealed class TcpOnlyTests(Herd2_1 nodes) : ClusterTest(nodes), IClassFixt
     private const long LayerSize = 16_000_000;
 
     [Fact]
+    [RunsAlone]
     public async Task A_new_image_leaves_upstream_once_and_a_held_one_survives_an_outage()
     {
         await PrepareAsync();

@@ -4,6 +4,7 @@ using Peili.LocalCluster.Processes;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>The chart in a git repository, under real Argo CD with the settings of docs/gitops.md. Part of <c>make test-all</c>.</summary>
+[RunsAlone]
 public sealed class ArgoCdTests(ITestOutputHelper output)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

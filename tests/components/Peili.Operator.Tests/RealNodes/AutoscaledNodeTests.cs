@@ -5,6 +5,7 @@ using Peili.LocalCluster.Upstream;
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary>A node that joins for waiting pods, after an installation without a registry.</summary>
+[RunsAlone]
 public sealed class AutoscaledNodeTests
 {
     /// <summary>The node has no image, and pulls its sandbox image. Its cluster DNS drops every query.</summary>

@@ -5,7 +5,8 @@ using Xunit.v3;
 namespace Peili.TestSupport.Tiers;
 
 /// <summary>
-/// Gives every test exactly one trait <c>Tier</c>. xUnit's own traits add up, so a class could not override its assembly.
+/// Gives every test exactly one trait <c>Tier</c>, and one trait <c>Runs</c>. xUnit's own traits add up, so a class could not override
+/// its assembly.
 /// </summary>
 public sealed class TieredFramework : XunitTestFramework
 {
@@ -35,9 +36,12 @@ public sealed class TieredFramework : XunitTestFramework
             ValueTask<bool>> discoveryCallback)
         {
             var tier = TierOf(testMethod.TestClass.Class, testMethod.Method).ToString();
+            MemberInfo[] members = [testMethod.Method, testMethod.TestClass.Class];
+            var runsAlone = members.Any(member => member.IsDefined(typeof(RunsAloneAttribute)));
             return base.FindTestsForMethod(testMethod, discoveryOptions, test =>
             {
                 ((XunitTestCase)test).Traits[nameof(Tier)] = [tier];
+                ((XunitTestCase)test).Traits["Runs"] = [runsAlone ? "Alone" : "Shared"];
                 return discoveryCallback(test);
             });
         }
