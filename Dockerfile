@@ -1,7 +1,8 @@
 # Images of agent and operator, from the programs, notices and base that `make programs` leaves in artifacts/bin:
 #   docker build --target agent --tag registry.example/team/peili-agent .
 #   docker build --target operator --tag registry.example/team/peili-operator .
-# `make images` packs the same without Docker. The base is made on Debian or Ubuntu. Elsewhere, name one with glibc and OpenSSL:
+# `make images` packs the same without Docker, and only those images are released.
+# The base is made on Debian or Ubuntu. Elsewhere, name one with glibc and OpenSSL:
 #   --build-arg BASE_IMAGE=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 ARG BASE_IMAGE=debian-packages
 

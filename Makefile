@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-many bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup tools build package publish programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-many bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
 .PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites
 
@@ -96,6 +96,9 @@ _package-here:
 	@scripts/release/package --compile
 	@scripts/release/package
 
+publish: ## Push the package's images and chart to REGISTRY=registry.example/team (OVERWRITE=yes moves tags; INSECURE=yes allows plain HTTP)
+	@scripts/release/publish
+
 deploy: ## Build the images and install Peili into kubectl's current context, without a registry or through REGISTRY=registry.example/team
 	@scripts/release/deploy $(ARGS)
 
@@ -118,7 +121,7 @@ check: _lint-here ## Before a commit: lint what changed, and run its unit tests,
 test: ## Build, and run the short tests that need neither root nor system packages (ONLY=overlay,toml selects suites, ARGS="-method *Seed*" tests)
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test,$(MAKE) --no-print-directory _test-here)
 
-test-e2e: ## Set up, and run the long and the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*")
+test-e2e: ## Set up, and run the long and the end-to-end tests: native programs on real nodes and clusters (ONLY=pulls, ARGS="-method *skopeo*"; SHARD=1/4 runs a quarter)
 	@$(if $(IN_CONTAINER),scripts/setup/in-container test-e2e,$(MAKE) --no-print-directory _test-e2e-here)
 
 test-all: export PEILI_TEST_ALL := 1

@@ -1,5 +1,5 @@
-# Publishes the release of a tag vX.Y.Z: images for amd64 and arm64 as one signed index with an SBOM, the chart as an OCI artifact,
-# manifests, and archives of the agent and the kubectl plugin. ci.yaml calls it after the tests.
+# Publishes the release of a tag vX.Y.Z: the images and the chart of `make package`, by `make publish`, and its manifests and archives.
+# It signs images, chart and SHA256SUMS. ci.yaml calls it after the tests.
 # Every address follows from the repository that runs it. GitHub creates new packages as private: make them public after the first release.
 name: release
 on:
@@ -39,30 +39,20 @@ jobs:
     env:
       VERSION: ${{ needs.names.outputs.version }}
       REGISTRY: ${{ needs.names.outputs.registry }}
-    permissions:
-      contents: read
-      packages: write
     steps:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
         dotnet-version: 10.0.x
-    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld skopeo zlib1g-dev
+    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld zlib1g-dev
     - uses: azure/setup-kubectl@v5
     - run: make package
     - run: scripts/release/check-glibc artifacts/bin/peili-agent artifacts/bin/kubectl-peili
-    - uses: docker/setup-buildx-action@v4
-    - uses: docker/login-action@v4
-      with:
-        registry: ghcr.io
-        username: ${{ github.actor }}
-        password: ${{ github.token }}
-    - name: Push the images of this architecture, with an SBOM
+    - name: Start the packaged images
       run: |
         for program in agent operator; do
-          docker buildx build --push --provenance=true --sbom=true --target "$program" \
-            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
-            --tag "$REGISTRY/peili-$program:$VERSION-${{ matrix.architecture }}" .
+          docker load --input "dist/images/peili-$program.tar"
+          docker run --rm --pull never "$REGISTRY/peili-$program:$VERSION" version
         done
     - uses: actions/upload-artifact@v7
       with:
@@ -117,24 +107,18 @@ jobs:
         pattern: dist-*
         path: dist
         merge-multiple: true
-    - uses: docker/setup-buildx-action@v4
-    - uses: docker/login-action@v4
+    - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends jq skopeo
+    - uses: docker/login-action@v4 # skopeo and cosign read its login
       with:
         registry: ghcr.io
         username: ${{ github.actor }}
         password: ${{ github.token }}
     - uses: sigstore/cosign-installer@v4.1.2 # has no major tag
-    - name: Join the architectures in one index, and sign it
+    - name: Push images and chart, and sign them
+      shell: bash
       run: |
-        for program in agent operator; do
-          image="$REGISTRY/peili-$program:$VERSION"
-          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
-          cosign sign --yes --recursive "$image@$(docker buildx imagetools inspect "$image" --format '{{json .Manifest}}' | jq -r .digest)"
-        done
-    - name: Push the chart
-      run: |
-        helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-        helm push "dist/peili-$VERSION.tgz" "oci://$REGISTRY/charts"
+        make publish | tee "$RUNNER_TEMP/published"
+        grep @sha256: "$RUNNER_TEMP/published" | xargs cosign sign --yes --recursive
     - name: Give every archive of the plugin the images of both architectures
       run: |
         for archive in dist/kubectl-peili-*-linux-*.tar.gz; do tar -xzf "$archive" -C "$RUNNER_TEMP" ./images; done
@@ -151,6 +135,7 @@ jobs:
         rm dist/SHA256SUMS
         sums=$(cd dist && sha256sum -- *)
         echo "$sums" >dist/SHA256SUMS
+        cosign sign-blob --yes --bundle dist/SHA256SUMS.sigstore.json dist/SHA256SUMS
         prerelease=false
         [[ $VERSION != *-* ]] || prerelease=true
         notes=$(printf '%s\n' 'Install:' '' "    tar -xzf kubectl-peili-$VERSION-OS-ARCH.tar.gz" '    ./kubectl-peili install')

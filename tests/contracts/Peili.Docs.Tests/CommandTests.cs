@@ -11,7 +11,7 @@ public sealed class CommandTests
     private static readonly string[] s_others =
     [
         "$enter", "aws", "cosign", "cp", "crane", "ctr", "curl", "docker", "echo", "export", "helm", "install", "k0s", "k3s", "ls",
-        "minikube", "mkdir", "openssl", "sed", "skopeo", "syft", "systemctl", "talosctl", "tar", "trivy",
+        "minikube", "mkdir", "openssl", "sed", "sha256sum", "skopeo", "syft", "systemctl", "talosctl", "tar", "trivy",
     ];
 
     [Fact]

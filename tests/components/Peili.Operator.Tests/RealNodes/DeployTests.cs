@@ -1,11 +1,10 @@
-using System.Text.RegularExpressions;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Upstream;
 
 namespace Peili.Operator.Tests.RealNodes;
 
 /// <summary><c>make deploy</c> on a real Kubernetes with a real registry, and then without it.</summary>
-public sealed partial class DeployTests
+public sealed class DeployTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -20,9 +19,7 @@ public sealed partial class DeployTests
 
         // The script runs on the control plane's machine, which reaches both the API server and the registry.
         var machine = cluster.ControlPlaneMachine;
-        var kubeConfig = $"{cluster.KubeConfig}.inside";
-        var outside = await File.ReadAllTextAsync(cluster.KubeConfig, Cancellation);
-        await File.WriteAllTextAsync(kubeConfig, ForwardedPort().Replace(outside, $"{machine.Address}:6443"), Cancellation);
+        var kubeConfig = await nodes.WriteInsideKubeConfigAsync();
 
         await DeployAsync($"{UpstreamRegistry.Host}/team", expected: $"{UpstreamRegistry.Host}/team");
         await DeployAsync("", expected: "install.peili.invalid");
@@ -47,7 +44,4 @@ public sealed partial class DeployTests
                 .ShouldBe([$"{expected}/peili-agent", $"{expected}/peili-operator"], ignoreOrder: true);
         }
     }
-
-    [GeneratedRegex(@"127\.0\.0\.1:[0-9]+", RegexOptions.NonBacktracking)]
-    private static partial Regex ForwardedPort();
 }

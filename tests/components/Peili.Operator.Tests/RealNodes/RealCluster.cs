@@ -100,6 +100,17 @@ internal sealed class RealCluster : IAsyncDisposable
     public async Task<string> KubectlAsync(params string[] arguments) =>
         (await Kubernetes.KubectlAsync(arguments, Cancellation)).OutputOrThrow($"kubectl {string.Join(' ', arguments)}");
 
+    /// <summary>Returns the path of a kubeconfig for the control plane's machine, which also reaches the registry.</summary>
+    public async Task<string> WriteInsideKubeConfigAsync()
+    {
+        var path = $"{Kubernetes.KubeConfig}.inside";
+        var server = $"--server=https://{Kubernetes.ControlPlaneMachine.Address}:6443";
+        var name = await KubectlAsync("config", "view", "-o", "jsonpath={.clusters[0].name}");
+        File.Copy(Kubernetes.KubeConfig, path, overwrite: true);
+        await KubectlAsync("config", "set-cluster", name, server, $"--kubeconfig={path}");
+        return path;
+    }
+
     /// <summary>Runs Helm for the release's namespace.</summary>
     public async Task HelmAsync(Helm helm, params string[] arguments)
     {

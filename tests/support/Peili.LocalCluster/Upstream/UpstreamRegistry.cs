@@ -24,6 +24,7 @@ public sealed class UpstreamRegistry : IAsyncDisposable
     private const string MarkAddress = "127.0.0.1:5002";
     private const string RefusingFile = "refusing-";
     private const string HesitatingFile = "hesitating";
+    private const string ChallengingFile = "challenging";
 
     private readonly string _directory;
     private readonly MachineProcess _registry;
@@ -90,6 +91,9 @@ public sealed class UpstreamRegistry : IAsyncDisposable
 
     /// <summary>The same with another status: 401, 429 or 500.</summary>
     public void Refuse(int status, bool isRefusing) => Mark(string.Create(CultureInfo.InvariantCulture, $"{RefusingFile}{status}"), isRefusing);
+
+    /// <summary>Has it ask for a login at /v2/ too. Clients such as skopeo send their password only then.</summary>
+    public void AskForLogin() => Mark(ChallengingFile, isSet: true);
 
     /// <summary>Has it begin one answer with a blob in six seconds, whatever was asked before: the others wait. Or no longer.</summary>
     public void Hesitate(bool isHesitating) => Mark(HesitatingFile, isHesitating);
@@ -218,6 +222,13 @@ public sealed class UpstreamRegistry : IAsyncDisposable
                          if (-f {{directory}}/{{RefusingFile}}429) { return 429; }
                          if (-f {{directory}}/{{RefusingFile}}500) { return 500; }
                          location / { proxy_pass http://registry; }
+                         location = /v2/ {
+                             if (-f {{directory}}/{{ChallengingFile}}) {
+                                 add_header WWW-Authenticate 'Basic realm="private"' always;
+                                 return 401;
+                             }
+                             proxy_pass http://registry;
+                         }
                          location /v2/{{PrivateRepositories}} {
                              add_header WWW-Authenticate 'Basic realm="private"' always;
                              if ($http_authorization != "Basic bm9kZTpzZWNyZXQ=") { return 401; }

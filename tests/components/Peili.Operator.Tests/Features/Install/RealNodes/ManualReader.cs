@@ -45,14 +45,14 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
         var script = $$"""
             set -e
             cd "$HOME"
-            make() { test "$*" = package && ln -s "$PACKAGE" dist; }
+            make() { if [ "$*" = package ]; then ln -s "$PACKAGE" dist; else command make -C "$CHECKOUT" DIST="$PACKAGE" "$@"; fi; }
             {{ReplaceNames(block)}}
             """;
         var path = $"{_directory}/peili:{Path.GetDirectoryName(Helm.Three.Program)}:{Environment.GetEnvironmentVariable("PATH")}";
         string[] arguments =
         [
             $"HOME={_directory}", $"PATH={path}", $"KUBECONFIG={cluster.Kubernetes.KubeConfig}", $"PACKAGE={package}",
-            "PASSWORD=secret", "NO_PROXY=*", "no_proxy=*", "bash", "-c", script,
+            $"CHECKOUT={Checkout.PathOf()}", "PASSWORD=secret", "NO_PROXY=*", "no_proxy=*", "bash", "-c", script,
         ];
         var cancellation = TestContext.Current.CancellationToken;
         var result = machine is null

@@ -129,7 +129,7 @@ public sealed class ManualTests
     private static async Task InstallWithHelmAsync(RealCluster cluster, ManualReader reader)
     {
         reader.Save(".config/containers/registries.conf", $"[[registry]]\nlocation = \"{UpstreamRegistry.Host}\"\ninsecure = true\n");
-        await reader.RunAsync(Install, "skopeo copy", cluster.Kubernetes.ControlPlaneMachine);
+        await reader.RunAsync(Install, "make publish", cluster.Kubernetes.ControlPlaneMachine);
         reader.SaveBlock("values.yaml", Install, "mode: Inspect");
 
         await reader.RunAsync(Install, "helm upgrade --install");
