@@ -19,6 +19,7 @@ internal sealed class OwnLinkCheck(FetchContext context)
         }
 
         // The test sends. Only the measured rates show a node that receives much faster.
+        // Without a rate of the registry, such a node can stay with a source that was just as slow at the registry.
         var pull = context.Pull;
         var keepsPace = FetchPolicy.MinGain * pull.Pace >= Math.Max(report.Pace, context.State.UpstreamRate);
         if (!keepsPace || !await context.Services.LinkTests.IsOwnLinkFullAsync(source, Math.Max(report.Pace, pull.Pace)))

@@ -33,7 +33,7 @@ internal sealed class LinkCounters(string root, Func<IPAddress, IEnumerable<stri
         var devices = own.SelectMany(FindDevicesOf).ToList();
         if (devices.Count == 0)
         {
-            // The kernel does not show which device a VPN uses.
+            // The kernel does not show which device a VPN uses. The busiest one counts, so traffic on another can hide a poor link.
             devices = [.. after.Keys.Where(IsDevice)];
         }
 
