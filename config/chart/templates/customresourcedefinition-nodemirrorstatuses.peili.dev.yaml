@@ -55,7 +55,7 @@ spec:
       jsonPath: ".status.overlay.alive"
     - name: Digests
       type: integer
-      description: "Number of blobs that the node offers to others."
+      description: "Number of blobs and tags that the node offers."
       jsonPath: ".status.overlay.digests"
     - name: Restart
       type: boolean
@@ -365,6 +365,7 @@ spec:
               bytes:
                 description: >-
                   Bytes since the agent started, rounded. They lag by ten seconds, or by a second for each node of the cluster, up to an hour.
+                  Above 100 nodes, reading them from the agent adds a minute or more.
                 type: object
                 properties:
                   fromPeers:
@@ -525,7 +526,7 @@ spec:
       jsonPath: ".status.overlay.alive"
     - name: Digests
       type: integer
-      description: "Number of blobs that the node offers to others."
+      description: "Number of blobs and tags that the node offers."
       jsonPath: ".status.overlay.digests"
     - name: Restart
       type: boolean
@@ -835,6 +836,7 @@ spec:
               bytes:
                 description: >-
                   Bytes since the agent started, rounded. They lag by ten seconds, or by a second for each node of the cluster, up to an hour.
+                  Above 100 nodes, reading them from the agent adds a minute or more.
                 type: object
                 properties:
                   fromPeers:

@@ -26,7 +26,10 @@ namespace Peili.Crds;
     Messages.Name)]
 public sealed record RegistryMirror : ApiObject
 {
-    /// <summary>Selected nodes, mirrored registries and settings of the agents. All fields are optional: an empty spec mirrors every registry on every Linux node.</summary>
+    /// <summary>
+    /// Selected nodes, mirrored registries and settings of the agents. All fields are optional: an empty spec mirrors every registry
+    /// except localhost on every Linux node.
+    /// </summary>
     public RegistryMirrorSpec Spec { get; init => field = value ?? new RegistryMirrorSpec(); } = new();
 
     /// <summary>Observed state of the RegistryMirror, written by the operator.</summary>

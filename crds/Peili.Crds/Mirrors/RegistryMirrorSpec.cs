@@ -26,7 +26,8 @@ public sealed record RegistryMirrorSpec
     public MirrorMode Mode { get; init; }
 
     /// <summary>
-    /// Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored. At most 32, each of at most 260 characters.
+    /// Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored, except
+    /// those on localhost or another loopback address. At most 32, each of at most 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(260, Min = 1)]
@@ -159,7 +160,8 @@ public sealed record RegistryMirrorSpec
 
     /// <summary>
     /// How the startup taint peili.dev/agent-not-ready is handled. Nodes registered with this taint run no other pods before the agent is ready. Remove removes the taint when the
-    /// agent is ready and has reached a peer, at the latest 5 minutes after the node was registered.
+    /// agent is ready and has reached a peer, or else 5 minutes after the node was registered. The startupWait of an ImageSet can keep
+    /// the taint for up to an hour.
     /// Ignore leaves it in place. Defaults to Remove.
     /// </summary>
     public StartupTaintMode StartupTaint { get; init; }

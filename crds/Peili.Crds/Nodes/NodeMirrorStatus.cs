@@ -17,7 +17,7 @@ namespace Peili.Crds;
 [PrinterColumn("Ready", """.status.conditions[?(@.type=="Ready")].status""", Description = "Whether the node mirrors images.")]
 [PrinterColumn(
     "Agents", ".status.overlay.alive", Type = "integer", Description = "Number of agents that respond, including the node's own.")]
-[PrinterColumn("Digests", ".status.overlay.digests", Type = "integer", Description = "Number of blobs that the node offers to others.")]
+[PrinterColumn("Digests", ".status.overlay.digests", Type = "integer", Description = "Number of blobs and tags that the node offers.")]
 [PrinterColumn("Restart", ".status.restartRequired", Type = "boolean", Description = "Whether containerd must be restarted.")]
 [PrinterColumn("Pending", ".status.pendingSummary", Description = "First change that the mode Mirror would make.")]
 [PrinterColumn("Reason", """.status.conditions[?(@.type=="Ready")].reason""", Wide = true, Description = "Reason of the condition Ready.")]

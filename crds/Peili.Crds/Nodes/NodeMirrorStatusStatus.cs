@@ -73,6 +73,7 @@ public sealed record NodeMirrorStatusStatus
 
     /// <summary>
     /// Bytes since the agent started, rounded. They lag by ten seconds, or by a second for each node of the cluster, up to an hour.
+    /// Above 100 nodes, reading them from the agent adds a minute or more.
     /// </summary>
     public ByteCounters? Bytes { get; init; }
 

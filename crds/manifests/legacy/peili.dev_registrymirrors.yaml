@@ -78,8 +78,8 @@ spec:
             type: object
           spec:
             description: >-
-              Selected nodes, mirrored registries and settings of the agents. All fields are optional: an empty spec mirrors every registry on
-              every Linux node.
+              Selected nodes, mirrored registries and settings of the agents. All fields are optional: an empty spec mirrors every registry except
+              localhost on every Linux node.
             type: object
             properties:
               mode:
@@ -93,8 +93,8 @@ spec:
                 default: Mirror
               registries:
                 description: >-
-                  Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored. At most
-                  32, each of at most 260 characters.
+                  Registries to mirror, as host or host:port as in image names, such as docker.io. If unset, every registry is mirrored, except
+                  those on localhost or another loopback address. At most 32, each of at most 260 characters.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -942,8 +942,8 @@ spec:
               startupTaint:
                 description: >-
                   How the startup taint peili.dev/agent-not-ready is handled. Nodes registered with this taint run no other pods before the agent
-                  is ready. Remove removes the taint when the agent is ready and has reached a peer, at the latest 5 minutes after the node was
-                  registered. Ignore leaves it in place. Defaults to Remove.
+                  is ready. Remove removes the taint when the agent is ready and has reached a peer, or else 5 minutes after the node was registered.
+                  The startupWait of an ImageSet can keep the taint for up to an hour. Ignore leaves it in place. Defaults to Remove.
                 type: string
                 enum:
                 - Remove
