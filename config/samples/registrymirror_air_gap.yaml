@@ -5,7 +5,7 @@
 apiVersion: peili.dev/v1alpha1
 kind: RegistryMirror
 metadata:
-  name: air-gap
+  name: default
 spec:
   upstreamFallback: false
   existingHosts: Replace

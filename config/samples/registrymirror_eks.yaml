@@ -2,7 +2,7 @@
 apiVersion: peili.dev/v1alpha1
 kind: RegistryMirror
 metadata:
-  name: eks
+  name: default
 spec:
   nodeSelector:
     eks.amazonaws.com/nodegroup: general

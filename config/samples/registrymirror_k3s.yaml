@@ -9,7 +9,7 @@
 apiVersion: peili.dev/v1alpha1
 kind: RegistryMirror
 metadata:
-  name: k3s
+  name: default
 spec:
   registries:
   - docker.io

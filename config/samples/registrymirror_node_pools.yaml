@@ -1,5 +1,5 @@
 # Several node pools with different settings. All nodes of the cluster share images, regardless of their pool.
-# "general" selects every node outside the other two pools.
+# "general" selects every node outside the other two pools. These replace the RegistryMirror default: delete that one afterwards.
 apiVersion: peili.dev/v1alpha1
 kind: RegistryMirror
 metadata:

@@ -143,6 +143,10 @@ public sealed class OldServerTests(Servers servers)
         var kubectl = await KubectlAsync();
 
         await kubectl.RunAsync("apply", "--dry-run=server", "-k", Checkout.PathOf("config", "samples"));
+        foreach (var file in Directory.EnumerateFiles(Checkout.PathOf("config", "samples"), "registrymirror*.yaml"))
+        {
+            await kubectl.RunAsync("apply", "--dry-run=server", "-f", file);
+        }
     }
 
     private async Task<Kubectl> KubectlAsync() => new((await servers.GetOldAsync()).KubeConfig);
