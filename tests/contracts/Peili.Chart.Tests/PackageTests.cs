@@ -61,6 +61,12 @@ public sealed class PackageTests : IDisposable
             ShouldDescribe(_folder, Path.GetFileName(program).Split($"-{version}")[0]);
         }
 
+        // Peili.Docs.Tests checks that the pages which messages cite are in docs.
+        foreach (var page in Directory.EnumerateFiles(Checkout.PathOf("docs"), "*", SearchOption.AllDirectories))
+        {
+            File.Exists(Path.Combine(_folder, Path.GetRelativePath(Checkout.PathOf(), page))).ShouldBeTrue(page);
+        }
+
         await ShouldBeScannableAsync(dist, "peili-agent");
         await ShouldBeScannableAsync(dist, "peili-operator");
     }
