@@ -5,7 +5,11 @@ namespace Peili.Flavors;
 /// <summary>Every flavor, highest priority first.</summary>
 public sealed class FlavorCatalog
 {
-    private const string UnknownName = "unknown";
+    /// <summary>The name of the flavor of plain containerd.</summary>
+    public const string UnknownName = "unknown";
+
+    /// <summary>Plugins before 0.9.0 print this name for <see cref="Unknown"/>, so users have copied it.</summary>
+    private const string UnknownAlias = "generic";
 
     private static readonly Lazy<FlavorCatalog> s_builtIn = new(ReadBuiltIn);
 
@@ -45,7 +49,7 @@ public sealed class FlavorCatalog
 
     /// <summary>The flavor of this name.</summary>
     /// <exception cref="FlavorException">There is none; the message lists those there are.</exception>
-    public Flavor Get(string name) => Flavors.FirstOrDefault(flavor => flavor.Name == name)
+    public Flavor Get(string name) => Flavors.FirstOrDefault(flavor => flavor.Name == (name == UnknownAlias ? UnknownName : name))
         ?? throw new FlavorException(
             $"\"{name}\" is not a flavor; valid names are {string.Join(", ", Flavors.Select(flavor => flavor.Name).Order(StringComparer.Ordinal))}");
 

@@ -5,8 +5,15 @@ namespace Peili.Terminal;
 /// <summary>Answers in the form that was asked for.</summary>
 public static class Output
 {
-    /// <summary>Writes one to standard output.</summary>
-    public static void Write(OutputFormat format, Answer answer) => Console.Write(Render(format, answer));
+    /// <summary>Writes one to standard output, and the footnotes of a table to standard error.</summary>
+    public static void Write(OutputFormat format, Answer answer)
+    {
+        Console.Write(Render(format, answer));
+        if (format is not (OutputFormat.Json or OutputFormat.Yaml))
+        {
+            Console.Error.Write(string.Concat(answer.Footnotes.Select(footnote => $"{footnote}\n")));
+        }
+    }
 
     /// <summary>One as it is written to standard output.</summary>
     internal static string Render(OutputFormat format, Answer answer)

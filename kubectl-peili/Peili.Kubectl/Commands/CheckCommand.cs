@@ -6,6 +6,7 @@ using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Checks;
+using Peili.Kubectl.Status.Nodes;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Terminal;
@@ -64,7 +65,8 @@ internal static class CheckCommand
             whyNot = Advice.For(exception);
         }
 
-        var check = new NodeCheckup(status, pod, live, whyNot);
+        var mirrors = await Allowed.OrNullAsync(installation.ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []);
+        var check = new NodeCheckup(status, pod, live, whyNot) { SideFaults = SideProblems.FindFaults(mirrors ?? [], status) };
         return new Answer(JsonSerializer.SerializeToUtf8Bytes(check.ToResult(), CheckupJson.Readable().CheckupResult), report => CheckupTable.Write(report, check, DateTimeOffset.UtcNow), StatusOf(check));
     }
 

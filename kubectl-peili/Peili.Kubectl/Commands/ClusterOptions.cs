@@ -78,7 +78,8 @@ internal static class ClusterOptions
             [.. file is null ? [] : new[] { "--kubeconfig", file }, .. context is null ? [] : new[] { "--context", context }]);
     }
 
-    /// <summary>Connects, and looks up the installation's namespace unless <c>--namespace</c> names it.</summary>
+    /// <summary>Connects, and looks up the installation's namespace.</summary>
+    /// <exception cref="WrongNamespaceException"><c>--namespace</c> names another one.</exception>
     public static async Task<Installation> DiscoverAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var installation = Connect(parsed);
@@ -87,6 +88,10 @@ internal static class ClusterOptions
             if (NamespaceOf(parsed) is null)
             {
                 await installation.DiscoverNamespaceAsync(cancellationToken);
+            }
+            else
+            {
+                await installation.VerifyNamespaceAsync(s_namespace.Name, cancellationToken);
             }
 
             return installation;

@@ -86,6 +86,10 @@ internal static class CoverageCommand
         {
             await installation.DiscoverNamespaceAsync(cancellationToken);
         }
+        else
+        {
+            await installation.VerifyNamespaceAsync(s_installation.Name, cancellationToken);
+        }
 
         var scope = new ListOptions
         {

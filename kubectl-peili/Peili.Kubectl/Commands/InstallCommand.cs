@@ -104,8 +104,10 @@ internal static partial class InstallCommand
         progress.Dispose();
         var report = TextReport.ForStandardOutput();
         Verdicts.Write(report, watch.Last!, installation.Namespace, DateTimeOffset.UtcNow);
+        var summary = new InstallSummary(watch.Last!, options.Version, installation.Namespace, installation.KubectlArguments, isSettled);
+        summary.Write(report);
         Console.Write(report);
-        return isSettled && watch.Last!.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
+        return summary.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
     }
 
     private static InstallOptions ReadOptions(ParseResult parsed)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Peili.AgentApi.Arguments;
 using Peili.Crds;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.LoadedImages;
 using Peili.Kubectl.Features.LoadedImages.Room;
@@ -89,8 +90,8 @@ internal static class LoadCommand
 
         using var installation = await ClusterOptions.DiscoverAsync(parsed, cancellationToken);
         string[] space = ClusterOptions.NamespaceOf(parsed) is { } name ? ["--namespace", name] : [];
-        var command = CommandText(["kubectl", "peili", "load", .. sources, .. installation.KubectlArguments, .. space]);
-        var options = new LoadOptions(listening is null ? command : null, CommandText(["kubectl", .. installation.KubectlArguments]))
+        var command = ShellText.Join(["kubectl", "peili", "load", .. sources, .. installation.KubectlArguments, .. space]);
+        var options = new LoadOptions(listening is null ? command : null, ShellText.Join(["kubectl", .. installation.KubectlArguments]))
         {
             NewName = parsed.GetValue(s_as),
             Copies = copies,
@@ -155,7 +156,4 @@ internal static class LoadCommand
 
         return report.IsSuccess ? ExitStatus.Success : ExitStatus.Wrong;
     }
-
-    private static string CommandText(string[] words) => string.Join(' ', words.Select(word =>
-        word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_./:@=".Contains(letter)) ? word : $"'{word.Replace("'", @"'\''")}'"));
 }

@@ -12,7 +12,10 @@ namespace Peili.Kubectl.Commands;
 /// <summary><c>kubectl peili nodes</c>: a line for each node.</summary>
 internal static class NodesCommand
 {
-    private static readonly Option<bool> s_wrong = new("--wrong") { Description = "Only nodes that are not ready." };
+    private static readonly Option<bool> s_wrong = new("--wrong")
+    {
+        Description = "Only nodes that are not ready, or on which status reports a fault.",
+    };
 
     private static readonly Option<string?> s_mirror = new("--mirror")
     {
@@ -94,13 +97,22 @@ internal static class NodesCommand
     private static async Task<Answer> AnswerAsync(
         ParseResult parsed, Installation installation, IReadOnlyList<NodeMirrorStatus> stored, CancellationToken cancellationToken)
     {
-        var all = await OutdatedStatuses.MarkAsync(installation, stored, DateTimeOffset.UtcNow, cancellationToken);
+        var mirrors = await Allowed.OrNullAsync(installation.ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []);
+        var all = await OutdatedStatuses.MarkAsync(installation, mirrors, stored, DateTimeOffset.UtcNow, cancellationToken);
+        mirrors ??= [];
         var mirror = parsed.GetValue(s_mirror);
         var isFiltered = parsed.GetValue(s_wrong);
-        NodeMirrorStatus[] nodes = [.. all.Where(node => mirror is null || node.Status?.Mirror == mirror).Where(node => !isFiltered || !NodeRow.IsReady(node))];
+        NodeMirrorStatus[] nodes =
+        [
+            .. all.Where(node => mirror is null || node.Status?.Mirror == mirror)
+                .Where(node => !isFiltered || !NodeRow.IsReady(node) || SideProblems.FindFaults(mirrors, node).Count > 0),
+        ];
         return new Answer(
             JsonSerializer.SerializeToUtf8Bytes(nodes, NodesJson.Default.IReadOnlyListNodeMirrorStatus),
-            report => NodesTable.Write(report, nodes, all.Count, DateTimeOffset.UtcNow),
-            nodes.All(NodeRow.IsReady) ? ExitStatus.Success : ExitStatus.Wrong);
+            report => NodesTable.Write(report, nodes, mirrors, all.Count, DateTimeOffset.UtcNow),
+            nodes.All(NodeRow.IsReady) ? ExitStatus.Success : ExitStatus.Wrong)
+        {
+            Footnotes = [.. NodesTable.Explain(nodes, all.Count)],
+        };
     }
 }

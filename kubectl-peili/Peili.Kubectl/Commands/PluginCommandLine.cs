@@ -40,6 +40,12 @@ internal static class PluginCommandLine
         {
             return Refuse(exception.Message, ExitStatus.Usage);
         }
+        catch (WrongNamespaceException exception)
+        {
+            // For status, a namespace without an operator is a problem that it has found.
+            var isStatus = parsed.CommandResult.Command.Name == StatusCommand.Name;
+            return Refuse(exception.Message, isStatus ? ExitStatus.Wrong : ExitStatus.CouldNotTell);
+        }
         catch (LoadException exception)
         {
             await Console.Error.WriteLineAsync($"kubectl peili: {exception.Message}");
@@ -70,6 +76,7 @@ internal static class PluginCommandLine
         version.SetAction(_ => Console.WriteLine(PluginVersion.Current));
         var root = new RootCommand(
             "Peili lets Kubernetes nodes pull container images from each other. This plugin installs it, and shows whether it works. "
+            + "Its messages cite pages of the manual, which is in the folder docs beside the plugin. "
             + "Exit status 0: no problem; 1: a problem, or not found; 2: unsupported node; 3: unknown; 64: invalid option.")
         {
             InstallCommand.Create(),

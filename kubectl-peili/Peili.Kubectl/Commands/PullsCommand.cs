@@ -56,16 +56,10 @@ internal static class PullsCommand
             throw new UsageException("--node and --pod cannot be used together");
         }
 
-        using var installation = ClusterOptions.Connect(parsed);
-        var named = ClusterOptions.NamespaceOf(parsed);
-        var isPodNamespace = podName is not null && named is not null && !await HasAgentsAsync(installation, cancellationToken);
-        if (named is null || isPodNamespace)
-        {
-            await installation.DiscoverNamespaceAsync(cancellationToken);
-        }
-
-        string[] namespaces = isPodNamespace ? [named!] : ["default", named ?? installation.ContextNamespace];
-        var pod = podName is null ? null : await PodImages.ReadAsync(installation, podName, namespaces, cancellationToken);
+        using var installation = podName is null
+            ? await ClusterOptions.DiscoverAsync(parsed, cancellationToken)
+            : ClusterOptions.Connect(parsed);
+        var pod = podName is null ? null : await FindPodAsync(installation, podName, ClusterOptions.NamespaceOf(parsed), cancellationToken);
         var agents = await FindAgentsAsync(installation, pod?.Node ?? node, cancellationToken);
         var nodes = new List<NodePulls>();
         foreach (var batch in agents.Take(MaxAgents).Chunk(ConcurrentAgents))
@@ -74,11 +68,25 @@ internal static class PullsCommand
             nodes.AddRange(await Task.WhenAll(batch.Select(agent => QueryAsync(installation, agent, pod, cancellationToken))));
         }
 
-        var list = new PullList(nodes, agents.Count - nodes.Count);
+        var list = new PullList(nodes, agents.Count - nodes.Count, pod?.Key.ToString(), pod?.Namesake?.ToString());
         return new Answer(
             JsonSerializer.SerializeToUtf8Bytes(list, PullsJson.Default.PullList),
             report => PullsTable.Write(report, list, DateTimeOffset.UtcNow),
             nodes.TrueForAll(answer => answer.Error is null) ? ExitStatus.Success : ExitStatus.CouldNotTell);
+    }
+
+    /// <summary>Reads the pod of <c>--pod</c>, and looks up the installation's namespace.</summary>
+    private static async Task<PodImages> FindPodAsync(
+        Installation installation, string name, string? namedNamespace, CancellationToken cancellationToken)
+    {
+        var isPodNamespace = namedNamespace is not null && !await HasAgentsAsync(installation, cancellationToken);
+        if (namedNamespace is null || isPodNamespace)
+        {
+            await installation.DiscoverNamespaceAsync(cancellationToken);
+        }
+
+        string[] namespaces = isPodNamespace ? [namedNamespace!] : ["default", namedNamespace ?? installation.ContextNamespace];
+        return await PodImages.ReadAsync(installation, name, namespaces, cancellationToken);
     }
 
     /// <summary>With <c>--pod</c>, <c>--namespace</c> names the installation only if agents run there.</summary>

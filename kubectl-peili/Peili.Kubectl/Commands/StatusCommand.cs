@@ -8,10 +8,12 @@ namespace Peili.Kubectl.Commands;
 /// <summary><c>kubectl peili status</c>: the whole installation at a glance.</summary>
 internal static class StatusCommand
 {
+    public const string Name = "status";
+
     public static Command Create()
     {
         var command = new HelpfulCommand(
-            "status",
+            Name,
             "Show whether Peili works, and the remedy for each problem. "
             + "Lists RegistryMirrors, operator, agents, nodes by flavor and verdict, and traffic saved. "
             + "Exit status 0: no problem; 1: a problem, or agents that still start; 3: unknown.",

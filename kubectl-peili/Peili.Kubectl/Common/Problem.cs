@@ -12,5 +12,9 @@ internal sealed record Problem(bool IsWrong, string What, string Next)
     [JsonIgnore]
     public bool IsWaiting { get; init; }
 
+    /// <summary>One word for the column REASON of the nodes that have it; empty if no table shows it.</summary>
+    [JsonIgnore]
+    public string Reason { get; init; } = "";
+
     public static Problem Waiting(bool isWrong, string what) => new(isWrong, what, "kubectl peili status --watch") { IsWaiting = true };
 }

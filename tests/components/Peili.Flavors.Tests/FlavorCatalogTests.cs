@@ -76,6 +76,12 @@ public sealed class FlavorCatalogTests
     public void Where_a_file_is_edited_something_restarts_containerd() =>
         Catalog.Flavors.Where(flavor => flavor.Remediation.Edits == RemediationKind.Config).ShouldAllBe(flavor => flavor.Remediation.Units.Count > 0);
 
+    [Theory]
+    [InlineData("unknown")]
+    [InlineData("generic")]
+    public void Plain_containerd_is_found_by_both_names_that_releases_have_printed(string name) =>
+        Catalog.Get(name).Name.ShouldBe("unknown");
+
     [Fact]
     public void An_unknown_name_lists_the_known_ones()
     {

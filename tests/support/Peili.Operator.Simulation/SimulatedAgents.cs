@@ -11,9 +11,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.Crds;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
-using Peili.Operator.Cluster.Agents;
 using Peili.Operator.Cluster.Resources;
 using Peili.Operator.Mirror.Installation;
 
@@ -189,7 +189,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
         }
 
         await Task.Delay(agent.Hesitation, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        agent.Count(http.Request.Path.Value!, Time.GetUtcNow(), AgentPoller.CounterInterval(_agents.Count));
+        agent.Count(http.Request.Path.Value!, Time.GetUtcNow(), CounterLag.ReadPeriod(_agents.Count));
         var reply = Answer(agent, http.Request.Path.Value!, body).ToByteArray();
         if (http.Request.Path != AgentMethods.Members)
         {

@@ -39,18 +39,18 @@ internal sealed class Installation(ApiClient client, ClusterConfiguration config
 
     /// <summary>Sets <see cref="Namespace"/> to the operator's; to the default if the user may read nothing that names it.</summary>
     /// <exception cref="IOException">Peili is not installed.</exception>
-    public async Task DiscoverNamespaceAsync(CancellationToken cancellationToken)
-    {
-        var operators = client.ListAsync(Kinds.Deployment, new ListOptions { LabelSelector = OperatorSelector }, cancellationToken);
-        if (await Allowed.OrNullAsync(operators, "Deployments", []) is { } deployments)
-        {
-            Namespace = deployments.Items is [{ Metadata.Namespace: { } only }] ? only : DefaultNamespace;
-            return;
-        }
+    public async Task DiscoverNamespaceAsync(CancellationToken cancellationToken) =>
+        Namespace = await FindNamespacesAsync(cancellationToken) is [var only] ? only : DefaultNamespace;
 
-        var mirrors = await Allowed.OrNullAsync(ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []);
-        Namespace = mirrors?.Select(mirror => mirror.Status?.PodSecurity?.Namespace).FirstOrDefault(name => name is { Length: > 0 })
-            ?? DefaultNamespace;
+    /// <summary>Checks the <see cref="Namespace"/> that an option has named, as far as the user may read the operator's.</summary>
+    /// <exception cref="WrongNamespaceException">Peili is in another namespace.</exception>
+    public async Task VerifyNamespaceAsync(string option, CancellationToken cancellationToken)
+    {
+        var found = await FindNamespacesAsync(cancellationToken);
+        if (found.Count > 0 && !found.Contains(Namespace))
+        {
+            throw new WrongNamespaceException(option, Namespace, found[0]);
+        }
     }
 
     /// <summary>The RegistryMirrors, by name.</summary>
@@ -91,6 +91,19 @@ internal sealed class Installation(ApiClient client, ClusterConfiguration config
         client.GetAsync(Lease.ResourceKind, new NamespacedName(Namespace, OperatorName), cancellationToken);
 
     public void Dispose() => client.Dispose();
+
+    /// <summary>Returns the namespaces of the operators' Deployments, or else those that the RegistryMirrors report.</summary>
+    private async Task<List<string>> FindNamespacesAsync(CancellationToken cancellationToken)
+    {
+        var operators = client.ListAsync(Kinds.Deployment, new ListOptions { LabelSelector = OperatorSelector }, cancellationToken);
+        if (await Allowed.OrNullAsync(operators, "Deployments", []) is { } deployments)
+        {
+            return [.. deployments.Items.Select(deployment => deployment.Metadata.Namespace).OfType<string>()];
+        }
+
+        var mirrors = await Allowed.OrNullAsync(ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []) ?? [];
+        return [.. mirrors.Select(mirror => mirror.Status?.PodSecurity?.Namespace ?? "").Where(name => name.Length > 0).Distinct()];
+    }
 
     private async Task<IReadOnlyList<T>> ReadAsync<T>(ResourceKind<T> kind, string selector, CancellationToken cancellationToken)
         where T : ApiObject =>

@@ -45,7 +45,7 @@ internal static class CoverageTable
             }
         }
 
-        WriteList(report, "new nodes", [.. coverage.NewNodes.Select(Describe)]);
+        WriteList(report, "new nodes", [.. coverage.NewNodes.Select(Describe), .. ExplainExitStatus(coverage.NewNodes)]);
         WriteList(report, new Cell("warnings", Tint.Yellow), coverage.Warnings);
         WriteList(report, new Cell("errors", Tint.Yellow), coverage.Unread);
         WriteList(report, "notes", coverage.Notes);
@@ -89,6 +89,15 @@ internal static class CoverageTable
         };
         var text = $"A new {node.Platform} node of RegistryMirror {node.Mirror} and flavor {node.Flavor} {outcome}";
         return node.Reason is null ? $"{text}." : $"{text}: {node.Reason}.\nWhat to do: {node.Remedy}";
+    }
+
+    private static IEnumerable<string> ExplainExitStatus(IReadOnlyList<NewNodeCoverage> nodes)
+    {
+        if (nodes.Any(node => !node.HasBootstrap && node.Verdict >= CoverageVerdict.Unknown))
+        {
+            yield return "This concerns only nodes that join during an outage. "
+                + "It affects the exit status only if their RegistryMirror sets spec.bootstrap.address.";
+        }
     }
 
     private static string Join(IEnumerable<string>? names) =>

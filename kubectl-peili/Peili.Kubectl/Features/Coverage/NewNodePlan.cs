@@ -16,6 +16,9 @@ namespace Peili.Kubectl.Features.Coverage;
 /// <param name="needsSandbox">False if new nodes come with the sandbox image.</param>
 internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadOnlyList<ImageUse> agentImages, bool needsSandbox)
 {
+    private const string IncludeSandbox =
+        "Include the sandbox (pause) image in the machine image of new nodes, and then add --skip-sandbox.";
+
     private const string Setup = "Set spec.bootstrap.address, and add the script of kubectl peili bootstrap to the nodes' user data. "
         + "If new nodes come with the sandbox image, spec.agent.imageDelivery: OnPullFailure is enough.";
 
@@ -170,7 +173,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         {
             return NotServed(
                 "the operator copies the agent's image, but not the sandbox image",
-                $"{group.Flavor.Bootstrap.KubeletImage} Use --skip-sandbox if new nodes have it.".TrimStart());
+                $"{group.Flavor.Bootstrap.KubeletImage} {IncludeSandbox}".TrimStart());
         }
 
         if (agentImages.FirstOrDefault(use => !IsCopied(use.Image) || use.PullPolicy == AgentPullPolicy.Always) is { } pulled)

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Status.Nodes;
 
 namespace Peili.Kubectl.Features.Install;
@@ -21,6 +22,9 @@ internal sealed record Rollout(
 
     /// <summary>The nodes that could mirror and do not. In the mode Inspect: those that need a change first.</summary>
     public IEnumerable<NodeMirrorStatus> WrongNodes => Nodes.Where(node => node.Status?.Verdict != Verdict.Unsupported && !IsGood(node));
+
+    /// <summary>The other faults of nodes that <c>status</c> reports. They do not fail an installation.</summary>
+    public IEnumerable<Problem> SideFaults => SideProblems.Find(Mirrors, Nodes).Where(problem => problem.IsWrong);
 
     /// <summary>The operator never restarts the only control plane, so a node that waits for that is no failure.</summary>
     public bool IsSuccess => (Nodes.Any(IsGood) || WrongNodes.Any()) && WrongNodes.All(NodeRow.AwaitsRestart);

@@ -7,13 +7,18 @@ using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.Install;
 
-/// <summary>Writes the result of <c>install</c>: the nodes, and the advice that <c>status</c> gives for them.</summary>
+/// <summary>Writes the nodes after <c>install</c>, and the advice that <c>status</c> gives for them.</summary>
 internal static class Verdicts
 {
     public static void Write(TextReport report, Rollout rollout, string inNamespace, DateTimeOffset now)
     {
         report.Line();
-        NodesTable.Write(report, rollout.Nodes, rollout.Nodes.Count, now);
+        NodesTable.Write(report, rollout.Nodes, rollout.Mirrors, rollout.Nodes.Count, now);
+        foreach (var sentence in NodeRow.ExplainFlavors(rollout.Nodes.Select(node => node.Status?.Flavor)))
+        {
+            report.Paragraph(sentence);
+        }
+
         var nodes = rollout.WrongNodes.Concat(rollout.Nodes.Where(node => node.Status?.Verdict == Verdict.Unsupported));
         var startup = new AgentStartup(rollout.Mirrors, rollout.AgentPods, now);
         var problems = new NodeProblems(inNamespace, rollout.Mirrors, startup);
@@ -22,7 +27,7 @@ internal static class Verdicts
         IEnumerable<Problem> found = FindStuckPods(rollout, inNamespace) is { } stuck
             ? [stuck, .. problems.Find(nodes.Where(node => !startup.IsWaiting(node)))]
             : problems.Find(nodes);
-        foreach (var problem in found)
+        foreach (var problem in found.Concat(rollout.SideFaults))
         {
             report.Line();
             report.Instructions(problem.What);
@@ -36,14 +41,8 @@ internal static class Verdicts
             && rollout.Mirrors.Any(mirror => mirror.Spec is { Mode: MirrorMode.Mirror, StartupTaint: StartupTaintMode.Remove }))
         {
             report.Line();
-            report.Line($"If nodes join later, their first pods can go past the mirror. See {Advice.AutoscaledClusters}");
-        }
-
-        // An offer switches the mode too.
-        var hasOffer = rollout.WrongNodes.Any(node => RemediationOffer.For(node, rollout.Mirrors) is not null);
-        if (!hasOffer && rollout.Mirrors is [{ Key.Name: "default", Spec.Mode: MirrorMode.Inspect }])
-        {
-            report.Line($"The agents only report. To mirror, run: {MirrorAdvice.TurnOnWithPlugin(inNamespace)}");
+            report.Paragraph("On a node that joins later, the first pods can start before the agent, and pull from the registry. "
+                + $"To prevent that, see {Advice.AutoscaledClusters}");
         }
     }
 

@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Kubernetes.Models;
 using Peili.Terminal;
@@ -14,7 +15,7 @@ internal static class CheckupTable
         var status = check.Node.Status ?? new NodeMirrorStatusStatus();
         report.Facts(
         [
-            ("node", $"{check.Node.Metadata.Name}, {status.Flavor}, containerd {(status.ContainerdVersion.Length > 0 ? status.ContainerdVersion : "of unknown version")}"),
+            ("node", NodeOf(check.Node.Key.Name, status)),
             ("mirror", status.Mirror.Length > 0 ? status.Mirror : "none"),
             ("verdict", NodeRow.VerdictOf(check.Verdict)),
             ("agent", AgentOf(check, status)),
@@ -46,9 +47,31 @@ internal static class CheckupTable
             WriteFinding(report, isRepeated ? finding with { Remedy = "as above." } : finding);
         }
 
+        if (FaultsWithoutFinding(check) is [_, ..] faults)
+        {
+            report.Line();
+            ProblemText.Write(report, faults);
+        }
+
         report.Line();
         report.Paragraph(NextOf(check));
     }
+
+    private static string NodeOf(string name, NodeMirrorStatusStatus status)
+    {
+        var meaning = status.Flavor == FlavorCatalog.UnknownName ? " (plain containerd)" : "";
+        var version = status.ContainerdVersion.Length > 0 ? status.ContainerdVersion : "of unknown version";
+        return $"{name}, flavor {NodeRow.FlavorOf(status.Flavor)}{meaning}, containerd {version}";
+    }
+
+    /// <summary>The findings are printed already, and those of the agent are newer than the ones in the status.</summary>
+    private static List<Problem> FaultsWithoutFinding(NodeCheckup check) =>
+        [.. check.SideFaults.Where(fault => check.Node.Status?.Findings.Any(finding => finding.Reason == fault.Reason) != true)];
+
+    private static bool NeedsSteps(NodeCheckup check) =>
+        check.Findings.ToPlan().Steps.Count > 0
+        || FaultsWithoutFinding(check).Count > 0
+        || check.SideFaults.Any(fault => check.Findings.Any(finding => finding.Reason == fault.Reason));
 
     /// <summary>The reason why the node is not ready is printed once, in full, below the table.</summary>
     private static string MessageOf(NodeCheckup check, Condition condition)
@@ -107,10 +130,7 @@ internal static class CheckupTable
 
     private static string NextOf(NodeCheckup check) => check switch
     {
-        { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.ToPlan().Steps.Count > 0 =>
-            "The node is ready, but needs the steps above.",
-        { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindUnreachablePeers(check.Node) is not null =>
-            "The node is ready, but cannot reach some peers. See kubectl peili status.",
+        { Verdict: Verdict.Compatible, IsReady: true } when NeedsSteps(check) => "The node is ready, but needs the steps above.",
         { Verdict: Verdict.Compatible, IsReady: true } when NodeRow.FindTcpLimit(check.Node) is { } limit =>
             $"The node is ready. {limit.Message}",
         { Verdict: Verdict.Compatible, IsReady: true } when check.Findings.Any(IsAboutPlatformHosts) =>

@@ -1,5 +1,6 @@
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Status.Nodes;
 using LiveReport = Peili.AgentApi.Reports.Checks.CheckReport;
 
@@ -12,6 +13,9 @@ namespace Peili.Kubectl.Status.Checks;
 /// <param name="WhyNotLive">Why it could not be asked; null where it was.</param>
 internal sealed record NodeCheckup(NodeMirrorStatus Node, Pod? Pod, LiveReport? Live, string? WhyNotLive)
 {
+    /// <summary>The faults that <c>status</c> reports for this node besides its readiness.</summary>
+    public IReadOnlyList<Problem> SideFaults { get; init; } = [];
+
     /// <summary>The agent's verdict, else the operator's.</summary>
     public Verdict Verdict => Live is null ? Seen : Enum.Parse<Verdict>(Live.Verdict.ToString());
 

@@ -13,7 +13,11 @@ internal static class Age
             return "-";
         }
 
-        var span = now > time ? now - time : TimeSpan.Zero;
+        return Of(now > time ? now - time : TimeSpan.Zero);
+    }
+
+    public static string Of(TimeSpan span)
+    {
         return span.TotalSeconds < 120 ? string.Create(CultureInfo.InvariantCulture, $"{(long)span.TotalSeconds}s")
             : span.TotalMinutes < 120 ? string.Create(CultureInfo.InvariantCulture, $"{(long)span.TotalMinutes}m")
             : span.TotalHours < 48 ? string.Create(CultureInfo.InvariantCulture, $"{(long)span.TotalHours}h")

@@ -60,13 +60,12 @@ internal static class NodeRow
         return StepsOf(node) is { } plan && plan != message ? $"{message}\n{plan}" : message;
     }
 
-    /// <summary>The flavor <c>unknown</c> is plain containerd, and no fault. A wide table has the value of the API.</summary>
-    public static string FlavorOf(string flavor, bool isWide) => flavor switch
-    {
-        "" => "-",
-        "unknown" when !isWide => "generic",
-        _ => flavor,
-    };
+    /// <summary>Returns the flavor as the API and the node's label have it; a dash if the operator has not reported it yet.</summary>
+    public static string FlavorOf(string flavor) => flavor.Length > 0 ? flavor : "-";
+
+    /// <summary>Returns a sentence on the flavor <c>unknown</c>, which reads like a fault; nothing if it is not among these.</summary>
+    public static IEnumerable<string> ExplainFlavors(IEnumerable<string?> flavors) =>
+        flavors.Contains(Flavors.FlavorCatalog.UnknownName) ? ["The flavor unknown means plain containerd, and is not a fault."] : [];
 
     public static Cell VerdictOf(Verdict verdict) => new(verdict.ToString(), verdict switch
     {

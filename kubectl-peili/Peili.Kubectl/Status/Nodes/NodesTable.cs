@@ -12,9 +12,11 @@ internal static class NodesTable
     /// <summary>Writes them.</summary>
     /// <param name="report">To where.</param>
     /// <param name="nodes">The nodes to show.</param>
+    /// <param name="mirrors">All RegistryMirrors.</param>
     /// <param name="all">How many there are.</param>
     /// <param name="now">The time to count ages from.</param>
-    public static void Write(TextReport report, IReadOnlyList<NodeMirrorStatus> nodes, int all, DateTimeOffset now)
+    public static void Write(
+        TextReport report, IReadOnlyList<NodeMirrorStatus> nodes, IReadOnlyList<RegistryMirror> mirrors, int all, DateTimeOffset now)
     {
         if (nodes.Count == 0)
         {
@@ -22,28 +24,42 @@ internal static class NodesTable
             return;
         }
 
-        report.Table([Headings(report.IsWide), .. nodes.Select(node => Row(node, report.IsWide, now))]);
+        report.Table([Headings(report.IsWide), .. nodes.Select(node => Row(node, mirrors, report.IsWide, now))]);
+    }
+
+    /// <summary>Returns the sentences that explain the table of these nodes, out of so many.</summary>
+    public static IEnumerable<string> Explain(IReadOnlyList<NodeMirrorStatus> nodes, int all)
+    {
+        if (nodes.Any(node => node.Status?.Bytes is not null))
+        {
+            yield return $"FROM PEERS counts since the agent's start, and is up to {Age.Of(CounterLag.MaxAge(all))} old.";
+        }
+
+        foreach (var sentence in NodeRow.ExplainFlavors(nodes.Select(node => node.Status?.Flavor)))
+        {
+            yield return sentence;
+        }
     }
 
     private static Cell[] Headings(bool isWide) =>
     [
-        "NODE", "FLAVOR", "VERDICT", "MIRRORS", "REASON", "PEERS", "FROM PEERS",
+        "NODE", "FLAVOR", "VERDICT", "READY", "REASON", "PEERS", "FROM PEERS",
         .. isWide ? new Cell[] { "MIRROR", "DIGESTS", "LAST", "CONTAINERD", "AGENT", "ADDRESS", "TO PEERS", "IMAGES", "SINCE", "MESSAGE" } : [],
     ];
 
-    private static Cell[] Row(NodeMirrorStatus node, bool isWide, DateTimeOffset now)
+    private static Cell[] Row(NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors, bool isWide, DateTimeOffset now)
     {
         var status = node.Status ?? s_unseen;
         var ready = NodeRow.ReadyOf(node);
         var isInspected = NodeRow.IsInspected(node);
-        var telling = NodeRow.IsReady(node) ? NodeRow.FindUnreachablePeers(node) ?? NodeRow.FindTcpLimit(node) ?? ready : ready;
+        var (reason, message) = ReasonOf(node, mirrors);
         return
         [
             node.Metadata.Name ?? "",
-            NodeRow.FlavorOf(status.Flavor, isWide),
+            NodeRow.FlavorOf(status.Flavor),
             NodeRow.VerdictOf(status.Verdict),
             isInspected ? "-" : NodeRow.StatusOf(ready),
-            isInspected ? "Inspecting" : telling?.Reason ?? "NotSeenYet",
+            reason,
             status.Overlay is { } overlay && !NodeRow.IsAgentSilent(node) ? Number(Math.Max(0, overlay.Alive - 1)) : "-",
             status.Bytes is { } bytes ? ByteCount.Format(bytes.FromPeers) : "-",
             .. isWide
@@ -58,10 +74,38 @@ internal static class NodesTable
                     status.Bytes is { } given ? ByteCount.Format(given.ToPeers) : "-",
                     status.Overlay is { } store ? Number(store.Images) : "-",
                     Age.Of(ready?.LastTransitionTime, now),
-                    (telling?.Message ?? "").Split('\n')[0],
+                    message.Split('\n')[0],
                 }
                 : [],
         ];
+    }
+
+    /// <summary>Returns the most serious thing to know: why the node is not ready, another fault, a warning, or that it works.</summary>
+    private static (string Reason, string Message) ReasonOf(NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors)
+    {
+        if (NodeRow.ReadyOf(node) is not { } ready)
+        {
+            return ("NotSeenYet", "");
+        }
+
+        var isInspected = NodeRow.IsInspected(node);
+        if (!isInspected && !NodeRow.IsReady(node))
+        {
+            return (ready.Reason, ready.Message);
+        }
+
+        if (SideProblems.FindFaults(mirrors, node) is [var fault, ..])
+        {
+            return (fault.Reason, fault.What);
+        }
+
+        if (isInspected)
+        {
+            return ("Inspecting", ready.Message);
+        }
+
+        var condition = NodeRow.FindTcpLimit(node) ?? ready;
+        return (condition.Reason, condition.Message);
     }
 
     private static string OrDash(string text) => text.Length > 0 ? text : "-";

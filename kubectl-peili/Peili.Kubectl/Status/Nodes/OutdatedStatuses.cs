@@ -10,20 +10,21 @@ namespace Peili.Kubectl.Status.Nodes;
 internal static class OutdatedStatuses
 {
     /// <summary>
-    /// Returns the statuses, with Ready set to Unknown if no operator leads. A user who may not read the Lease gets them as they are.
+    /// Returns the statuses, with Ready set to Unknown if no operator leads. A user who may not read the Lease or the
+    /// RegistryMirrors, which are then null, gets them as they are.
     /// </summary>
     public static async Task<IReadOnlyList<NodeMirrorStatus>> MarkAsync(
-        Installation installation, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now, CancellationToken cancellationToken)
+        Installation installation, IReadOnlyList<RegistryMirror>? mirrors, IReadOnlyList<NodeMirrorStatus> nodes, DateTimeOffset now,
+        CancellationToken cancellationToken)
     {
         // The operator reports its namespace, so this needs no --namespace.
         var unread = new List<string>();
-        var mirrors = await Allowed.OrNullAsync(installation.ReadMirrorsAsync(cancellationToken), "RegistryMirrors", unread);
         var inNamespace = mirrors?.Select(mirror => mirror.Status?.PodSecurity?.Namespace).FirstOrDefault(name => name is { Length: > 0 })
             ?? installation.Namespace;
         var key = new NamespacedName(inNamespace, Installation.OperatorName);
         var lease = await Allowed.OrNullAsync(
             installation.Client.GetAsync(Lease.ResourceKind, key, cancellationToken), "the Lease", unread);
-        if (unread.Count > 0 || new OperatorOverview(null, lease, null).Leads(now))
+        if (mirrors is null || unread.Count > 0 || new OperatorOverview(null, lease, null).Leads(now))
         {
             return nodes;
         }

@@ -18,16 +18,6 @@ internal static class GrantProblems
     {
         var name = $"RegistryMirror {mirror.Metadata.Name}";
         var isVerified = mirror.Spec?.PrivateImages == PrivateImages.Verified;
-        var old = nodes.Where(node => IsBeforeGrants(node.Status?.Agent?.Version)).Select(node => node.Metadata.Name ?? "").ToList();
-        if (isVerified && old.Count > 0)
-        {
-            yield return new(
-                true,
-                $"{name} has privateImages: Verified, but agents before 0.4.0 cannot check grants: {List(old)}. "
-                + "In an outage they serve their own and other old agents' private images to every pod.",
-                "Finish the rollout, or set spec.agent.image to 0.4.0 or newer.");
-        }
-
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
 
         // The remedy is a pull, and the default names of Peili's own images have no registry.
@@ -51,9 +41,6 @@ internal static class GrantProblems
                 "Before you set Verified, pull each private repository once with each pull secret while its registry is up.");
         }
     }
-
-    private static bool IsBeforeGrants(string? version) =>
-        Version.TryParse(version?.Split('-', '+')[0], out var release) && release < new Version(0, 4);
 
     private static string List(List<string> names) => NameList.Join([.. names.Order(StringComparer.Ordinal)], MaxNames);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Peili.Crds;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Nodes;
@@ -21,7 +22,7 @@ internal static class OverviewTable
             ("agents", overview.Agents is { } agents
                 ? new Cell($"{agents.Ready} of {agents.Pods} pods ready", agents.Ready == agents.Pods ? Tint.None : Tint.Yellow)
                 : "no permission"),
-            ("saved", $"{ByteCount.Format(overview.Saved.FromPeers)} from other nodes instead of upstream since the start of the agents; {ByteCount.Format(overview.Saved.FromLocal)} from the nodes' own stores"),
+            ("saved", SavedOf(overview, isOutdated)),
         ]);
         if (overview.Mirrors.Count > 0)
         {
@@ -56,10 +57,14 @@ internal static class OverviewTable
                 ["FLAVOR", "VERDICT", "NODES", "MIRRORING"],
                 .. overview.Nodes.Select(group => new Cell[]
                 {
-                    NodeRow.FlavorOf(group.Flavor, report.IsWide), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
+                    NodeRow.FlavorOf(group.Flavor), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
                     isOutdated ? new Cell("unknown", Tint.Yellow) : MirroringOf(group),
                 }),
             ]);
+            foreach (var sentence in NodeRow.ExplainFlavors(overview.Nodes.Select(group => group.Flavor)))
+            {
+                report.Paragraph(sentence);
+            }
         }
 
         report.Line();
@@ -82,6 +87,14 @@ internal static class OverviewTable
         ];
     }
 
+    private static string SavedOf(InstallationOverview overview, bool isOutdated)
+    {
+        var maxAge = CounterLag.MaxAge(overview.Nodes.Sum(group => group.Nodes));
+        var age = isOutdated ? "not updated without an operator" : $"up to {Age.Of(maxAge)} old";
+        return $"{ByteCount.Format(overview.Saved.FromPeers)} from other nodes instead of upstream; "
+            + $"{ByteCount.Format(overview.Saved.FromLocal)} from the nodes' own stores (since each agent's start, {age})";
+    }
+
     private static Cell MirroringOf(NodesOverview group) =>
         new(Number(group.Mirroring), group.Mirroring == group.Nodes ? Tint.Green : Tint.Yellow);
 
@@ -94,28 +107,8 @@ internal static class OverviewTable
                 : new Cell("Nothing is wrong.", Tint.Green));
         }
 
-        // Problems with the same remedy, such as the outages of several registries, share one.
-        foreach (var group in problems.GroupBy(problem => (Heading: HeadingOf(problem), problem.Next)))
-        {
-            report.Line(group.Key.Heading);
-            foreach (var problem in group)
-            {
-                report.Instructions(problem.What, 2);
-            }
-
-            if (group.Key.Next.Length > 0)
-            {
-                report.Line("  What to do: ", new Cell(group.Key.Next, Tint.Bold));
-            }
-        }
+        ProblemText.Write(report, problems);
     }
-
-    private static Cell HeadingOf(Problem problem) => problem switch
-    {
-        { IsWaiting: true } => new Cell("waiting", Tint.Yellow),
-        { IsWrong: true } => new Cell("wrong", Tint.Red),
-        _ => "note",
-    };
 
     private static Cell OperatorOf(OperatorOverview @operator, DateTimeOffset now)
     {

@@ -24,11 +24,8 @@ internal static class ProblemFinder
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, now),
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. features.SelectMany(feature => feature.Problems),
-            .. OffSwitchProblems.Find(mirrors, nodes),
-            .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. UnreachablePeers.Find(mirrors, nodes),
-            .. OfFullDisks(nodes), .. SideFindings.OfFailingJobs(nodes), .. SideFindings.OfLeftoverHosts(nodes),
-            .. SideFindings.OfPlatformHosts(nodes), .. GrantProblems.Find(mirrors, nodes),
-            .. SettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
+            .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. SideProblems.Find(mirrors, nodes),
+            .. GrantProblems.Find(mirrors, nodes), .. SettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }
 
@@ -162,17 +159,6 @@ internal static class ProblemFinder
         "TlsFailure" => "Check the registry's certificate, and the nodes' CAs and proxy.",
         _ => "Check the registry, and the nodes' DNS, proxy and firewall.",
     };
-
-    private static IEnumerable<Problem> OfFullDisks(IReadOnlyList<NodeMirrorStatus> nodes)
-    {
-        var full = nodes.Select(node => (node.Metadata.Name, Condition: Of(node.Status?.Conditions ?? [], "LayersKept")))
-            .Where(node => node.Condition is { Status: "False" }).OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
-        if (full is [var (first, condition), ..])
-        {
-            var names = NameList.Join(full.ConvertAll(node => node.Name ?? ""), maxNames: 1);
-            yield return new(true, $"Node {names}, {condition!.Reason}: {condition.Message}", $"kubectl describe node {first}");
-        }
-    }
 
     private static bool IsWrong(Condition condition) => condition is { Type: "Degraded" or "Conflicted", Status: "True" } or { Type: "PodSecurityReady", Status: "False" };
 

@@ -23,8 +23,8 @@ internal static class StartupTaintProblems
         where node is { Length: > 0 }
         select new Problem(
             false,
-            $"New nodes can go past the mirror: the newest, {node}, registered without the startup taint. "
-            + "Pods that start before its agent pull from the registry.",
+            $"The newest node, {node}, registered without the startup taint. "
+            + "On such a node, pods that start before the agent pull from the registry.",
             $"Register new nodes with a startup taint, such as {Node.StartupTaint}:NoSchedule. "
             + $"First read the warning about network plugins in {Advice.AutoscaledClusters}");
 

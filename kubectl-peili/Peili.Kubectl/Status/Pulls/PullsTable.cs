@@ -20,9 +20,9 @@ internal static class PullsTable
         ];
         if (rows.Count > 0)
         {
-            WriteRows(report, headings, rows);
-            report.Paragraph(
-                "bytes count only downloads of the pull: not layers that the node already had, or that an ImageSet had staged");
+            var shown = WriteRows(report, headings, rows);
+            var reasons = list.Nodes.SelectMany(node => node.Pulls).SelectMany(pull => pull.UpstreamReasons.Keys);
+            PullsLegend.Write(report, [.. shown.Select(heading => heading.Text)], reasons.ToHashSet(StringComparer.Ordinal));
         }
         else if (list.Nodes.Any(node => node.Error is null))
         {
@@ -38,10 +38,21 @@ internal static class PullsTable
         {
             report.Line($"{list.OmittedNodes} more nodes were not queried: select one with --node or --pod");
         }
+
+        if (list is { Pod: { } pod, Nodes: [var only, ..] })
+        {
+            report.Paragraph($"This is for the images of pod {pod}, on node {only.Node}.");
+        }
+
+        if (list.Namesake is { } namesake)
+        {
+            report.Paragraph(new Cell($"Another namespace has a pod of the same name. For that one, use --pod {namesake}", Tint.Yellow));
+        }
     }
 
     /// <summary>In a narrow terminal, omits the columns of zeros. If that is not enough, each pull gets several lines.</summary>
-    private static void WriteRows(TextReport report, Cell[] headings, List<Cell[]> rows)
+    /// <returns>The headings of the columns that it has written.</returns>
+    private static Cell[] WriteRows(TextReport report, Cell[] headings, List<Cell[]> rows)
     {
         Cell[][] all = [headings, .. rows];
         var used = Enumerable.Range(0, headings.Length).Where(column => rows.Exists(row => HasValue(row[column]))).ToArray();
@@ -49,7 +60,8 @@ internal static class PullsTable
         if (report.Fits(table))
         {
             report.Table(table);
-            return;
+            report.Line();
+            return table[0];
         }
 
         foreach (var row in rows)
@@ -57,6 +69,8 @@ internal static class PullsTable
             report.Facts([.. headings.Zip(row, (heading, cell) => (heading.Text, Value: cell)).Where(fact => HasValue(fact.Value))]);
             report.Line();
         }
+
+        return table[0];
     }
 
     private static bool HasValue(Cell cell) => cell.Text != "-" && cell.Text != ByteCount.Format(0) && cell.Text != Seconds(0);

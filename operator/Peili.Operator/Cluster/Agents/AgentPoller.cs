@@ -1,4 +1,5 @@
 using Peili.AgentApi;
+using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
 using Polly;
@@ -15,7 +16,7 @@ internal sealed partial class AgentPoller(
     ILogger<AgentPoller> logger)
 {
     /// <summary>In clusters up to this size whoever sees another number of members is asked at once.</summary>
-    public const int SmallCluster = 100;
+    public const int SmallCluster = CounterLag.SmallCluster;
 
     /// <summary>An agent does not announce that it reaches its peers again, so one that lacks any is asked this much sooner.</summary>
     private const int LackingPeersSpeedUp = 6;
@@ -45,9 +46,6 @@ internal sealed partial class AgentPoller(
 
     /// <summary>Only ImageSets need them. Without one, agents do not announce their pulls.</summary>
     private bool WantsInventories => cache.ImageSets.Items.Count > 0;
-
-    /// <summary>How old an answer may become, for its counters: a minute, and in large clusters as long as 10 answers a second take.</summary>
-    public static TimeSpan CounterInterval(int nodes) => TimeSpan.FromSeconds(Math.Max(60, nodes / 10));
 
     /// <summary>Asks until the token fires.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -250,8 +248,8 @@ internal sealed partial class AgentPoller(
             || (wantsInventory && !report.WasAskedForInventory)
             || (!report.IsReachable && age >= s_retry)
             || (member is null && age >= s_withoutTable)
-            || age >= CounterInterval(nodes)
-            || (report.LacksPeers && age >= CounterInterval(nodes) / LackingPeersSpeedUp)
+            || age >= CounterLag.ReadPeriod(nodes)
+            || (report.LacksPeers && age >= CounterLag.ReadPeriod(nodes) / LackingPeersSpeedUp)
             || (nodes <= SmallCluster && report is { IsReachable: true, Reply.Overlay: { } overlay } && overlay.Alive != Alive());
     }
 

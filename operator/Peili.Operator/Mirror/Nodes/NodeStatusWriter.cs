@@ -17,8 +17,6 @@ internal sealed class NodeStatusWriter(
     /// <summary>Counters are metrics. They are written with other changes, and alone this often, for those who read them here.</summary>
     private static readonly TimeSpan s_counterPeriod = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan s_minBytePeriod = TimeSpan.FromSeconds(10);
-
     private static readonly TimeSpan s_overlayPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>An outage changes all nodes at once. Its writes get a quarter of the operator's budget.</summary>
@@ -28,9 +26,7 @@ internal sealed class NodeStatusWriter(
     private readonly ConcurrentDictionary<string, DateTimeOffset> _countersWritten = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, (string Over, NodeMirrorStatusStatus Status)> _written = new(StringComparer.Ordinal);
 
-    /// <summary><c>kubectl peili status</c> adds up the byte counters. They cost the whole cluster one write a second at most.</summary>
-    private TimeSpan BytePeriod =>
-        TimeSpan.FromSeconds(Math.Clamp(reports.Count, s_minBytePeriod.TotalSeconds, s_counterPeriod.TotalSeconds));
+    private TimeSpan BytePeriod => CounterLag.WritePeriod(reports.Count);
 
     /// <summary>Writes the status of a node that belongs to a RegistryMirror.</summary>
     /// <returns>The time after which a postponed write is due; null if none is.</returns>

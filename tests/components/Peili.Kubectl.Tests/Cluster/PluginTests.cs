@@ -45,7 +45,7 @@ public sealed class PluginTests : IClassFixture<Scene>
         status.ExitCode.ShouldBe(1, status.Error);
         status.Output.ShouldContain("2 of 2 replicas ready; peili-operator-7c9 has led for");
         status.Output.ShouldContain("2 of 2 pods ready");
-        status.Output.ShouldContain("5 GiB from other nodes");
+        status.Output.ShouldMatch("5 GiB from other nodes.*up to 15s old");
         status.Output.ShouldMatch(@"default +False +3 +1 +1 +\d+[smh] +Degraded");
         status.Output.ShouldMatch(@"eks-al2023 +NeedsConfiguration +1 +0");
         status.Output.ShouldContain("Node node-b does not mirror, LayersDiscarded. discard_unpacked_layers is on Set it to false.");
@@ -267,9 +267,45 @@ public sealed class PluginTests : IClassFixture<Scene>
         var node = await RunAsync("peili", "check", "node-z");
         node.ExitCode.ShouldBe(3);
         node.Error.ShouldContain("kubectl peili nodes");
-        var elsewhere = await RunAsync("peili", "status", "--namespace", "elsewhere");
-        elsewhere.ExitCode.ShouldBe(1);
-        elsewhere.Output.ShouldContain("There is no operator in namespace elsewhere");
+    }
+
+    [Theory]
+    [InlineData(1, "status", "--namespace")]
+    [InlineData(1, "status", "--watch", "--namespace")]
+    [InlineData(3, "check", "node-a", "--namespace")]
+    [InlineData(3, "locate", "redis", "--namespace")]
+    [InlineData(3, "pulls", "--namespace")]
+    [InlineData(3, "load", "image.tar", "--namespace")]
+    [InlineData(3, "bundle", "--namespace")]
+    [InlineData(3, "coverage", "--peili-namespace")]
+    public async Task A_wrong_namespace_is_refused_with_the_right_one(int exitCode, params string[] arguments)
+    {
+        var result = await RunAsync(["peili", .. arguments, "shop"]);
+
+        result.Error.ShouldContain($"not in shop. Leave out {arguments[^1]}, or use {arguments[^1]} peili-system");
+        (result.ExitCode, result.Output).ShouldBe((exitCode, ""));
+    }
+
+    [Fact]
+    public async Task A_fault_of_a_ready_node_is_listed_as_wrong_and_keeps_the_exit_statuses()
+    {
+        await SetFindingsAsync("""[{"reason": "JobFailing", "severity": "Warning", "message": "a blob is damaged", "remedy": "Pull."}]""");
+        try
+        {
+            var nodes = await RunAsync("peili", "nodes", "--wrong");
+            var check = await RunAsync("peili", "check", "node-a");
+
+            nodes.Output.ShouldMatch("node-a +kubeadm +Compatible +True +JobFailing");
+            nodes.Error.ShouldBe("FROM PEERS counts since the agent's start, and is up to 15s old.\n");
+            check.OutputOrThrow("check").ShouldContain("needs the steps above");
+        }
+        finally
+        {
+            await SetFindingsAsync("null");
+        }
+
+        Task SetFindingsAsync(string findings) =>
+            _scene.PatchNodeAsync("node-a", new JsonObject { ["findings"] = JsonNode.Parse(findings) });
     }
 
     private Task<CommandResult> RunAsync(params string[] arguments) => Plugin.RunAsync(_scene.KubeConfig, null, arguments);

@@ -75,6 +75,35 @@ public sealed class PullsTests : IClassFixture<Scene>
     }
 
     [Fact]
+    public async Task A_bare_name_means_the_pod_in_default_and_its_namesake_in_the_context_is_mentioned()
+    {
+        using var agent = new AgentStandIn(status: s_status).Forwarding();
+        await _scene.ApplyAsync(Scene.Any("", "v1", "namespaces", "Namespace", isNamespaced: false), """{"metadata": {"name": "twin"}}""");
+        foreach (var space in new[] { "default", "twin" })
+        {
+            await _scene.ApplyAsync(
+                Scene.Any("", "v1", "pods", "Pod", isNamespaced: true),
+                $$"""
+                {
+                  "metadata": {"name": "db-0", "namespace": "{{space}}"},
+                  "spec": {"nodeName": "node-a", "containers": [{"name": "db", "image": "redis:7"}]}
+                }
+                """);
+        }
+
+        var config = Path.Combine(agent.Folder, "kubeconfig");
+        File.Copy(_scene.KubeConfig, config);
+        string[] setNamespace = ["--kubeconfig", config, "config", "set-context", "--current", "--namespace", "twin"];
+        (await Command.RunAsync("kubectl", setNamespace, "", TestContext.Current.CancellationToken)).OutputOrThrow("kubectl config");
+
+        var bare = await Plugin.RunAsync(config, agent.Folder, "peili", "pulls", "--pod", "db-0");
+        var qualified = await Plugin.RunAsync(config, agent.Folder, "peili", "pulls", "--pod", "twin/db-0");
+
+        bare.OutputOrThrow("pulls").ShouldMatch("pod default/db-0, on node node-a.\n.*use --pod twin/db-0\n$");
+        qualified.OutputOrThrow("pulls").ShouldEndWith("pod twin/db-0, on node node-a.\n");
+    }
+
+    [Fact]
     public async Task An_older_agent_is_reported_as_such()
     {
         using var agent = new AgentStandIn(status: s_status with { Pulls = null }).Forwarding();

@@ -2,6 +2,7 @@ using Peili.Crds;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.LoadedImages;
+using Peili.Kubectl.Status.Nodes;
 using Peili.Kubectl.Status.Overview;
 using Peili.Kubernetes.Models;
 using static Peili.Kubectl.Tests.Support.Statuses;

@@ -47,9 +47,9 @@ public sealed class NodeProblemsTests
     {
         var report = new TextReport(color: false, width: 80);
 
-        NodesTable.Write(report, [NodeOf("a", "HostsNotWritten")], 1, Now);
+        NodesTable.Write(report, [NodeOf("a", "HostsNotWritten")], [], 1, Now);
 
-        report.ToString().ShouldMatch("a +generic +Compatible +- +Inspecting +2 ");
+        report.ToString().ShouldMatch("a +unknown +Compatible +- +Inspecting +2 ");
     }
 
     [Theory]

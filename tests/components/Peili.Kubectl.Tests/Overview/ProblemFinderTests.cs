@@ -47,7 +47,8 @@ public sealed class ProblemFinderTests
 
         var problems = Find(s_operator, [s_mirror], node with { Status = node.Status! with { Findings = [finding] } });
 
-        problems.ShouldHaveSingleItem().ShouldBe(new Problem(true, "On a, a job of the agent fails: full.", "Do so."));
+        problems.ShouldHaveSingleItem()
+            .ShouldBe(new Problem(true, "On a, a job of the agent fails: full.", "Do so.") { Reason = "JobFailing" });
     }
 
     [Theory]
@@ -62,7 +63,7 @@ public sealed class ProblemFinderTests
 
         var problems = Find(s_operator, [s_mirror], one, one with { Metadata = new ObjectMeta { Name = "a" } });
 
-        problems.ShouldHaveSingleItem().ShouldBe(new Problem(isWrong, "On a, b, it stays.", "Do so."));
+        problems.ShouldHaveSingleItem().ShouldBe(new Problem(isWrong, "On a, b, it stays.", "Do so.") { Reason = reason });
     }
 
     [Fact]

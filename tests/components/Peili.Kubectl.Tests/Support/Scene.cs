@@ -71,8 +71,12 @@ public sealed class Scene : IAsyncLifetime
     }
 
     /// <summary>Has a node's overlay report another number of blobs.</summary>
-    public Task ChangeDigestsAsync(string node, int digests) => _client!.PatchAsync(
-        Nodes, new NamespacedName(null, node), Patch.Merge(new JsonObject { ["status"] = new JsonObject { ["overlay"] = new JsonObject { ["digests"] = digests } } }), Cancellation, "status");
+    public Task ChangeDigestsAsync(string node, int digests) =>
+        PatchNodeAsync(node, new JsonObject { ["overlay"] = new JsonObject { ["digests"] = digests } });
+
+    /// <summary>Merges fields into the status of a NodeMirrorStatus.</summary>
+    public Task PatchNodeAsync(string node, JsonObject status) => _client!.PatchAsync(
+        Nodes, new NamespacedName(null, node), Patch.Merge(new JsonObject { ["status"] = status }), Cancellation, "status");
 
     /// <summary>A kubeconfig for a user with this ClusterRole and nothing else.</summary>
     public async Task<string> KubeConfigOfAsync(string user, string? role)
@@ -162,7 +166,11 @@ public sealed class Scene : IAsyncLifetime
             Any("apps", "v1", "deployments", "Deployment", isNamespaced: true),
             $$$"""
             {
-              "metadata": {"name": "peili-operator", "namespace": "peili-system"},
+              "metadata": {
+                "name": "peili-operator",
+                "namespace": "peili-system",
+                "labels": {"app.kubernetes.io/name": "peili", "app.kubernetes.io/component": "operator"}
+              },
               "spec": {
                 "replicas": 2,
                 "selector": {"matchLabels": {"app.kubernetes.io/name": "peili"}},

@@ -43,6 +43,12 @@ internal static class Statuses
         },
     };
 
+    public static NodeMirrorStatus ReadyNode(string name)
+    {
+        var node = NodeOf(name, "Mirroring", "The node mirrors images.");
+        return node with { Status = node.Status! with { Conditions = [node.Status.Conditions[0] with { Status = "True" }] } };
+    }
+
     public static NodeMirrorStatus NodeWithPlan(string name, Verdict verdict, string plan = Plan, string? otherFault = null)
     {
         var node = otherFault is null ? NodeOf(name, "ConfigPathUnset", plan) : NodeOf(name, otherFault);

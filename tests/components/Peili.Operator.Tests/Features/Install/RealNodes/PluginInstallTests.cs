@@ -44,7 +44,7 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         var installed = await InstallAsync(cluster, release);
         foreach (var node in cluster.Nodes)
         {
-            installed.ShouldMatch($@"{node.Name} +generic +Compatible +True");
+            installed.ShouldMatch($@"{node.Name} +unknown +Compatible +True");
         }
 
         var coverage = await cluster.PluginAsync("coverage", "-n", "peili-system", "--skip-sandbox", "-o", "json");
@@ -146,9 +146,9 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
 
         var hosts = cluster.ReadHosts();
         (await InstallAsync(cluster, release, "--registry", registry, "--mode", "Inspect"))
-            .ShouldMatch(@"node1 +generic +Compatible +- +Inspecting");
+            .ShouldMatch(@"node1 +unknown +Compatible +- +Inspecting");
         cluster.ReadHosts().ShouldBe(hosts);
-        (await InstallAsync(cluster, release, "--registry", registry, "--mode", "Mirror")).ShouldMatch(@"node1 +generic +Compatible +True");
+        (await InstallAsync(cluster, release, "--registry", registry, "--mode", "Mirror")).ShouldMatch(@"node1 +unknown +Compatible +True");
 
         await cluster.Machines.Upstream.StopAsync();
         var late = await cluster.Kubernetes.AddNodeAsync(new KubernetesNodeOptions { Containerd = ContainerdRelease.V1_6 }, Cancellation);

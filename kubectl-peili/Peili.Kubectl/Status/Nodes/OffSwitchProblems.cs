@@ -1,10 +1,9 @@
 using Peili.Crds;
 using Peili.Flavors;
 using Peili.Kubectl.Common;
-using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
 
-namespace Peili.Kubectl.Status.Overview;
+namespace Peili.Kubectl.Status.Nodes;
 
 /// <summary>Names the nodes whose containerd may still ask the agent, although the mode of their RegistryMirror is Inspect.</summary>
 internal static class OffSwitchProblems
@@ -16,7 +15,8 @@ internal static class OffSwitchProblems
         var byMirror = nodes.Where(node => node.Status is { } status && NamesAgent(status))
             .OrderBy(node => node.Key.Name, StringComparer.Ordinal).ToLookup(node => node.Status!.Mirror, StringComparer.Ordinal);
         return mirrors.Where(mirror => mirror.Spec.Mode == MirrorMode.Inspect)
-            .SelectMany(mirror => Describe(mirror, [.. byMirror[mirror.Key.Name]]));
+            .SelectMany(mirror => Describe(mirror, [.. byMirror[mirror.Key.Name]]))
+            .Select(problem => problem with { Reason = "NotSwitchedOff" });
     }
 
     private static IEnumerable<Problem> Describe(RegistryMirror mirror, List<NodeMirrorStatus> left)

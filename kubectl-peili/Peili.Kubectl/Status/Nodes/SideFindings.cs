@@ -3,7 +3,7 @@ using Peili.Flavors;
 using Peili.Kubectl.Common;
 using Peili.Terminal;
 
-namespace Peili.Kubectl.Status.Overview;
+namespace Peili.Kubectl.Status.Nodes;
 
 /// <summary>Names the findings that change no verdict, each once for all nodes that have it.</summary>
 internal static class SideFindings
@@ -13,17 +13,20 @@ internal static class SideFindings
     /// <summary>The work that fails on nodes whose containerd is compatible. Any other node has it in its plan.</summary>
     public static IEnumerable<Problem> OfFailingJobs(IEnumerable<NodeMirrorStatus> nodes) =>
         from found in Group(nodes.Where(node => node.Status?.Verdict == Verdict.Compatible), nameof(Finding.JobFailing))
-        select new Problem(true, $"On {found.Names}, a job of the agent fails: {found.Message}.", found.Remedy);
+        select new Problem(true, $"On {found.Names}, a job of the agent fails: {found.Message}.", found.Remedy) { Reason = found.Reason };
 
     /// <summary>Hosts files from the past of a node. Those that containerd still reads are wrong.</summary>
     public static IEnumerable<Problem> OfLeftoverHosts(IEnumerable<NodeMirrorStatus> nodes) =>
         from found in Group(nodes, nameof(Finding.HostsLeftOver), nameof(Finding.HostsDirectoryUnused))
-        select new Problem(found.Reason == nameof(Finding.HostsLeftOver), $"On {found.Names}, {found.Message}.", found.Remedy);
+        select new Problem(found.Reason == nameof(Finding.HostsLeftOver), $"On {found.Names}, {found.Message}.", found.Remedy)
+        {
+            Reason = found.Reason,
+        };
 
     /// <summary>Settings of the platform that lead pulls past the agent, or only to it.</summary>
     public static IEnumerable<Problem> OfPlatformHosts(IEnumerable<NodeMirrorStatus> nodes) =>
         from found in Group(nodes, nameof(Finding.AgentBypassed), nameof(Finding.FallbackMissing))
-        select new Problem(false, $"On {found.Names}, {found.Message}.", found.Remedy);
+        select new Problem(false, $"On {found.Names}, {found.Message}.", found.Remedy) { Reason = found.Reason };
 
     private static IEnumerable<SharedFinding> Group(IEnumerable<NodeMirrorStatus> nodes, params string[] reasons) =>
         from node in nodes

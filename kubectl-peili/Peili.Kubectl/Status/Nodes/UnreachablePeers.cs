@@ -1,9 +1,8 @@
 using Peili.Crds;
 using Peili.Kubectl.Common;
-using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
 
-namespace Peili.Kubectl.Status.Overview;
+namespace Peili.Kubectl.Status.Nodes;
 
 /// <summary>Names the nodes that mirror, but cannot reach some of the others.</summary>
 internal static class UnreachablePeers
@@ -22,7 +21,8 @@ internal static class UnreachablePeers
             + "select the nodes of one site by spec.nodeSelector. See docs/install.md#firewall";
         foreach (var group in groups.Take(MaxGroups))
         {
-            yield return new Problem(true, $"On {NameList.Join([.. group.Order(StringComparer.Ordinal)], MaxNames)}: {group.Key}", remedy);
+            var names = NameList.Join([.. group.Order(StringComparer.Ordinal)], MaxNames);
+            yield return new Problem(true, $"On {names}: {group.Key}", remedy) { Reason = NodeRow.SomePeersUnreachable };
         }
 
         var others = groups.Skip(MaxGroups).Sum(group => group.Count());
