@@ -5,7 +5,8 @@ namespace Peili.Docs.Tests;
 /// <summary>Every block says what it is. CONTRIBUTING.md explains the words.</summary>
 public sealed class BlockTests
 {
-    private static readonly string[] s_texts = ["text", "text output", "toml", "yaml", "yaml serve", "yaml configure", "yaml registries", "promql"];
+    private static readonly string[] s_texts =
+        ["text", "text output", "text cluster", "toml", "yaml", "yaml serve", "yaml configure", "yaml registries", "promql"];
 
     [Fact]
     public void Every_block_of_commands_is_run_by_a_test_or_says_why_not()

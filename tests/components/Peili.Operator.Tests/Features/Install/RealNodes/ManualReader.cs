@@ -9,19 +9,28 @@ namespace Peili.Operator.Tests.Features.Install.RealNodes;
 
 /// <summary>
 /// Runs the <c>sh cluster</c> blocks of the manual in a shell, as a reader pastes them. Only the names that readers must choose themselves
-/// are replaced, and <c>make package</c> yields the package that the tests have built.
+/// are replaced, and <c>make package</c> yields the package that the tests have built. A <c>text cluster</c> block that follows such a
+/// block must match its output.
 /// </summary>
 internal sealed partial class ManualReader(RealCluster cluster, string package, params string[] pages) : IDisposable
 {
+    private const string Commands = "sh cluster";
+    private const string Output = "text cluster";
+
     private readonly string _directory = Directory.CreateTempSubdirectory("peili-manual-").FullName;
     private readonly HashSet<(string Page, string Text)> _executed = [];
 
     /// <summary>The reader's own names, by the examples in the manual.</summary>
     public Dictionary<string, string> Names { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The blocks of the pages that have not been run.</summary>
+    /// <summary>The commands of the pages that have not been run, and the output in any page that has not been compared.</summary>
     public IEnumerable<(string Page, string Text)> Unexecuted =>
-        pages.SelectMany(page => ReadBlocks(page, "sh cluster").Select(text => (page, text))).Except(_executed);
+        pages.SelectMany(page => ReadBlocks(page, Commands).Select(text => (page, text)))
+            .Concat(AllPages.SelectMany(page => ReadBlocks(page, Output).Select(text => (page, text))))
+            .Except(_executed);
+
+    private static IEnumerable<string> AllPages => Directory.EnumerateFiles(Checkout.PathOf("docs"), "*.md", SearchOption.AllDirectories)
+        .Select(file => Path.GetRelativePath(Checkout.PathOf(), file)).Append("README.md");
 
     /// <summary>Saves a file in the reader's working directory.</summary>
     public void Save(string name, string text)
@@ -38,9 +47,10 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
     /// <param name="page">The page's path.</param>
     /// <param name="containing">A text that only this block contains.</param>
     /// <param name="machine">Where it runs, if it has to reach the registry.</param>
-    public async Task<string> RunAsync(string page, string containing, Machine? machine = null)
+    /// <param name="exitCode">The expected exit status, for a block that shows a fault.</param>
+    public async Task<string> RunAsync(string page, string containing, Machine? machine = null, int exitCode = 0)
     {
-        var block = FindBlock(page, "sh cluster", containing);
+        var block = FindBlock(page, Commands, containing);
         _executed.Add((page, block));
         var script = $$"""
             set -e
@@ -58,9 +68,15 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
         var result = machine is null
             ? await Command.RunAsync("env", arguments, "", cancellation)
             : await machine.RunAsync("env", arguments, cancellation);
-        if (result.ExitCode != 0)
+        if (result.ExitCode != exitCode)
         {
             Assert.Fail($"{page}: {result.Error}\n{block}\n{result.Output}\n{await cluster.DescribeAsync()}");
+        }
+
+        if (FindShownOutput(page, block) is { } shown)
+        {
+            _executed.Add((page, shown));
+            ShownOutput.ShouldBeIn(ReplaceNames(shown), result.Output, page);
         }
 
         return result.Output + result.Error;
@@ -70,6 +86,13 @@ internal sealed partial class ManualReader(RealCluster cluster, string package, 
 
     private static string FindBlock(string page, string kind, string containing) =>
         ReadBlocks(page, kind).Where(text => text.Contains(containing, StringComparison.Ordinal)).ShouldHaveSingleItem(containing);
+
+    private static string? FindShownOutput(string page, string commands)
+    {
+        var blocks = Block().Matches(File.ReadAllText(Checkout.PathOf(page)));
+        var next = blocks.First(block => block.Groups["text"].Value == commands).NextMatch();
+        return next.Groups["kind"].Value == Output ? next.Groups["text"].Value : null;
+    }
 
     private static IEnumerable<string> ReadBlocks(string page, string kind) => Block().Matches(File.ReadAllText(Checkout.PathOf(page)))
         .Where(block => block.Groups["kind"].Value == kind)

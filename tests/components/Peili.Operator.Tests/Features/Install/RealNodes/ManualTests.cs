@@ -1,6 +1,7 @@
 using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Upstream;
 using Peili.Operator.Tests.RealNodes;
 
@@ -15,6 +16,8 @@ public sealed class ManualTests
     private const string Install = "docs/install.md";
     private const string Configure = "docs/configure.md";
     private const string Incidents = "docs/incidents.md";
+    private const string Outages = "docs/outages.md";
+    private const string Troubleshooting = "docs/troubleshooting.md";
     private const string Upgrade = "docs/upgrade.md";
 
     [Fact]
@@ -26,12 +29,14 @@ public sealed class ManualTests
         var hosts = cluster.ReadHosts();
         using var reader = new ManualReader(cluster, Checkout.Package!, Readme, Install, Incidents, Configure, Upgrade);
         reader.Names["registry.example"] = UpstreamRegistry.Host;
-        reader.Names["redis:7"] = await PublishAppAsync(cluster);
+        reader.Names["redis:7"] = (await PublishAppAsync(cluster, "app", seed: 1)).ByTag;
 
         // A reader ends it with Ctrl-C.
         reader.Names[" --watch"] = "";
 
         await InstallWithPluginAsync(cluster, reader);
+        await CheckCoverageAsync(cluster, reader);
+        await FindBrokenNodeAsync(cluster, reader);
         await StopLeakedImageAsync(cluster, reader);
         await SwitchOffAndOnAsync(cluster, reader);
         await ConfigureAsync(cluster, reader);
@@ -45,20 +50,23 @@ public sealed class ManualTests
         reader.Unexecuted.ShouldBeEmpty();
     }
 
-    private static async Task<string> PublishAppAsync(RealCluster cluster)
+    private static async Task<PushedImage> PublishAppAsync(RealCluster cluster, string name, int seed)
     {
         var recipe = new ImageRecipe
         {
-            Seed = 1,
+            Seed = seed,
             Files = [new ImageFile("bin/busybox", KubernetesCluster.Busybox)],
             Command = ["/bin/busybox", "timeout", "3600", "/bin/busybox", "sleep", "3600"],
         };
-        return (await cluster.Machines.PublishAsync(recipe, "team/app", "v1", TestContext.Current.CancellationToken)).ByTag;
+        return await cluster.Machines.PublishAsync(recipe, $"team/{name}", "v1", TestContext.Current.CancellationToken);
     }
 
     private static async Task InstallWithPluginAsync(RealCluster cluster, ManualReader reader)
     {
-        (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +generic +Compatible +- +Inspecting");
+        (await reader.RunAsync(Readme, "make package")).ShouldMatch("node2 +unknown +Compatible +- +Inspecting");
+
+        // README's command has come first.
+        reader.Names["installing Peili"] = "upgrading to Peili";
         await reader.RunAsync(Install, "install --mode Inspect");
         (await reader.RunAsync(Install, "kubectl get nodemirrorstatus\n")).ShouldContain("PENDING");
         await reader.RunAsync(Install, "kubectl label nodes");
@@ -69,9 +77,47 @@ public sealed class ManualTests
         await AssertMirroringAsync(cluster);
         (await cluster.KubectlAsync("get", "registrymirror", "default", "-o", "jsonpath={.spec.nodeSelector.mirror}")).ShouldBe("peili");
         await reader.RunAsync(Install, "install --mode Mirror");
+        await reader.RunAsync(Install, "kubectl peili status");
 
-        (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch("FROM PEERS[^$]*team/app");
+        (await reader.RunAsync(Install, "kubectl run first")).ShouldMatch(@"node2 +\S+/team/app:v1 .*s.* [\d.]+ MiB +0 B +0 B ");
         (await reader.RunAsync(Upgrade, "kubectl describe")).ShouldContain("Progressing");
+    }
+
+    /// <summary>Both nodes have the image of one workload, and one node has that of the other.</summary>
+    private static async Task CheckCoverageAsync(RealCluster cluster, ManualReader reader)
+    {
+        var report = await PublishAppAsync(cluster, "report", seed: 3);
+        await cluster.PullAsync(0, report.ByTag);
+        await cluster.WaitAnnouncedAsync(1, report);
+        await cluster.KubectlAsync("create", "deployment", "app", "--replicas=0", $"--image={reader.Names["redis:7"]}");
+        await cluster.KubectlAsync("create", "cronjob", "report", "--schedule=0 0 29 2 *", $"--image={report.ByTag}");
+
+        await reader.RunAsync(Outages, "coverage --all-namespaces");
+
+        await cluster.KubectlAsync("delete", "deployment/app", "cronjob/report");
+    }
+
+    /// <summary>Removes <c>config_path</c> from one node's containerd, and restores it.</summary>
+    private static async Task FindBrokenNodeAsync(RealCluster cluster, ManualReader reader)
+    {
+        var node = cluster.Nodes[1];
+        var path = Path.Combine(node.Directory, "etc/containerd/config.toml");
+        var lines = await File.ReadAllLinesAsync(path, TestContext.Current.CancellationToken);
+        await ReconfigureAsync(lines.Where(line => !line.Contains("config_path", StringComparison.Ordinal)), "NeedsConfiguration");
+
+        await reader.RunAsync(Troubleshooting, "kubectl peili status\n", exitCode: 1);
+
+        await ReconfigureAsync(lines, "Mirroring");
+
+        async Task ReconfigureAsync(IEnumerable<string> configuration, string reason)
+        {
+            await File.WriteAllLinesAsync(path, configuration, TestContext.Current.CancellationToken);
+            await node.Containerd.RestartAsync(Signal.Terminate, TestContext.Current.CancellationToken);
+            const string Reasons = """jsonpath={..conditions[?(@.type=="Ready")].reason} {..conditions[?(@.type=="Progressing")].reason}""";
+            await RealCluster.IsTrueAsync(
+                async () => await cluster.KubectlAsync("get", "registrymirror", "default", "-o", Reasons) == $"{reason} RolledOut",
+                $"the RegistryMirror reports {reason}");
+        }
     }
 
     private static async Task StopLeakedImageAsync(RealCluster cluster, ManualReader reader)
