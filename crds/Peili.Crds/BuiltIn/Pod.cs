@@ -24,6 +24,13 @@ internal sealed record Pod : ApiObject
 
     public bool IsReady => Status?.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
 
+    /// <summary>
+    /// True if Kubernetes has marked the pod as not ready because its node is not. kubelet's last report then still has ready containers.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsOnLostNode =>
+        !IsReady && Status?.Conditions?.Any(condition => condition is { Type: "ContainersReady", Status: "True" }) == true;
+
     public bool IsRunning => Status?.ContainerStatuses?.Any(container => container.State?.Running is not null) == true;
 
     /// <summary>Whether a container of it runs, or ran.</summary>

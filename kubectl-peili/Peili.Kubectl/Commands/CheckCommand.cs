@@ -46,6 +46,7 @@ internal static class CheckCommand
         Pod? pod = null;
         CheckReport? live = null;
         string? whyNot = null;
+        var isPodUnread = false;
         try
         {
             progress.Say($"looking for the agent of node {name}");
@@ -63,10 +64,15 @@ internal static class CheckCommand
         catch (ApiException exception)
         {
             whyNot = Advice.For(exception);
+            isPodUnread = pod is null;
         }
 
         var mirrors = await Allowed.OrNullAsync(installation.ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []);
-        var check = new NodeCheckup(status, pod, live, whyNot) { SideFaults = SideProblems.FindFaults(mirrors ?? [], status) };
+        var check = new NodeCheckup(status, pod, live, whyNot)
+        {
+            SideFaults = SideProblems.FindFaults(mirrors ?? [], status),
+            IsPodUnread = isPodUnread,
+        };
         return new Answer(JsonSerializer.SerializeToUtf8Bytes(check.ToResult(), CheckupJson.Readable().CheckupResult), report => CheckupTable.Write(report, check, DateTimeOffset.UtcNow), StatusOf(check));
     }
 

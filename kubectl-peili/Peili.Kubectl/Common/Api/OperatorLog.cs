@@ -16,7 +16,8 @@ internal static partial class OperatorLog
         DateTimeOffset now,
         CancellationToken cancellationToken)
     {
-        var unready = pods.Where(pod => pod is { IsReady: false, Metadata.DeletionTimestamp: null } && !PodStartup.IsInProgress(pod, now));
+        var unready = pods.Where(pod => pod is { IsReady: false, IsOnLostNode: false, Metadata.DeletionTimestamp: null })
+            .Where(pod => !PodStartup.IsInProgress(pod, now));
         if (unready.FirstOrDefault(pod => PodStartup.RunningSince(pod) is not null) is not { } running)
         {
             return null;

@@ -30,7 +30,13 @@ internal sealed record OperatorOverview(
                 .Select(pod => $"{pod.Metadata.Name}: {pod.Trouble}")])
     {
         IsRolloutStuck = Troubles.Count > 0 && deployment?.Status is { } status && status.UpdatedReplicas < status.Replicas;
+        LostNodes = [.. (pods ?? []).Where(pod => pod is { IsOnLostNode: true, Metadata.DeletionTimestamp: null })
+            .Select(pod => pod.Spec?.NodeName).OfType<string>()];
     }
+
+    /// <summary>The nodes that have a pod of the operator, and are not ready.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> LostNodes { get; } = [];
 
     /// <summary>True if pods of a former template remain, and a pod does not start.</summary>
     [JsonIgnore]

@@ -57,19 +57,29 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
             findObstacle: () => _obstacle);
     }
 
+    /// <summary>A replica on a node that is down does not hold up the installation, as long as another one is ready.</summary>
+    public static bool IsOperatorRolledOut(Deployment? deployment, IEnumerable<Pod> pods)
+    {
+        var lost = pods.Count(pod => pod is { IsOnLostNode: true, Metadata.DeletionTimestamp: null });
+        return deployment is { Status: { } status, Spec.Replicas: var wanted }
+            && status.ObservedGeneration >= deployment.Metadata.Generation
+            && status.Replicas == wanted
+            && status.UpdatedReplicas == wanted
+            && (status.ReadyReplicas == wanted || (status.ReadyReplicas > 0 && status.ReadyReplicas + lost >= wanted));
+    }
+
     private async Task<string?> FindPendingOperatorAsync(string agentImage, CancellationToken cancellationToken)
     {
         _obstacle = null;
         var deployment = await installation.ReadDeploymentAsync(cancellationToken);
-        if (deployment is { Status: { } status, Spec.Replicas: var wanted } && status.ObservedGeneration >= deployment.Metadata.Generation
-            && status.Replicas == wanted && status.UpdatedReplicas == wanted && status.ReadyReplicas == wanted)
+        var pods = await installation.ReadOperatorPodsAsync(cancellationToken);
+        if (IsOperatorRolledOut(deployment, pods))
         {
             return null;
         }
 
         // Pods of an earlier attempt may still be there.
         var image = agentImage.Replace($"/{OwnImages.Agent}:", $"/{OwnImages.Operator}:", StringComparison.Ordinal);
-        var pods = await installation.ReadOperatorPodsAsync(cancellationToken);
         var current = pods.Where(pod => pod.Metadata.Annotations?.GetValueOrDefault(Manifests.ImageAnnotation) == image).ToList();
         foreach (var pod in current)
         {

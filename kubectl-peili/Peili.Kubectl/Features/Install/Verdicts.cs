@@ -14,7 +14,7 @@ internal static class Verdicts
     {
         report.Line();
         NodesTable.Write(report, rollout.Nodes, rollout.Mirrors, rollout.Nodes.Count, now);
-        foreach (var sentence in NodeRow.ExplainFlavors(rollout.Nodes.Select(node => node.Status?.Flavor)))
+        foreach (var sentence in NodesTable.Explain(rollout.Nodes, rollout.Nodes.Count))
         {
             report.Paragraph(sentence);
         }

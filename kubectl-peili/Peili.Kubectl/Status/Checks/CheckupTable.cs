@@ -111,7 +111,7 @@ internal static class CheckupTable
     {
         if (check.Pod is not { } pod)
         {
-            return "no pod";
+            return check.IsPodUnread ? "unknown, because the pods could not be read" : "no pod";
         }
 
         if (pod.IsReady)
@@ -128,6 +128,18 @@ internal static class CheckupTable
     private static bool IsAboutPlatformHosts(NodeFinding finding) =>
         finding.Reason is nameof(Finding.AgentBypassed) or nameof(Finding.FallbackMissing);
 
+    /// <summary>A node that is down, or cut off, has no finding with a remedy.</summary>
+    private static string AdviseOnNetwork(NodeCheckup check)
+    {
+        if (check.Pod is { IsOnLostNode: true })
+        {
+            return $" {NodeRow.NotReadyInKubernetes}\nWhat to do: kubectl describe node {check.Node.Key.Name}";
+        }
+
+        var isCutOff = check.Pod is { Trouble: null } && NodeRow.ReadyOf(check.Node)?.Reason is "Unreachable" or "NoPeers";
+        return isCutOff ? "\nWhat to do: Check that the node is up, and that its ports are open. See docs/install.md#firewall" : "";
+    }
+
     private static string NextOf(NodeCheckup check) => check switch
     {
         { Verdict: Verdict.Compatible, IsReady: true } when NeedsSteps(check) => "The node is ready, but needs the steps above.",
@@ -142,7 +154,7 @@ internal static class CheckupTable
             + "set spec.containerd.remediation: Restart in the RegistryMirror.",
         { Verdict: Verdict.NeedsConfiguration } =>
             "Take the steps above, in that order. The operator's remediation cannot repair this node.",
-        _ when IsReasonBelow(check) => $"Reason: {NodeRow.ReadyOf(check.Node)!.Message.Split('\n')[0]}",
+        _ when IsReasonBelow(check) => $"Reason: {NodeRow.ReadyOf(check.Node)!.Message.Split('\n')[0]}{AdviseOnNetwork(check)}",
         _ => "The status is not known yet. Try again in a minute, then run kubectl peili status.",
     };
 }

@@ -16,6 +16,9 @@ internal sealed record NodeCheckup(NodeMirrorStatus Node, Pod? Pod, LiveReport? 
     /// <summary>The faults that <c>status</c> reports for this node besides its readiness.</summary>
     public IReadOnlyList<Problem> SideFaults { get; init; } = [];
 
+    /// <summary>True if the agents' pods could not be listed, so that a missing <see cref="Pod"/> means nothing.</summary>
+    public bool IsPodUnread { get; init; }
+
     /// <summary>The agent's verdict, else the operator's.</summary>
     public Verdict Verdict => Live is null ? Seen : Enum.Parse<Verdict>(Live.Verdict.ToString());
 

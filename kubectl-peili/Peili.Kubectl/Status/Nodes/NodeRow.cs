@@ -10,6 +10,8 @@ internal static class NodeRow
     /// <summary>The reason of PeersReachable for a node that stays ready, but cannot reach some of the others.</summary>
     public const string SomePeersUnreachable = nameof(SomePeersUnreachable);
 
+    public const string NotReadyInKubernetes = "Kubernetes also reports the node as not ready.";
+
     private const string Ready = "Ready";
 
     /// <summary>Whether the node mirrors.</summary>

@@ -30,7 +30,7 @@ internal static class NodesTable
     /// <summary>Returns the sentences that explain the table of these nodes, out of so many.</summary>
     public static IEnumerable<string> Explain(IReadOnlyList<NodeMirrorStatus> nodes, int all)
     {
-        if (nodes.Any(node => node.Status?.Bytes is not null))
+        if (nodes.Count > 0)
         {
             yield return $"FROM PEERS counts since the agent's start, and is up to {Age.Of(CounterLag.MaxAge(all))} old.";
         }
@@ -80,7 +80,7 @@ internal static class NodesTable
         ];
     }
 
-    /// <summary>Returns the most serious thing to know: why the node is not ready, another fault, a warning, or that it works.</summary>
+    /// <summary>Returns the reasons of all faults, with the message of the first. Without a fault, returns the node's state.</summary>
     private static (string Reason, string Message) ReasonOf(NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors)
     {
         if (NodeRow.ReadyOf(node) is not { } ready)
@@ -89,14 +89,15 @@ internal static class NodesTable
         }
 
         var isInspected = NodeRow.IsInspected(node);
+        var faults = SideProblems.FindFaults(mirrors, node).Select(fault => (fault.Reason, Message: fault.What)).ToList();
         if (!isInspected && !NodeRow.IsReady(node))
         {
-            return (ready.Reason, ready.Message);
+            faults.Insert(0, (ready.Reason, ready.Message));
         }
 
-        if (SideProblems.FindFaults(mirrors, node) is [var fault, ..])
+        if (faults.Count > 0)
         {
-            return (fault.Reason, fault.What);
+            return (string.Join(',', faults.Select(fault => fault.Reason).Distinct(StringComparer.Ordinal)), faults[0].Message);
         }
 
         if (isInspected)

@@ -55,6 +55,14 @@ internal static class ProblemFinder
             yield return Problem.Waiting(true, "The operator is starting, so this status may be outdated.");
             yield break;
         }
+        else if (@operator.Ready < @operator.Replicas && @operator is { LostNodes: [var node, ..], Troubles: [] })
+        {
+            yield return new(
+                true,
+                $"{@operator.Ready} of {@operator.Replicas} replicas of the operator are ready, because node {node} is not ready. "
+                + "If the node stays down, Kubernetes starts the replica elsewhere.",
+                $"kubectl describe node {node}");
+        }
         else if (@operator.Replicas is { } wanted && @operator.Ready < wanted)
         {
             yield return new(

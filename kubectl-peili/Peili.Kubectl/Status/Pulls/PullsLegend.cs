@@ -42,5 +42,6 @@ internal static class PullsLegend
         }
 
         report.Paragraph("The bytes count only downloads: not layers that the node already had, or that an ImageSet had staged.");
+        report.Paragraph("A pull is listed even if it has failed afterwards. The pod's events show its result.");
     }
 }

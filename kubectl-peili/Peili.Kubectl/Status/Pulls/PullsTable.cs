@@ -26,7 +26,9 @@ internal static class PullsTable
         }
         else if (list.Nodes.Any(node => node.Error is null))
         {
-            report.Paragraph("no pull is recorded: an agent keeps the last 100 pulls that downloaded something, until it restarts");
+            report.Paragraph(
+                "no pull is recorded: an agent keeps the last 100 pulls that downloaded something, until it restarts. "
+                + "It records none in the mode Inspect, or for images that spec.registries or spec.filters exclude.");
         }
 
         foreach (var node in list.Nodes.Where(node => node.Error is not null))

@@ -33,6 +33,20 @@ public sealed class SideProblemsTests
     }
 
     [Fact]
+    public void The_table_has_all_faults_of_a_node_even_if_it_is_not_ready()
+    {
+        var (mirror, full) = WithFault("DiskFull");
+        var status = full.Status! with
+        {
+            Conditions = [NodeOf("a", "NoPeers").Status!.Conditions[0], full.Status.Conditions[1]],
+            Findings = WithFault("JobFailing").Node.Status!.Findings,
+        };
+
+        Print(report => NodesTable.Write(report, [full with { Status = status }], [mirror], 1, Now))
+            .ShouldContain(" NoPeers,DiskFull,JobFailing ");
+    }
+
+    [Fact]
     public void A_note_is_no_fault()
     {
         var (mirror, node) = WithFault("HostsDirectoryUnused");
