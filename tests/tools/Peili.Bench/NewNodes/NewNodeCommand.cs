@@ -37,10 +37,10 @@ internal static class NewNodeCommand
         var taintDelay = all.Max(round => round.Untainted - round.Served);
         Figure[] figures =
         [
-            new("newnode.control.s", "a plain DaemonSet runs, after the registration", all.Select(round => round.Control).Median(), "s"),
-            new("newnode.registry.s", "from then until a peer serves; Peili from a registry", DelayOf(registry), "s", Target.AtMost(1)),
-            new("newnode.plugin.s", "the same; Peili from the plugin", DelayOf(plugin), "s", Target.AtMost(4)),
-            new("newnode.taint.s", "from then until the startup taint goes, at worst", taintDelay, "s", Target.AtMost(0.7)),
+            new("newnode.control.s", "until a plain DaemonSet runs on it", all.Select(round => round.Control).Median(), "s"),
+            new("newnode.registry.s", "extra for Peili, if installed from a registry", DelayOf(registry), "s", Target.AtMost(1)),
+            new("newnode.plugin.s", "extra for Peili, if installed by the plugin", DelayOf(plugin), "s", Target.AtMost(4)),
+            new("newnode.taint.s", "extra until the startup taint is gone, at worst", taintDelay, "s", Target.AtMost(0.7)),
         ];
         PerformancePage.Table = new PageTable("on a new node", "time");
         foreach (var figure in figures)

@@ -14,7 +14,7 @@ internal static class OperatorTable
         table.Add("its writes to the API server in an idle minute", Format("idle_writes"));
         table.Add("its writes a second while a twentieth of the nodes join", Format("join.writes_s"));
         table.Add("an ImageSet of ten images, which a tenth of the nodes lack", PageTable.Seconds(Find("images.s")));
-        table.Add("its peak memory until then", $"{Format("images.rss.mib")} MiB");
+        table.Add("its peak memory in the steps above", $"{Format("images.rss.mib")} MiB");
         table.Add("its peak memory with ImageSets that follow two workloads for each node", $"{Format("workloads.rss.mib")} MiB");
         return table;
 
