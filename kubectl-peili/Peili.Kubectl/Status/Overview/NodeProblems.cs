@@ -81,14 +81,14 @@ internal sealed class NodeProblems(string inNamespace, IReadOnlyList<RegistryMir
             return new(true, $"{fault}\nDo that by hand, or leave the repair to Peili with the command below. {RemediationOffer.Explanation}", offer);
         }
 
-        if (nodes.All(node => startup.PodsOf(node).Any(pod => pod.IsOnLostNode)))
-        {
-            return new(true, $"{fault} {NodeRow.NotReadyInKubernetes}", $"kubectl describe node {first.Key.Name}");
-        }
-
         if (reason == "HostsNotWritten")
         {
             return DescribeInspected(nodes);
+        }
+
+        if (nodes.All(node => startup.PodsOf(node).Any(pod => pod.IsOnLostNode)))
+        {
+            return new(true, $"{fault} {NodeRow.NotReadyInKubernetes}", $"kubectl describe node {first.Key.Name}");
         }
 
         var check = $"kubectl peili check {first.Key.Name}";
