@@ -47,6 +47,12 @@ internal sealed record InstallSummary(
     private (string Advice, string Command) ChooseNextStep()
     {
         const string Status = "kubectl peili status";
+        if (!IsSettled && HasFaults)
+        {
+            // The wait may have ended at a fault, which more waiting does not repair.
+            return ("The rollout is not complete. Follow the steps above, and then run", Status);
+        }
+
         if (!IsSettled)
         {
             return ("The rollout is not complete. To follow it, run", $"{Status} --watch");

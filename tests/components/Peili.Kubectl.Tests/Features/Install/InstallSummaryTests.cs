@@ -27,6 +27,11 @@ public sealed class InstallSummaryTests
     }
 
     [Fact]
+    public void A_rollout_that_has_stopped_at_a_fault_leads_to_no_further_waiting() =>
+        Print(SummaryOf(MirrorMode.Mirror, NodeOf("a", "NotStarted")) with { IsSettled = false })
+            .ShouldEndWith("Follow the steps above, and then run: kubectl peili status\n");
+
+    [Fact]
     public void The_command_that_turns_mirroring_on_names_the_same_cluster_and_namespace()
     {
         var summary = SummaryOf(MirrorMode.Inspect, NodeOf("a", "HostsNotWritten")) with

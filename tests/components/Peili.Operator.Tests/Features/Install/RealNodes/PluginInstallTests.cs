@@ -54,7 +54,7 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         await RealCluster.IsTrueAsync(
             async () => (await cluster.KubectlAsync("get", "nodes", "-l", "!peili.dev/images", "-o", "name")).Length == 0,
             "the operator's image has followed the agent's");
-        (await cluster.PluginAsync("status")).Output.ShouldContain($"the newest, {late.Name}, registered without");
+        (await cluster.PluginAsync("status")).Output.ShouldContain($"The newest node, {late.Name}, registered without");
         var images = (await late.Containerd.RunCtrAsync(["images", "list"], Cancellation)).OutputOrThrow("ctr");
         images.ShouldMatch(@"install\.peili\.invalid/peili-operator:\S+ .*io.cri-containerd.pinned=pinned");
         (await late.Containerd.RunCtrAsync(["leases", "list"], Cancellation)).OutputOrThrow("ctr").ShouldNotContain("peili-delivery");
