@@ -37,6 +37,10 @@ internal sealed class Installation(ApiClient client, ClusterConfiguration config
 
     public IReadOnlyList<string> KubectlArguments => kubectl;
 
+    /// <summary>Returns the namespaces that the operator has reported as its own in these RegistryMirrors.</summary>
+    public static List<string> ReportedNamespaces(IEnumerable<RegistryMirror> mirrors) =>
+        [.. mirrors.Select(mirror => mirror.Status?.PodSecurity?.Namespace ?? "").Where(name => name.Length > 0).Distinct()];
+
     /// <summary>Sets <see cref="Namespace"/> to the operator's; to the default if the user may read nothing that names it.</summary>
     /// <exception cref="IOException">Peili is not installed.</exception>
     public async Task DiscoverNamespaceAsync(CancellationToken cancellationToken) =>
@@ -101,8 +105,7 @@ internal sealed class Installation(ApiClient client, ClusterConfiguration config
             return [.. deployments.Items.Select(deployment => deployment.Metadata.Namespace).OfType<string>()];
         }
 
-        var mirrors = await Allowed.OrNullAsync(ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []) ?? [];
-        return [.. mirrors.Select(mirror => mirror.Status?.PodSecurity?.Namespace ?? "").Where(name => name.Length > 0).Distinct()];
+        return ReportedNamespaces(await Allowed.OrNullAsync(ReadMirrorsAsync(cancellationToken), "RegistryMirrors", []) ?? []);
     }
 
     private async Task<IReadOnlyList<T>> ReadAsync<T>(ResourceKind<T> kind, string selector, CancellationToken cancellationToken)

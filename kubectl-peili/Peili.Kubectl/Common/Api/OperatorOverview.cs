@@ -30,8 +30,7 @@ internal sealed record OperatorOverview(
                 .Select(pod => $"{pod.Metadata.Name}: {pod.Trouble}")])
     {
         IsRolloutStuck = Troubles.Count > 0 && deployment?.Status is { } status && status.UpdatedReplicas < status.Replicas;
-        LostNodes = [.. (pods ?? []).Where(pod => pod is { IsOnLostNode: true, Metadata.DeletionTimestamp: null })
-            .Select(pod => pod.Spec?.NodeName).OfType<string>()];
+        LostNodes = FindLostNodes(pods ?? []);
     }
 
     /// <summary>The nodes that have a pod of the operator, and are not ready.</summary>
@@ -49,6 +48,13 @@ internal sealed record OperatorOverview(
     /// <summary>The reason why a running pod is not ready, from <see cref="OperatorLog"/>.</summary>
     [JsonIgnore]
     public string? ConnectionFault { get; init; }
+
+    /// <summary>Returns the node of each replica that is not ready only because that node is not.</summary>
+    public static List<string> FindLostNodes(IEnumerable<Pod> pods) =>
+    [
+        .. pods.Where(pod => pod is { IsOnLostNode: true, Metadata.DeletionTimestamp: null })
+            .Select(pod => pod.Spec?.NodeName).OfType<string>(),
+    ];
 
     /// <summary>Whether one leads, and says so.</summary>
     public bool Leads(DateTimeOffset now) => Leader is not null && Renewed is { } renewed && now - renewed < TimeSpan.FromSeconds(2 * LeaseSeconds);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Peili.AgentApi.Reports.Bootstrap;
 using Peili.Crds;
 using Peili.Flavors;
+using Peili.Kubectl.Common;
 
 namespace Peili.Kubectl.Features.Bootstrap;
 
@@ -35,7 +36,8 @@ internal static class BootstrapScript
             ("file_mark", BootstrapMarks.NewFile),
             ("folder_mark", BootstrapMarks.NewFolder),
         ];
-        var variables = settings.Where(setting => setting.Value is not null).Select(setting => $"{setting.Name}={Quote(setting.Value!)}");
+        var variables = settings.Where(setting => setting.Value is not null)
+            .Select(setting => $"{setting.Name}={ShellText.Quote(setting.Value!)}");
         return $"""
             #!/bin/sh
             # Lets a new node pull its first images from the cluster. From: kubectl peili bootstrap --flavor {flavor.Name}
@@ -49,8 +51,6 @@ internal static class BootstrapScript
             {Read(bootstrap.Edits.ToString().ToLowerInvariant())}
             """.ReplaceLineEndings("\n");
     }
-
-    private static string Quote(string value) => $"'{value.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private static string Read(string name)
     {

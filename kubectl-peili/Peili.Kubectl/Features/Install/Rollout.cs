@@ -24,7 +24,7 @@ internal sealed record Rollout(
     public IEnumerable<NodeMirrorStatus> WrongNodes => Nodes.Where(node => node.Status?.Verdict != Verdict.Unsupported && !IsGood(node));
 
     /// <summary>The other faults of nodes that <c>status</c> reports. They do not fail an installation.</summary>
-    public IEnumerable<Problem> SideFaults => SideProblems.Find(Mirrors, Nodes).Where(problem => problem.IsWrong);
+    public IEnumerable<Problem> SideFaults => SideProblems.FindFaults(Mirrors, Nodes);
 
     /// <summary>The operator never restarts the only control plane, so a node that waits for that is no failure.</summary>
     public bool IsSuccess => (Nodes.Any(IsGood) || WrongNodes.Any()) && WrongNodes.All(NodeRow.AwaitsRestart);

@@ -60,7 +60,7 @@ internal sealed class RolloutWatch(Installation installation, Steps steps)
     /// <summary>A replica on a node that is down does not hold up the installation, as long as another one is ready.</summary>
     public static bool IsOperatorRolledOut(Deployment? deployment, IEnumerable<Pod> pods)
     {
-        var lost = pods.Count(pod => pod is { IsOnLostNode: true, Metadata.DeletionTimestamp: null });
+        var lost = OperatorOverview.FindLostNodes(pods).Count;
         return deployment is { Status: { } status, Spec.Replicas: var wanted }
             && status.ObservedGeneration >= deployment.Metadata.Generation
             && status.Replicas == wanted

@@ -61,7 +61,7 @@ internal static class CheckupTable
     {
         var meaning = status.Flavor == FlavorCatalog.UnknownName ? " (plain containerd)" : "";
         var version = status.ContainerdVersion.Length > 0 ? status.ContainerdVersion : "of unknown version";
-        return $"{name}, flavor {NodeRow.FlavorOf(status.Flavor)}{meaning}, containerd {version}";
+        return $"{name}, flavor {NodeRow.OrDash(status.Flavor)}{meaning}, containerd {version}";
     }
 
     /// <summary>The findings are printed already, and those of the agent are newer than the ones in the status.</summary>

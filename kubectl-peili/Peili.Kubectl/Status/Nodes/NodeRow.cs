@@ -62,8 +62,8 @@ internal static class NodeRow
         return StepsOf(node) is { } plan && plan != message ? $"{message}\n{plan}" : message;
     }
 
-    /// <summary>Returns the flavor as the API and the node's label have it; a dash if the operator has not reported it yet.</summary>
-    public static string FlavorOf(string flavor) => flavor.Length > 0 ? flavor : "-";
+    /// <summary>Returns a dash for a value that the operator has not reported yet.</summary>
+    public static string OrDash(string text) => text.Length > 0 ? text : "-";
 
     /// <summary>Returns a sentence on the flavor <c>unknown</c>, which reads like a fault; nothing if it is not among these.</summary>
     public static IEnumerable<string> ExplainFlavors(IEnumerable<string?> flavors) =>

@@ -56,7 +56,7 @@ internal static class NodesTable
         return
         [
             node.Metadata.Name ?? "",
-            NodeRow.FlavorOf(status.Flavor),
+            NodeRow.OrDash(status.Flavor),
             NodeRow.VerdictOf(status.Verdict),
             isInspected ? "-" : NodeRow.StatusOf(ready),
             reason,
@@ -65,12 +65,12 @@ internal static class NodesTable
             .. isWide
                 ? new Cell[]
                 {
-                    OrDash(status.Mirror),
+                    NodeRow.OrDash(status.Mirror),
                     status.Overlay is { } known ? Number(known.Digests) : "-",
                     Age.Of(status.LastMirroredAt, now),
-                    OrDash(status.ContainerdVersion),
-                    OrDash(status.Agent?.Version ?? ""),
-                    OrDash(status.Agent?.Address ?? ""),
+                    NodeRow.OrDash(status.ContainerdVersion),
+                    NodeRow.OrDash(status.Agent?.Version ?? ""),
+                    NodeRow.OrDash(status.Agent?.Address ?? ""),
                     status.Bytes is { } given ? ByteCount.Format(given.ToPeers) : "-",
                     status.Overlay is { } store ? Number(store.Images) : "-",
                     Age.Of(ready?.LastTransitionTime, now),
@@ -108,8 +108,6 @@ internal static class NodesTable
         var condition = NodeRow.FindTcpLimit(node) ?? ready;
         return (condition.Reason, condition.Message);
     }
-
-    private static string OrDash(string text) => text.Length > 0 ? text : "-";
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -19,8 +19,7 @@ internal static class OutdatedStatuses
     {
         // The operator reports its namespace, so this needs no --namespace.
         var unread = new List<string>();
-        var inNamespace = mirrors?.Select(mirror => mirror.Status?.PodSecurity?.Namespace).FirstOrDefault(name => name is { Length: > 0 })
-            ?? installation.Namespace;
+        var inNamespace = Installation.ReportedNamespaces(mirrors ?? []).FirstOrDefault() ?? installation.Namespace;
         var key = new NamespacedName(inNamespace, Installation.OperatorName);
         var lease = await Allowed.OrNullAsync(
             installation.Client.GetAsync(Lease.ResourceKind, key, cancellationToken), "the Lease", unread);

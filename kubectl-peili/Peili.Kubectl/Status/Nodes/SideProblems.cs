@@ -23,9 +23,9 @@ internal static class SideProblems
         .. OfAgentsBeforeGrants(mirrors, nodes),
     ];
 
-    /// <summary>Returns those of one node that make <c>status</c> fail.</summary>
-    public static IReadOnlyList<Problem> FindFaults(IReadOnlyList<RegistryMirror> mirrors, NodeMirrorStatus node) =>
-        [.. Find(mirrors, [node]).Where(problem => problem.IsWrong)];
+    /// <summary>Returns those that make <c>status</c> fail.</summary>
+    public static IReadOnlyList<Problem> FindFaults(IReadOnlyList<RegistryMirror> mirrors, params IReadOnlyList<NodeMirrorStatus> nodes) =>
+        [.. Find(mirrors, nodes).Where(problem => problem.IsWrong)];
 
     private static IEnumerable<Problem> OfFullDisks(IReadOnlyList<NodeMirrorStatus> nodes)
     {

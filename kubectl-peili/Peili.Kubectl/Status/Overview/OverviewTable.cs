@@ -57,7 +57,7 @@ internal static class OverviewTable
                 ["FLAVOR", "VERDICT", "NODES", "MIRRORING"],
                 .. overview.Nodes.Select(group => new Cell[]
                 {
-                    NodeRow.FlavorOf(group.Flavor), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
+                    NodeRow.OrDash(group.Flavor), NodeRow.VerdictOf(group.Verdict), Number(group.Nodes),
                     isOutdated ? new Cell("unknown", Tint.Yellow) : MirroringOf(group),
                 }),
             ]);
