@@ -40,6 +40,15 @@ public sealed class ProblemFinderTests
     }
 
     [Fact]
+    public void A_missing_operator_is_wrong()
+    {
+        var problem = Find(new OperatorOverview(null, null, null), [s_mirror])[0];
+
+        problem.IsWrong.ShouldBeTrue();
+        problem.What.ShouldContain("There is no operator in namespace");
+    }
+
+    [Fact]
     public void A_failing_job_of_a_ready_node_is_wrong_and_has_its_remedy()
     {
         var finding = new NodeFinding { Reason = "JobFailing", Severity = FindingSeverity.Warning, Message = "full", Remedy = "Do so." };
