@@ -3,8 +3,8 @@ apiVersion: v2
 name: peili
 description: "Makes every node's containerd serve its images to the whole cluster."
 type: application
-version: "0.9.0"
-appVersion: "0.9.0"
+version: "0.10.0"
+appVersion: "0.10.0"
 keywords:
 - registry
 - mirror

@@ -40,13 +40,13 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: peili.dev/peili-operator:0.9.0
+        image: peili.dev/peili-operator:0.10.0
         imagePullPolicy: IfNotPresent
         terminationMessagePolicy: FallbackToLogsOnError
         args: [run]
         env:
         - name: PEILI_AGENT_IMAGE
-          value: peili.dev/peili-agent:0.9.0
+          value: peili.dev/peili-agent:0.10.0
         - name: POD_NAME
           valueFrom:
             fieldRef:

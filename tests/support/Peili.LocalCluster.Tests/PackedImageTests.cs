@@ -33,13 +33,13 @@ public sealed class PackedImageTests : ClusterTest
             ContainerdInstallation.Find(ContainerdRelease.V1_6).Ctr,
             [
                 "--address", containerd.SocketPath, "--namespace", "k8s.io",
-                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run", "peili.dev/peili-agent:0.9.0", "run", program,
+                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run", "peili.dev/peili-agent:0.10.0", "run", program,
                 "version",
             ],
             cancellationToken: Cancellation);
         var status = await run.Exited.WaitAsync(TimeSpan.FromMinutes(2), Cancellation);
 
-        $"{status} {run.Error}{run.Output}".ShouldStartWith("0 0.9.0");
+        $"{status} {run.Error}{run.Output}".ShouldStartWith("0 0.10.0");
         (await HashAsync(again)).ShouldBe(await HashAsync(archive));
         config["User"].ShouldNotBeNull().ToString().ShouldBe("0");
         string[] commit = Path.Exists(Checkout.PathOf(".git")) ? ["revision"] : [];

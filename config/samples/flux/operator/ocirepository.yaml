@@ -6,7 +6,7 @@ metadata:
 spec:
   interval: 1h
   url: oci://registry.example/team/charts/peili # make publish REGISTRY=registry.example/team
-  ref: {tag: 0.9.0}
+  ref: {tag: 0.10.0}
   layerSelector:
     mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
     operation: copy

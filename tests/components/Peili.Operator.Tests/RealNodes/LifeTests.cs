@@ -138,7 +138,7 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         const string upgrade = "peili.test/peili-agent:next";
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.9.0", upgrade], Cancellation))
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.10.0", upgrade], Cancellation))
                 .OutputOrThrow("ctr images tag");
         }
 
