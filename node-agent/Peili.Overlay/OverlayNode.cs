@@ -211,13 +211,13 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
     /// <param name="request">The question.</param>
     /// <param name="patience">How long to wait at most, where waiting is what the answer is.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public ValueTask<Grant> AskRoleAsync(GrantRequest request, TimeSpan patience, CancellationToken cancellation)
+    public ValueTask<RoleAssignment> AskRoleAsync(RoleQuestion request, TimeSpan patience, CancellationToken cancellation)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(request.Offset, nameof(request));
         ArgumentOutOfRangeException.ThrowIfNegative(request.Size, nameof(request));
-        var ended = new TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var ended = new TaskCompletionSource<RoleAssignment>(TaskCreationOptions.RunContinuationsAsynchronously);
         AskRole(request, patience, ended.SetResult);
-        return new ValueTask<Grant>(ended.Task.WaitAsync(cancellation));
+        return new ValueTask<RoleAssignment>(ended.Task.WaitAsync(cancellation));
     }
 
     /// <summary>Tells the trackers how far this node, an origin, is. Its lease ends two seconds after the last word, or with the blob's announcement.</summary>
@@ -389,7 +389,7 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    internal void AskRole(in GrantRequest request, TimeSpan patience, Action<Grant> done)
+    internal void AskRole(in RoleQuestion request, TimeSpan patience, Action<RoleAssignment> done)
     {
         using (Enter())
         {

@@ -83,12 +83,12 @@ internal sealed class Fetch(OverlayCounters counters)
     /// <param name="question">What it asks.</param>
     /// <param name="holders">How many other members hold the blob.</param>
     /// <param name="now">In ticks.</param>
-    public FetchRole Decide(Participant me, in GrantRequest question, HolderCount holders, long now)
+    public FetchRole Decide(Participant me, in RoleQuestion question, HolderCount holders, long now)
     {
         // Heard first: who asks does not lapse.
         me.HeardAt = now;
         Lapse(now);
-        var isRepeated = me.IsOrigin && me.Request == question.Request && question.Reason != GrantReason.SourceLost;
+        var isRepeated = me.IsOrigin && me.Request == question.Request && question.Reason != QuestionReason.SourceLost;
         me.Mark = question.Offset;
         me.Request = question.Request;
         me.InZoneOnly = question.InZoneOnly;
@@ -97,7 +97,7 @@ internal sealed class Fetch(OverlayCounters counters)
             return FetchRole.Origin;
         }
 
-        if (question.Reason == GrantReason.Escape)
+        if (question.Reason == QuestionReason.Escape)
         {
             return Escape(me, now);
         }
@@ -113,7 +113,7 @@ internal sealed class Fetch(OverlayCounters counters)
             return FetchRole.Child;
         }
 
-        if (question.Reason == GrantReason.SourceLost && question.Offset > 0 && !me.IsOrigin)
+        if (question.Reason == QuestionReason.SourceLost && question.Offset > 0 && !me.IsOrigin)
         {
             return Gather(me, now);
         }
@@ -269,15 +269,15 @@ internal sealed class Fetch(OverlayCounters counters)
         }
     }
 
-    private static bool IsPreferred(in GrantRequest question, Participant origin) =>
-        (question.Reason == GrantReason.First && question.Offset > 0 && origin.Mark == 0)
+    private static bool IsPreferred(in RoleQuestion question, Participant origin) =>
+        (question.Reason == QuestionReason.First && question.Offset > 0 && origin.Mark == 0)
         || question.Offset - origin.Mark > ColdStartLimits.MaxLead;
 
     private static bool HasHolder(Participant me, HolderCount holders) => (me.InZoneOnly ? holders.InZone : holders.All) > 0;
 
     private static bool CanFollow(Participant me, Participant origin) => origin != me && (!me.InZoneOnly || origin.Zone == me.Zone);
 
-    private bool HasOriginFor(Participant me, in GrantRequest question)
+    private bool HasOriginFor(Participant me, in RoleQuestion question)
     {
         foreach (var origin in origins)
         {

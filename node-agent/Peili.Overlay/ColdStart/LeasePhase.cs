@@ -3,8 +3,8 @@ namespace Peili.Overlay.ColdStart;
 /// <summary>How far an origin is.</summary>
 public enum LeasePhase
 {
-    /// <summary>It was granted the role, and no byte has come yet.</summary>
-    Granted = 0,
+    /// <summary>It has the role, and no byte has come yet.</summary>
+    Assigned = 0,
 
     /// <summary>Bytes have come.</summary>
     Fetching = 1,

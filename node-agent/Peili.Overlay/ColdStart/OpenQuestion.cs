@@ -7,4 +7,4 @@ namespace Peili.Overlay.ColdStart;
 /// <param name="Request">What was asked.</param>
 /// <param name="Avoid">The sessions of the members that the asker wants none of.</param>
 /// <param name="AskedAt">In ticks.</param>
-internal sealed record OpenQuestion(uint Number, GrantRequest Request, RepeatedField<ulong> Avoid, long AskedAt);
+internal sealed record OpenQuestion(uint Number, RoleQuestion Request, RepeatedField<ulong> Avoid, long AskedAt);

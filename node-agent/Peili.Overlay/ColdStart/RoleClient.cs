@@ -51,11 +51,11 @@ internal sealed class RoleClient
 
     public NumberSource Numbers { get; }
 
-    public void Ask(in GrantRequest request, TimeSpan patience, Action<Grant> done)
+    public void Ask(in RoleQuestion request, TimeSpan patience, Action<RoleAssignment> done)
     {
         if (!local.IsActive || operations.Count >= MostOperations)
         {
-            done(Grant.None);
+            done(RoleAssignment.None);
             return;
         }
 
@@ -66,12 +66,12 @@ internal sealed class RoleClient
         Ask(number, operation);
     }
 
-    /// <summary>Ends the pending requests without a grant.</summary>
+    /// <summary>Ends the pending requests without an assignment.</summary>
     public void EndAll()
     {
         var pending = operations.Values.ToList();
         operations.Clear();
-        pending.ForEach(operation => operation.Done(Grant.None));
+        pending.ForEach(operation => operation.Done(RoleAssignment.None));
     }
 
     /// <summary>Reports to the trackers how far this node, an origin, is. Its lease is renewed by that.</summary>
@@ -103,7 +103,7 @@ internal sealed class RoleClient
     {
         if (operation.Place >= operation.Trackers.Count || timers.Now >= operation.Deadline)
         {
-            End(number, operation, Grant.None);
+            End(number, operation, RoleAssignment.None);
             return;
         }
 
@@ -182,16 +182,16 @@ internal sealed class RoleClient
         switch (reply.Role)
         {
             case Role.Origin:
-                End(number, operation, new Grant(GrantKind.Origin, [], reply.Ordinal));
+                End(number, operation, new RoleAssignment(RoleKind.Origin, [], reply.Ordinal));
                 break;
             case Role.Denied:
-                End(number, operation, new Grant(GrantKind.Denied, [], reply.Ordinal));
+                End(number, operation, new RoleAssignment(RoleKind.Denied, [], reply.Ordinal));
                 break;
             case Role.Child:
-                End(number, operation, new Grant(GrantKind.Child, candidates.Read(reply.Candidate, reply.Record), reply.Ordinal));
+                End(number, operation, new RoleAssignment(RoleKind.Child, candidates.Read(reply.Candidate, reply.Record), reply.Ordinal));
                 break;
             case Role.Wait when timers.Now - operation.Start >= operation.Request.MaxPending?.Ticks:
-                End(number, operation, new Grant(GrantKind.None, [], reply.Ordinal) { IsPending = true });
+                End(number, operation, new RoleAssignment(RoleKind.None, [], reply.Ordinal) { IsPending = true });
                 break;
             case Role.Wait:
                 operation.Tries = 0;
@@ -205,9 +205,9 @@ internal sealed class RoleClient
         }
     }
 
-    private void End(uint number, RoleOperation operation, Grant grant)
+    private void End(uint number, RoleOperation operation, RoleAssignment assignment)
     {
         operations.Remove(number);
-        operation.Done(grant);
+        operation.Done(assignment);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class RoleTracker
         {
             var load = (int)Math.Min(message.Load, int.MaxValue);
             var (offset, size) = ((long)message.Offset, (long)message.Size);
-            var question = new GrantRequest(key, message.Request, offset, size, (GrantReason)message.Reason, load, [])
+            var question = new RoleQuestion(key, message.Request, offset, size, (QuestionReason)message.Reason, load, [])
             {
                 InZoneOnly = message.InZoneOnly,
             };
@@ -71,7 +71,7 @@ internal sealed class RoleTracker
         return true;
     }
 
-    public RoleReply Decide(int asker, uint number, in GrantRequest question, RepeatedField<ulong> avoid)
+    public RoleReply Decide(int asker, uint number, in RoleQuestion question, RepeatedField<ulong> avoid)
     {
         var key = question.Key;
         var reply = new RoleReply { Number = number };
@@ -85,7 +85,7 @@ internal sealed class RoleTracker
         var holders = new HolderCount(tracker.CountHolders(key, asker, avoid), tracker.CountHolders(key, asker, avoid, inZoneOnly: true));
         var participant = fetch.Join(view[asker].NameHash, timers.Now, view[asker].Record.ZoneHash);
         var role = fetch.Decide(participant, question, holders, timers.Now);
-        if (role == FetchRole.Origin && question.Reason == GrantReason.Escape)
+        if (role == FetchRole.Origin && question.Reason == QuestionReason.Escape)
         {
             fetch.DemoteOrigins(IsAvoided);
         }

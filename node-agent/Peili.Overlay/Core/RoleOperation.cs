@@ -4,9 +4,9 @@ using Peili.Overlay.Directory;
 namespace Peili.Overlay.Core;
 
 /// <summary>One question for a role on its way.</summary>
-internal sealed class RoleOperation(GrantRequest request, Trackers trackers, long start, long deadline, Action<Grant> done)
+internal sealed class RoleOperation(RoleQuestion request, Trackers trackers, long start, long deadline, Action<RoleAssignment> done)
 {
-    public GrantRequest Request { get; } = request;
+    public RoleQuestion Request { get; } = request;
 
     /// <summary>In the order of asking.</summary>
     public Trackers Trackers { get; } = trackers;
@@ -15,7 +15,7 @@ internal sealed class RoleOperation(GrantRequest request, Trackers trackers, lon
 
     public long Deadline { get; } = deadline;
 
-    public Action<Grant> Done { get; } = done;
+    public Action<RoleAssignment> Done { get; } = done;
 
     /// <summary>The tracker being asked, as a place in <see cref="Trackers"/>.</summary>
     public int Place { get; set; }

@@ -46,16 +46,16 @@ public sealed class StartTogetherTests
         for (var blob = 0; blob < 12; blob++)
         {
             var key = simulation.NewKey();
-            var grants = new List<Grant>();
+            var roles = new List<RoleAssignment>();
             foreach (var node in simulation.Nodes)
             {
-                node.Node!.AskRole(new GrantRequest(key, 1, 0, 0, GrantReason.First, 0, []), TimeSpan.FromSeconds(2), grants.Add);
+                node.Node!.AskRole(new RoleQuestion(key, 1, 0, 0, QuestionReason.First, 0, []), TimeSpan.FromSeconds(2), roles.Add);
             }
 
             simulation.RunFor(TimeSpan.FromMilliseconds(200));
-            grants.Count.ShouldBe(members);
-            grants.ShouldNotContain(grant => grant.Kind == GrantKind.None);
-            origins.Add(grants.Count(grant => grant.Kind == GrantKind.Origin));
+            roles.Count.ShouldBe(members);
+            roles.ShouldNotContain(assignment => assignment.Kind == RoleKind.None);
+            origins.Add(roles.Count(assignment => assignment.Kind == RoleKind.Origin));
         }
 
         origins.ShouldAllBe(count => count == 1);

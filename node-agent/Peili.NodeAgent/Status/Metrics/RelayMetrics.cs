@@ -12,7 +12,7 @@ internal static class RelayMetrics
     public static void Add(Meter meter, RelayCounters relay, BlobSessions sessions, Admission admission)
     {
         meter.CreateObservableCounter(
-            "peili.agent.relay.grants", () => Labels.Each<GrantKind>("role", relay.Grants), "{grant}", "Roles that trackers assigned to this node in cold starts.");
+            "peili.agent.relay.grants", () => Labels.Each<RoleKind>("role", relay.Roles), "{grant}", "Roles that trackers assigned to this node in cold starts.");
         meter.CreateObservableCounter(
             "peili.agent.relay.stalls", () => Labels.Each<RelayStall>("reason", relay.Stalls), "{stall}", "Sources that were lost or too slow in a cold start, by reason.");
         meter.CreateObservableGauge(

@@ -69,9 +69,9 @@ public sealed class SlowZoneTests(Nodes nodes)
             async () =>
             {
                 session.KeepAlive();
-                var request = new GrantRequest(AnnouncedKeys.Of(nodes.Layer), ++number, 0, TestBlob.Large, GrantReason.First, 0, []);
-                var grant = await overlay.AskRoleAsync(request with { InZoneOnly = true }, TransferTiming.Attempt, CancellationToken.None);
-                return grant is { Kind: GrantKind.Child, Candidates: [{ Name: "gateway" }, ..] };
+                var request = new RoleQuestion(AnnouncedKeys.Of(nodes.Layer), ++number, 0, TestBlob.Large, QuestionReason.First, 0, []);
+                var assignment = await overlay.AskRoleAsync(request with { InZoneOnly = true }, TransferTiming.Attempt, CancellationToken.None);
+                return assignment is { Kind: RoleKind.Child, Candidates: [{ Name: "gateway" }, ..] };
             },
             "the next node follows the gateway"));
     }

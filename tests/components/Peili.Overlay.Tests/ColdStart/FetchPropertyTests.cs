@@ -88,7 +88,7 @@ public sealed class FetchPropertyTests
             var isRepeated = _requests.TryGetValue(member, out var last) && last == request;
             _requests[member] = request;
             var offset = random.Next(2) == 0 ? 0 : random.Next(1, 5) * 1000L;
-            var question = new GrantRequest(default, request, offset, size, (GrantReason)random.Next(3), random.Next(2), []);
+            var question = new RoleQuestion(default, request, offset, size, (QuestionReason)random.Next(3), random.Next(2), []);
 
             var me = _fetch.Join(member, _now);
             var role = _fetch.Decide(me, question, new HolderCount(_holders, _holders), _now);
@@ -105,13 +105,13 @@ public sealed class FetchPropertyTests
             }
         }
 
-        private void Check(in GrantRequest question, FetchRole role, Participant me, bool isRepeatedOrigin)
+        private void Check(in RoleQuestion question, FetchRole role, Participant me, bool isRepeatedOrigin)
         {
-            var isPreferred = question.Reason == GrantReason.First && question.Offset > 0 && size == 0 && _origins.Values.All(origin => origin.Mark == 0);
+            var isPreferred = question.Reason == QuestionReason.First && question.Offset > 0 && size == 0 && _origins.Values.All(origin => origin.Mark == 0);
             switch (role)
             {
                 case FetchRole.Origin:
-                    var isAllowed = question.Reason == GrantReason.Escape || isRepeatedOrigin || (_holders == 0 && (_origins.Count == 0 || isPreferred));
+                    var isAllowed = question.Reason == QuestionReason.Escape || isRepeatedOrigin || (_holders == 0 && (_origins.Count == 0 || isPreferred));
                     isAllowed.ShouldBeTrue($"{_step}: {question} made a second origin");
                     break;
                 case FetchRole.Child:
@@ -119,7 +119,7 @@ public sealed class FetchPropertyTests
                     CheckSources(me);
                     break;
                 case FetchRole.Denied:
-                    question.Reason.ShouldBe(GrantReason.Escape, _step);
+                    question.Reason.ShouldBe(QuestionReason.Escape, _step);
                     break;
                 default:
                     break;
@@ -142,7 +142,7 @@ public sealed class FetchPropertyTests
         private void NobodyWaitsForEver()
         {
             _now += TimeSpan.FromSeconds(5).Ticks;
-            var question = new GrantRequest(default, 1, 1000, size, GrantReason.SourceLost, 1, []);
+            var question = new RoleQuestion(default, 1, 1000, size, QuestionReason.SourceLost, 1, []);
             var me = _fetch.Join(1, _now);
             for (var tries = 0; _fetch.Decide(me, question, default, _now) != FetchRole.Origin; tries++)
             {

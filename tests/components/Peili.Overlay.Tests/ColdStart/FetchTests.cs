@@ -38,7 +38,7 @@ public sealed class FetchTests
     public void An_origin_that_becomes_a_child_after_a_silence_is_forgotten_like_any_other()
     {
         Ask(1).ShouldBe(FetchRole.Origin);
-        Ask(2, GrantReason.Escape).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.Escape).ShouldBe(FetchRole.Origin);
         Pass(ColdStartLimits.Lease * 2);
         _fetch.Report(2, 10, _now);
         Ask(1).ShouldBe(FetchRole.Child);
@@ -65,11 +65,11 @@ public sealed class FetchTests
         Ask(1).ShouldBe(FetchRole.Origin);
         Ask(2).ShouldBe(FetchRole.Child);
         _fetch.Report(1, 50_000, _now);
-        Ask(2, GrantReason.Escape, offset: 40_000).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.Escape, offset: 40_000).ShouldBe(FetchRole.Origin);
         Pass(ColdStartLimits.EscapeEvery);
         _fetch.Report(1, 50_000 + originGot, _now);
         _fetch.Report(2, 40_000 + escapedGot, _now);
-        Ask(3, GrantReason.Escape, offset: 39_000).ShouldBe(isGranted ? FetchRole.Origin : FetchRole.Denied);
+        Ask(3, QuestionReason.Escape, offset: 39_000).ShouldBe(isGranted ? FetchRole.Origin : FetchRole.Denied);
     }
 
     /// <summary>Rule: what an origin had before it was one counts for nothing. Without it a late origin looks like the fastest.</summary>
@@ -77,11 +77,11 @@ public sealed class FetchTests
     public void An_escape_is_held_against_what_the_others_got_since()
     {
         Ask(1);
-        Ask(2, GrantReason.Escape, offset: 40_000).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.Escape, offset: 40_000).ShouldBe(FetchRole.Origin);
         Pass(ColdStartLimits.EscapeEvery);
         _fetch.Report(2, 41_000, _now);
         _fetch.Report(9, 90_000, _now);
-        Ask(3, GrantReason.Escape, offset: 39_000).ShouldBe(FetchRole.Origin);
+        Ask(3, QuestionReason.Escape, offset: 39_000).ShouldBe(FetchRole.Origin);
     }
 
     /// <summary>Rule: a child that was silent for ten minutes is not offered. Without it those that come are sent to nodes that have long gone.</summary>
@@ -143,13 +143,13 @@ public sealed class FetchTests
     public void Of_those_that_lost_the_origin_the_one_that_has_most_goes_on()
     {
         LoseOrigin(1);
-        Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Wait);
+        Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Wait);
         Pass(ColdStartLimits.Gather / 2);
-        Ask(3, GrantReason.SourceLost, 200).ShouldBe(FetchRole.Wait);
+        Ask(3, QuestionReason.SourceLost, 200).ShouldBe(FetchRole.Wait);
         Pass(ColdStartLimits.Gather / 2);
-        Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Wait, "another has more");
-        Ask(3, GrantReason.SourceLost, 200).ShouldBe(FetchRole.Origin);
-        Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Child);
+        Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Wait, "another has more");
+        Ask(3, QuestionReason.SourceLost, 200).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Child);
     }
 
     /// <summary>Rule: each loss has its own moment. Without it after a second loss whoever asks first goes on.</summary>
@@ -157,18 +157,18 @@ public sealed class FetchTests
     public void After_a_second_loss_they_are_waited_for_anew()
     {
         LoseOrigin(1);
-        Ask(2, GrantReason.SourceLost, 100);
-        Ask(3, GrantReason.SourceLost, 50);
+        Ask(2, QuestionReason.SourceLost, 100);
+        Ask(3, QuestionReason.SourceLost, 50);
         Pass(ColdStartLimits.Gather);
-        Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Origin);
         Pass(ColdStartLimits.GatherStale * 2);
         _fetch.Leave(2);
 
-        Ask(3, GrantReason.SourceLost, 500).ShouldBe(FetchRole.Wait);
-        Ask(4, GrantReason.SourceLost, 700).ShouldBe(FetchRole.Wait);
+        Ask(3, QuestionReason.SourceLost, 500).ShouldBe(FetchRole.Wait);
+        Ask(4, QuestionReason.SourceLost, 700).ShouldBe(FetchRole.Wait);
         Pass(ColdStartLimits.Gather);
-        Ask(3, GrantReason.SourceLost, 500).ShouldBe(FetchRole.Wait, "another has more");
-        Ask(4, GrantReason.SourceLost, 700).ShouldBe(FetchRole.Origin);
+        Ask(3, QuestionReason.SourceLost, 500).ShouldBe(FetchRole.Wait, "another has more");
+        Ask(4, QuestionReason.SourceLost, 700).ShouldBe(FetchRole.Origin);
     }
 
     /// <summary>Rule: who does not ask again is not waited for. Without it one that died with the origin stops everybody.</summary>
@@ -176,15 +176,15 @@ public sealed class FetchTests
     public void Who_had_most_and_is_silent_is_not_waited_for()
     {
         LoseOrigin(1);
-        Ask(3, GrantReason.SourceLost, 900).ShouldBe(FetchRole.Wait);
+        Ask(3, QuestionReason.SourceLost, 900).ShouldBe(FetchRole.Wait);
         for (var waited = 0; waited < 300; waited += 100)
         {
             Pass(TimeSpan.FromMilliseconds(100));
-            Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Wait);
+            Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Wait);
         }
 
         Pass(TimeSpan.FromMilliseconds(100));
-        Ask(2, GrantReason.SourceLost, 100).ShouldBe(FetchRole.Origin);
+        Ask(2, QuestionReason.SourceLost, 100).ShouldBe(FetchRole.Origin);
     }
 
     /// <summary>Rule: no loops in the plan. Without it a child is sent to itself, or to those that are sent to it.</summary>
@@ -195,7 +195,7 @@ public sealed class FetchTests
     public void Nobody_is_sent_to_itself_or_to_a_child_of_a_later_place(int holders)
     {
         Ask(1000);
-        Ask(1001, GrantReason.Escape).ShouldBe(FetchRole.Origin);
+        Ask(1001, QuestionReason.Escape).ShouldBe(FetchRole.Origin);
         for (var child = 1UL; child <= 200; child++)
         {
             Ask(child, holders: holders).ShouldBe(FetchRole.Child);
@@ -325,11 +325,11 @@ public sealed class FetchTests
         LoseOrigin(1);
         _fetch.Report(2, 2000, _now);
 
-        Ask(3, GrantReason.Escape, offset: 2001).ShouldBe(FetchRole.Denied);
+        Ask(3, QuestionReason.Escape, offset: 2001).ShouldBe(FetchRole.Denied);
 
         Pass(ColdStartLimits.EscapeEvery);
         _fetch.Report(2, 2100, _now);
-        Ask(3, GrantReason.Escape, offset: 2100).ShouldBe(FetchRole.Origin, "its next sample is of the new origin");
+        Ask(3, QuestionReason.Escape, offset: 2100).ShouldBe(FetchRole.Origin, "its next sample is of the new origin");
     }
 
     private void LoseOrigin(ulong origin)
@@ -342,9 +342,9 @@ public sealed class FetchTests
 
     private void Pass(TimeSpan time) => _now += time.Ticks;
 
-    private FetchRole Ask(ulong member, GrantReason reason = GrantReason.First, long offset = 0, int holders = 0, ulong? request = null)
+    private FetchRole Ask(ulong member, QuestionReason reason = QuestionReason.First, long offset = 0, int holders = 0, ulong? request = null)
     {
-        var question = new GrantRequest(default, request ?? ++_request + 1000, offset, 0, reason, 0, []);
+        var question = new RoleQuestion(default, request ?? ++_request + 1000, offset, 0, reason, 0, []);
         return _fetch.Decide(_fetch.Join(member, _now), question, new HolderCount(holders, holders), _now);
     }
 

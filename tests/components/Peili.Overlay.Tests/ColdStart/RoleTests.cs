@@ -10,22 +10,22 @@ public sealed class RoleTests
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_roundTrip = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Rule: one tracker grants, and the first asker becomes the origin. Without it all are origins.</summary>
+    /// <summary>Rule: one tracker assigns, and the first asker becomes the origin. Without it all are origins.</summary>
     [Fact]
     public void Of_thirty_that_ask_at_once_one_is_the_origin_and_the_others_stream_from_it_or_from_each_other()
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
-        var grants = AskAll(simulation, key);
+        var roles = AskAll(simulation, key);
         simulation.RunFor(s_roundTrip);
 
-        grants.Values.Count(grant => grant.Kind == GrantKind.Origin).ShouldBe(1);
-        grants.Values.Count(grant => grant.Kind == GrantKind.Child).ShouldBe(29);
-        var ordinals = grants.ToDictionary(grant => grant.Key, grant => grant.Value.Ordinal);
-        foreach (var (name, grant) in grants.Where(grant => grant.Value.Kind == GrantKind.Child))
+        roles.Values.Count(role => role.Kind == RoleKind.Origin).ShouldBe(1);
+        roles.Values.Count(role => role.Kind == RoleKind.Child).ShouldBe(29);
+        var ordinals = roles.ToDictionary(role => role.Key, role => role.Value.Ordinal);
+        foreach (var (name, role) in roles.Where(role => role.Value.Kind == RoleKind.Child))
         {
-            grant.Candidates.ShouldNotBeEmpty();
-            grant.Candidates.ShouldAllBe(candidate => ordinals[candidate.Name] < ordinals[name], "a tree has no loops");
+            role.Candidates.ShouldNotBeEmpty();
+            role.Candidates.ShouldAllBe(candidate => ordinals[candidate.Name] < ordinals[name], "a tree has no loops");
         }
     }
 
@@ -34,27 +34,27 @@ public sealed class RoleTests
     public void First_choices_form_a_tree_with_two_children_each()
     {
         using var simulation = FactFromSimulation.Settled(200, zones: 1);
-        var grants = AskAll(simulation, simulation.NewKey());
+        var roles = AskAll(simulation, simulation.NewKey());
         simulation.RunFor(s_roundTrip);
-        var children = grants.Values.Where(grant => grant.Kind == GrantKind.Child).GroupBy(grant => grant.Candidates[0].Name).Select(group => group.Count()).ToArray();
+        var children = roles.Values.Where(role => role.Kind == RoleKind.Child).GroupBy(role => role.Candidates[0].Name).Select(group => group.Count()).ToArray();
         children.Max().ShouldBeLessThanOrEqualTo(3);
         children.Length.ShouldBeGreaterThan(80);
     }
 
-    /// <summary>Rule: grants are idempotent per (digest, asker, request). Without it a lost packet makes the origin its own follower.</summary>
+    /// <summary>Rule: roles are idempotent per (digest, asker, request). Without it a lost packet makes the origin its own follower.</summary>
     [Fact]
     public void Asked_again_for_the_same_request_the_tracker_answers_the_same()
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
         var origin = simulation.Nodes[3];
-        Ask(simulation, origin, key).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[4], key).Kind.ShouldBe(GrantKind.Child);
-        Ask(simulation, origin, key).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, origin, key, request: 2).Kind.ShouldBe(GrantKind.Origin, "containerd asks anew after its connection broke, and nobody else is an origin");
+        Ask(simulation, origin, key).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[4], key).Kind.ShouldBe(RoleKind.Child);
+        Ask(simulation, origin, key).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, origin, key, request: 2).Kind.ShouldBe(RoleKind.Origin, "containerd asks anew after its connection broke, and nobody else is an origin");
     }
 
-    /// <summary>Rule: another tracker grants when the first is silent for three tries. Without it its death stalls every pull.</summary>
+    /// <summary>Rule: another tracker assigns when the first is silent for three tries. Without it its death stalls every pull.</summary>
     [Fact]
     public void When_the_granting_tracker_is_dead_the_next_one_knows_the_origin()
     {
@@ -62,11 +62,11 @@ public sealed class RoleTests
         var key = simulation.NewKey();
         var trackers = simulation.TrackersOf(key);
         var others = simulation.Nodes.Except(trackers).ToArray();
-        Ask(simulation, others[0], key).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, others[0], key).Kind.ShouldBe(RoleKind.Origin);
         trackers[0].Crash();
-        var grant = Ask(simulation, others[1], key, within: TimeSpan.FromMilliseconds(200));
-        grant.Kind.ShouldBe(GrantKind.Child);
-        grant.Candidates.ShouldHaveSingleItem().Name.ShouldBe(others[0].Name);
+        var role = Ask(simulation, others[1], key, within: TimeSpan.FromMilliseconds(200));
+        role.Kind.ShouldBe(RoleKind.Child);
+        role.Candidates.ShouldHaveSingleItem().Name.ShouldBe(others[0].Name);
     }
 
     /// <summary>Rule: a tracker that is not the first passes the question on. Without it two views make two origins.</summary>
@@ -82,11 +82,11 @@ public sealed class RoleTests
         simulation.Network.IsUdpCut = (from, to) => (from == others[0].Index || to == others[0].Index) && (from == trackers[0].Index || to == trackers[0].Index);
         var core = others[0].Node!.Core;
         core.View[core.View.FindName(trackers[0].Node!.Core.SelfRecord.NameHash)].Flags |= Membership.MemberFlags.UdpBlocked;
-        Ask(simulation, others[1], key).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, others[1], key).Kind.ShouldBe(RoleKind.Origin);
         simulation.Network.IsUdpCut = null;
-        var grant = Ask(simulation, others[0], key);
-        grant.Kind.ShouldBe(GrantKind.Child);
-        grant.Candidates.ShouldHaveSingleItem().Name.ShouldBe(others[1].Name);
+        var role = Ask(simulation, others[0], key);
+        role.Kind.ShouldBe(RoleKind.Child);
+        role.Candidates.ShouldHaveSingleItem().Name.ShouldBe(others[1].Name);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class RoleTests
 
         var kinds = simulation.Nodes.Select(node => Ask(simulation, node, key, within: TimeSpan.FromMilliseconds(50)).Kind).ToList();
 
-        kinds.ShouldBe([GrantKind.Origin, .. Enumerable.Repeat(GrantKind.Child, 7)]);
+        kinds.ShouldBe([RoleKind.Origin, .. Enumerable.Repeat(RoleKind.Child, 7)]);
     }
 
     /// <summary>Rule: the lease lives on the origin's word. Without it a dead origin's children wait for ever, or an absent agent's are let go at once.</summary>
@@ -109,16 +109,16 @@ public sealed class RoleTests
         using var simulation = FactFromSimulation.Settled(30);
         var silent = simulation.NewKey();
         var speaking = simulation.NewKey();
-        Ask(simulation, simulation.Nodes[3], silent).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[3], speaking).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, simulation.Nodes[3], silent).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[3], speaking).Kind.ShouldBe(RoleKind.Origin);
         for (var step = 0; step < 6; step++)
         {
             simulation.RunFor(TimeSpan.FromMilliseconds(500));
             simulation.Nodes[3].Node!.ReportLease(speaking, LeasePhase.Fetching, step);
         }
 
-        Ask(simulation, simulation.Nodes[4], silent).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[4], speaking).Kind.ShouldBe(GrantKind.Child);
+        Ask(simulation, simulation.Nodes[4], silent).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[4], speaking).Kind.ShouldBe(RoleKind.Child);
     }
 
     /// <summary>Rule: a released lease ends at once. Without it all wait for a node whose upstream said 401.</summary>
@@ -127,11 +127,11 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
-        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[4], key).Kind.ShouldBe(GrantKind.Child);
+        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[4], key).Kind.ShouldBe(RoleKind.Child);
         simulation.Nodes[3].Node!.ReportLease(key, LeasePhase.Released, 0);
         simulation.RunFor(s_roundTrip);
-        Ask(simulation, simulation.Nodes[4], key, reason: GrantReason.SourceLost).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, simulation.Nodes[4], key, reason: QuestionReason.SourceLost).Kind.ShouldBe(RoleKind.Origin);
         Ask(simulation, simulation.Nodes[5], key).Candidates.ShouldHaveSingleItem().Name.ShouldBe("node-4");
     }
 
@@ -144,16 +144,16 @@ public sealed class RoleTests
         AskAll(simulation, key, nodes: 8);
         simulation.RunFor(s_roundTrip);
         simulation.RunFor(TimeSpan.FromSeconds(3)); // the lease is over
-        var grants = new Dictionary<string, Grant>(StringComparer.Ordinal);
+        var roles = new Dictionary<string, RoleAssignment>(StringComparer.Ordinal);
         foreach (var node in simulation.Nodes.Take(8))
         {
-            node.Node!.AskRole(Question(key, 7, GrantReason.SourceLost, offset: 1000 + (node.Index * 10)), s_patience, grant => grants[node.Name] = grant);
+            node.Node!.AskRole(Question(key, 7, QuestionReason.SourceLost, offset: 1000 + (node.Index * 10)), s_patience, role => roles[node.Name] = role);
         }
 
         simulation.RunFor(TimeSpan.FromMilliseconds(600));
-        grants.Count.ShouldBe(8);
-        grants.Where(grant => grant.Value.Kind == GrantKind.Origin).ShouldHaveSingleItem().Key.ShouldBe("node-7");
-        grants.Where(grant => grant.Key != "node-7").ShouldAllBe(grant => grant.Value.Candidates.Any(candidate => candidate.Name == "node-7"));
+        roles.Count.ShouldBe(8);
+        roles.Where(role => role.Value.Kind == RoleKind.Origin).ShouldHaveSingleItem().Key.ShouldBe("node-7");
+        roles.Where(role => role.Key != "node-7").ShouldAllBe(role => role.Value.Candidates.Any(candidate => candidate.Name == "node-7"));
     }
 
     /// <summary>Rule: a first request with an offset makes its asker the preferred origin. Without it the bytes it has are fetched again.</summary>
@@ -162,11 +162,11 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
-        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[4], key, offset: 5000).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[4], key, offset: 5000).Kind.ShouldBe(RoleKind.Origin);
         simulation.Nodes[3].Node!.ReportLease(key, LeasePhase.Fetching, 10_000);
         simulation.RunFor(s_roundTrip);
-        Ask(simulation, simulation.Nodes[5], key, offset: 5000).Kind.ShouldBe(GrantKind.Child);
+        Ask(simulation, simulation.Nodes[5], key, offset: 5000).Kind.ShouldBe(RoleKind.Child);
     }
 
     /// <summary>Rule: one more origin a blob in three seconds. Without it a slow upstream is asked by everybody.</summary>
@@ -175,13 +175,13 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30);
         var key = simulation.NewKey();
-        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, simulation.Nodes[3], key).Kind.ShouldBe(RoleKind.Origin);
         Ask(simulation, simulation.Nodes[4], key);
         Ask(simulation, simulation.Nodes[5], key);
-        Ask(simulation, simulation.Nodes[4], key, reason: GrantReason.Escape, offset: 10).Kind.ShouldBe(GrantKind.Origin);
-        Ask(simulation, simulation.Nodes[5], key, reason: GrantReason.Escape, offset: 10).Kind.ShouldBe(GrantKind.Denied);
+        Ask(simulation, simulation.Nodes[4], key, reason: QuestionReason.Escape, offset: 10).Kind.ShouldBe(RoleKind.Origin);
+        Ask(simulation, simulation.Nodes[5], key, reason: QuestionReason.Escape, offset: 10).Kind.ShouldBe(RoleKind.Denied);
         simulation.RunFor(TimeSpan.FromSeconds(3));
-        Ask(simulation, simulation.Nodes[5], key, reason: GrantReason.Escape, offset: 10).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, simulation.Nodes[5], key, reason: QuestionReason.Escape, offset: 10).Kind.ShouldBe(RoleKind.Origin);
     }
 
     /// <summary>Rule: several blobs of one image get different origins. Without it one node's link, and its three downloads, are all there is.</summary>
@@ -190,15 +190,15 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30);
         var (shared, alone) = (simulation.NewKey(), simulation.NewKey());
-        var grants = new Dictionary<string, Grant>(StringComparer.Ordinal);
-        simulation.Nodes[3].Node!.AskRole(Question(shared, 1, load: 1), s_patience, grant => grants["loaded"] = grant);
-        simulation.Nodes[3].Node!.AskRole(Question(alone, 1, load: 2), s_patience, grant => grants["alone"] = grant);
+        var roles = new Dictionary<string, RoleAssignment>(StringComparer.Ordinal);
+        simulation.Nodes[3].Node!.AskRole(Question(shared, 1, load: 1), s_patience, role => roles["loaded"] = role);
+        simulation.Nodes[3].Node!.AskRole(Question(alone, 1, load: 2), s_patience, role => roles["alone"] = role);
         simulation.RunFor(s_roundTrip);
-        simulation.Nodes[4].Node!.AskRole(Question(shared, 1), s_patience, grant => grants["free"] = grant);
+        simulation.Nodes[4].Node!.AskRole(Question(shared, 1), s_patience, role => roles["free"] = role);
         simulation.RunFor(TimeSpan.FromMilliseconds(60));
-        grants["free"].Kind.ShouldBe(GrantKind.Origin);
-        grants["loaded"].Kind.ShouldBe(GrantKind.Child);
-        grants["alone"].Kind.ShouldBe(GrantKind.Origin);
+        roles["free"].Kind.ShouldBe(RoleKind.Origin);
+        roles["loaded"].Kind.ShouldBe(RoleKind.Child);
+        roles["alone"].Kind.ShouldBe(RoleKind.Origin);
     }
 
     /// <summary>Rule: holders come before those that fetch. Without it a blob that is here is waited for.</summary>
@@ -209,9 +209,9 @@ public sealed class RoleTests
         var key = simulation.NewKey();
         simulation.Nodes[9].Node!.Announce(key);
         simulation.RunFor(s_roundTrip);
-        var grant = Ask(simulation, simulation.Nodes[3], key);
-        grant.Kind.ShouldBe(GrantKind.Child);
-        grant.Candidates.ShouldHaveSingleItem().Name.ShouldBe("node-9");
+        var role = Ask(simulation, simulation.Nodes[3], key);
+        role.Kind.ShouldBe(RoleKind.Child);
+        role.Candidates.ShouldHaveSingleItem().Name.ShouldBe("node-9");
     }
 
     /// <summary>Rule: who failed its asker is no holder to it, also where the asker is the tracker. Without it the last holder's death makes a pull wait ten seconds.</summary>
@@ -228,7 +228,7 @@ public sealed class RoleTests
         simulation.RunFor(s_roundTrip);
         others[0].Crash();
         var asker = isTracker ? trackers[0] : others[1];
-        Ask(simulation, asker, key, reason: GrantReason.SourceLost, avoid: [others[0].Name]).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, asker, key, reason: QuestionReason.SourceLost, avoid: [others[0].Name]).Kind.ShouldBe(RoleKind.Origin);
     }
 
     /// <summary>Rule: small blobs in waves of sixteen a holder. Without it the first holder serves a thousand at once.</summary>
@@ -237,20 +237,20 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(100, zones: 1);
         var key = simulation.NewKey();
-        var grants = AskAll(simulation, key, size: Small);
+        var roles = AskAll(simulation, key, size: Small);
         simulation.RunFor(s_roundTrip);
-        var origin = grants.ShouldHaveSingleItem().Key;
+        var origin = roles.ShouldHaveSingleItem().Key;
         simulation.Nodes.Single(node => node.Name == origin).Node!.Announce(key);
         simulation.RunFor(s_roundTrip);
-        grants.Count.ShouldBe(1 + 16);
+        roles.Count.ShouldBe(1 + 16);
 
-        foreach (var name in grants.Keys.Where(name => name != origin).ToArray())
+        foreach (var name in roles.Keys.Where(name => name != origin).ToArray())
         {
             simulation.Nodes.Single(node => node.Name == name).Node!.Announce(key);
         }
 
         simulation.RunFor(s_roundTrip);
-        grants.Count.ShouldBe(100);
+        roles.Count.ShouldBe(100);
     }
 
     /// <summary>Rule: who was told and does not get it keeps nobody waiting. Without it sixteen dead nodes stop the rest.</summary>
@@ -259,11 +259,11 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(60, zones: 1);
         var key = simulation.NewKey();
-        var grants = AskAll(simulation, key, size: Small);
+        var roles = AskAll(simulation, key, size: Small);
         simulation.RunFor(s_roundTrip);
-        simulation.Nodes.Single(node => node.Name == grants.Keys.Single()).Node!.Announce(key);
+        simulation.Nodes.Single(node => node.Name == roles.Keys.Single()).Node!.Announce(key);
         simulation.RunFor(TimeSpan.FromMilliseconds(1500));
-        grants.Values.Count(grant => grant.Kind == GrantKind.Child).ShouldBeGreaterThanOrEqualTo(32);
+        roles.Values.Count(role => role.Kind == RoleKind.Child).ShouldBeGreaterThanOrEqualTo(32);
     }
 
     /// <summary>Rule: one member brings a small blob into its zone. Without it every member fetches it across zones.</summary>
@@ -274,9 +274,9 @@ public sealed class RoleTests
         var (key, holder) = (simulation.NewKey(), simulation.Nodes[29]);
         holder.Node!.Announce(key);
         simulation.RunFor(s_roundTrip);
-        var grants = AskAll(simulation, key, nodes: 29, size: Small);
+        var roles = AskAll(simulation, key, nodes: 29, size: Small);
         simulation.RunFor(s_roundTrip);
-        var gateways = simulation.Nodes.Where(node => node.Zone != holder.Zone && grants.ContainsKey(node.Name)).ToArray();
+        var gateways = simulation.Nodes.Where(node => node.Zone != holder.Zone && roles.ContainsKey(node.Name)).ToArray();
         gateways.Length.ShouldBe(2);
         gateways[0].Zone.ShouldNotBe(gateways[1].Zone);
 
@@ -284,14 +284,14 @@ public sealed class RoleTests
         for (var heartbeat = 0; heartbeat < 3; heartbeat++)
         {
             simulation.RunFor(TimeSpan.FromMilliseconds(500));
-            Array.ForEach(gateways, gateway => gateway.Node!.ReportLease(key, LeasePhase.Granted, 0));
+            Array.ForEach(gateways, gateway => gateway.Node!.ReportLease(key, LeasePhase.Assigned, 0));
         }
 
-        grants.Count.ShouldBe(9 + 2);
+        roles.Count.ShouldBe(9 + 2);
         Array.ForEach(gateways, gateway => gateway.Node!.Announce(key));
         simulation.RunFor(s_roundTrip);
-        grants.Count.ShouldBe(29);
-        simulation.Nodes.Take(29).Except(gateways).ShouldAllBe(node => grants[node.Name].Candidates[0].Zone == node.Zone);
+        roles.Count.ShouldBe(29);
+        simulation.Nodes.Take(29).Except(gateways).ShouldAllBe(node => roles[node.Name].Candidates[0].Zone == node.Zone);
     }
 
     /// <summary>Rule: a zone that refuses the others gets one origin. Without it each of its members goes upstream.</summary>
@@ -304,23 +304,23 @@ public sealed class RoleTests
     {
         using var simulation = FactFromSimulation.Settled(30, zones: 3);
         var (key, far) = (simulation.NewKey(), simulation.Nodes[0]);
-        Ask(simulation, far, key).Kind.ShouldBe(GrantKind.Origin);
+        Ask(simulation, far, key).Kind.ShouldBe(RoleKind.Origin);
         if (isHeld)
         {
             far.Node!.Announce(key);
             simulation.RunFor(s_roundTrip);
         }
 
-        List<Grant> grants = [];
+        List<RoleAssignment> roles = [];
         foreach (var node in simulation.Nodes.Where(node => node.Zone == simulation.Nodes[1].Zone))
         {
-            node.Node!.AskRole(Question(key, 1, size: size) with { InZoneOnly = true }, s_patience, grants.Add);
+            node.Node!.AskRole(Question(key, 1, size: size) with { InZoneOnly = true }, s_patience, roles.Add);
         }
 
         simulation.RunFor(s_roundTrip);
-        grants.Count(grant => grant.Kind == GrantKind.Origin).ShouldBe(1);
-        grants.Count.ShouldBe(size == Small ? 1 : 10);
-        grants.Where(grant => grant.Kind == GrantKind.Child).ShouldAllBe(grant => grant.Candidates[0].Zone != far.Zone);
+        roles.Count(role => role.Kind == RoleKind.Origin).ShouldBe(1);
+        roles.Count.ShouldBe(size == Small ? 1 : 10);
+        roles.Where(role => role.Kind == RoleKind.Child).ShouldAllBe(role => role.Candidates[0].Zone != far.Zone);
     }
 
     /// <summary>Rule: without a tracker everybody goes upstream, and not late.</summary>
@@ -336,10 +336,10 @@ public sealed class RoleTests
             tracker.Crash();
         }
 
-        Ask(simulation, asker, key, within: TimeSpan.FromMilliseconds(470)).Kind.ShouldBe(GrantKind.None);
+        Ask(simulation, asker, key, within: TimeSpan.FromMilliseconds(470)).Kind.ShouldBe(RoleKind.None);
     }
 
-    /// <summary>Rule: questions are asked twice before another tracker grants. Without it loss makes second origins.</summary>
+    /// <summary>Rule: questions are asked twice before another tracker assigns. Without it loss makes second origins.</summary>
     [Fact]
     public void Loss_makes_few_second_origins()
     {
@@ -348,10 +348,10 @@ public sealed class RoleTests
         var origins = 0;
         for (var blob = 0; blob < 20; blob++)
         {
-            var grants = AskAll(simulation, simulation.NewKey());
+            var roles = AskAll(simulation, simulation.NewKey());
             simulation.RunFor(TimeSpan.FromMilliseconds(400));
-            grants.Count.ShouldBe(50);
-            origins += grants.Values.Count(grant => grant.Kind == GrantKind.Origin);
+            roles.Count.ShouldBe(50);
+            origins += roles.Values.Count(role => role.Kind == RoleKind.Origin);
         }
 
         origins.ShouldBeLessThanOrEqualTo(22);
@@ -366,11 +366,11 @@ public sealed class RoleTests
         for (var blob = 0; blob < 30; blob++)
         {
             simulation.Network.Loss = 0.1;
-            var grants = AskAll(simulation, simulation.NewKey());
+            var roles = AskAll(simulation, simulation.NewKey());
             simulation.RunFor(TimeSpan.FromMilliseconds(200));
             simulation.Network.Loss = 0;
             simulation.RunFor(TimeSpan.FromSeconds(2));
-            repeated += grants.Count - grants.Values.DistinctBy(grant => grant.Ordinal).Count();
+            repeated += roles.Count - roles.Values.DistinctBy(role => role.Ordinal).Count();
         }
 
         repeated.ShouldBeLessThan(10);
@@ -390,39 +390,39 @@ public sealed class RoleTests
         simulation.Nodes.Except(trackers).Except(askers).First().Node!.Announce(key);
         simulation.RunFor(TimeSpan.FromSeconds(1));
         Ask(simulation, askers[0], key).Ordinal.ShouldBe(1u);
-        Grant? grant = null;
+        RoleAssignment? role = null;
 
         simulation.Network.IsUdpCut = (from, to) => from == trackers[0].Index && to == askers[1].Index;
-        askers[1].Node!.AskRole(Question(key, 1) with { IsPatient = isPatient }, s_patience, result => grant = result);
+        askers[1].Node!.AskRole(Question(key, 1) with { IsPatient = isPatient }, s_patience, result => role = result);
         simulation.RunFor(TimeSpan.FromMilliseconds(silenceMs));
         simulation.Network.IsUdpCut = null;
         simulation.RunFor(s_patience);
 
-        grant.ShouldNotBeNull().Kind.ShouldBe(GrantKind.Child);
-        grant.Ordinal.ShouldBe(ordinal);
+        role.ShouldNotBeNull().Kind.ShouldBe(RoleKind.Child);
+        role.Ordinal.ShouldBe(ordinal);
     }
 
-    private static GrantRequest Question(DirectoryKey key, ulong request, GrantReason reason = GrantReason.First, long offset = 0, long size = 0, int load = 0, string[]? avoid = null) =>
+    private static RoleQuestion Question(DirectoryKey key, ulong request, QuestionReason reason = QuestionReason.First, long offset = 0, long size = 0, int load = 0, string[]? avoid = null) =>
         new(key, request, offset, size, reason, load, avoid ?? []);
 
-    private static Dictionary<string, Grant> AskAll(Simulation.Simulation simulation, DirectoryKey key, int nodes = int.MaxValue, long size = 0)
+    private static Dictionary<string, RoleAssignment> AskAll(Simulation.Simulation simulation, DirectoryKey key, int nodes = int.MaxValue, long size = 0)
     {
-        var grants = new Dictionary<string, Grant>(StringComparer.Ordinal);
+        var roles = new Dictionary<string, RoleAssignment>(StringComparer.Ordinal);
         foreach (var node in simulation.Nodes.Take(nodes))
         {
-            node.Node!.AskRole(Question(key, 1, size: size), s_patience, grant => grants[node.Name] = grant);
+            node.Node!.AskRole(Question(key, 1, size: size), s_patience, role => roles[node.Name] = role);
         }
 
-        return grants;
+        return roles;
     }
 
-    private static Grant Ask(
-        Simulation.Simulation simulation, SimulatedNode asker, DirectoryKey key, ulong request = 1, GrantReason reason = GrantReason.First, long offset = 0,
+    private static RoleAssignment Ask(
+        Simulation.Simulation simulation, SimulatedNode asker, DirectoryKey key, ulong request = 1, QuestionReason reason = QuestionReason.First, long offset = 0,
         TimeSpan? within = null, string[]? avoid = null)
     {
-        Grant? granted = null;
-        asker.Node!.AskRole(Question(key, request, reason, offset, avoid: avoid), s_patience, grant => granted = grant);
+        RoleAssignment? assigned = null;
+        asker.Node!.AskRole(Question(key, request, reason, offset, avoid: avoid), s_patience, role => assigned = role);
         simulation.RunFor(within ?? s_roundTrip);
-        return granted.ShouldNotBeNull();
+        return assigned.ShouldNotBeNull();
     }
 }

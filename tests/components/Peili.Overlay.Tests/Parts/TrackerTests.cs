@@ -61,7 +61,7 @@ public sealed class TrackerTests : IDisposable
     public void One_member_fetches_a_blob_and_the_next_streams_from_it()
     {
         var roles = CreateRoles();
-        var question = new GrantRequest(Key, Request: 1, Offset: 0, Size: 100_000_000, GrantReason.First, Load: 0, Avoid: []);
+        var question = new RoleQuestion(Key, Request: 1, Offset: 0, Size: 100_000_000, QuestionReason.First, Load: 0, Avoid: []);
 
         roles.Decide(Owner, 1, question, []).Role.ShouldBe(Role.Origin);
         var child = roles.Decide(Asker, 1, question, []);
@@ -76,7 +76,7 @@ public sealed class TrackerTests : IDisposable
     public void A_released_role_goes_unasked_to_the_next_member_that_still_waits(int millisecondsSinceQuestion, bool getsRole)
     {
         var roles = CreateRoles();
-        var question = new GrantRequest(Key, Request: 1, Offset: 0, Size: 304, GrantReason.First, Load: 0, Avoid: []);
+        var question = new RoleQuestion(Key, Request: 1, Offset: 0, Size: 304, QuestionReason.First, Load: 0, Avoid: []);
         roles.Decide(Owner, 1, question, []).Role.ShouldBe(Role.Origin);
         roles.Decide(Asker, 2, question, []).Role.ShouldBe(Role.Wait);
         Pass(TimeSpan.FromMilliseconds(millisecondsSinceQuestion));

@@ -35,7 +35,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     private IReadOnlyList<string> path = [];
     private Upload? upload;
     private SimulatedFetch? parent;
-    private GrantReason reason = GrantReason.First;
+    private QuestionReason reason = QuestionReason.First;
     private long deadline;
     private long progressAt;
     private long doubtedAt;
@@ -117,7 +117,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     {
         if (State == FetchState.Origin)
         {
-            node.Node!.ReportLease(herd.Key, Mark > 0 ? LeasePhase.Fetching : LeasePhase.Granted, Mark);
+            node.Node!.ReportLease(herd.Key, Mark > 0 ? LeasePhase.Fetching : LeasePhase.Assigned, Mark);
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
     private void LoseSource()
     {
         Leave();
-        reason = GrantReason.SourceLost;
+        reason = QuestionReason.SourceLost;
         deadline = herd.Now + MostSilence.Ticks;
         Search();
     }
@@ -162,28 +162,28 @@ internal sealed class SimulatedFetch(SimulatedHerd herd, SimulatedNode node, int
 
         var left = TimeSpan.FromTicks(deadline - herd.Now);
         var number = searchNumber;
-        var request = new GrantRequest(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, failed);
-        node.Node!.AskRole(request, left, grant =>
+        var request = new RoleQuestion(herd.Key, (ulong)index + 1, (long)Received, herd.Settings.Size, reason, 0, failed);
+        node.Node!.AskRole(request, left, assignment =>
         {
             if (number == searchNumber && State == FetchState.Searching)
             {
-                Take(grant);
+                Take(assignment);
             }
         });
     }
 
-    private void Take(Grant grant)
+    private void Take(RoleAssignment assignment)
     {
-        ordinal = Math.Max(ordinal, grant.Ordinal);
-        if (grant.Kind != GrantKind.Child)
+        ordinal = Math.Max(ordinal, assignment.Ordinal);
+        if (assignment.Kind != RoleKind.Child)
         {
             BecomeOrigin();
             return;
         }
 
-        var isFirst = reason == GrantReason.First;
-        reason = GrantReason.SourceLost;
-        search = new SourceSearch(grant.Candidates.Select(candidate => candidate.Name).Except(failed));
+        var isFirst = reason == QuestionReason.First;
+        reason = QuestionReason.SourceLost;
+        search = new SourceSearch(assignment.Candidates.Select(candidate => candidate.Name).Except(failed));
         After(isFirst ? TimeSpan.Zero : Pause, Next);
     }
 

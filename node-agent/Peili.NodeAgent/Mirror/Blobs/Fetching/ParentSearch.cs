@@ -70,16 +70,16 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         }
 
         var start = context.Now;
-        var reason = !_hasAsked && session.Role.Path.Count == 0 ? GrantReason.First : GrantReason.SourceLost;
-        var grant = await AskTrackerAsync(range?.First ?? 0, reason, session.IsChained ? null : wait);
-        if (grant is { Kind: GrantKind.Child, Candidates.Count: 0 } && HasPoorParents
-            && await AskToLeaveAsync(range?.First ?? 0) == GrantKind.Origin)
+        var reason = !_hasAsked && session.Role.Path.Count == 0 ? QuestionReason.First : QuestionReason.SourceLost;
+        var assignment = await AskTrackerAsync(range?.First ?? 0, reason, session.IsChained ? null : wait);
+        if (assignment is { Kind: RoleKind.Child, Candidates.Count: 0 } && HasPoorParents
+            && await AskToLeaveAsync(range?.First ?? 0) == RoleKind.Origin)
         {
             context.Reason = UpstreamReason.OriginTooSlow;
             return (default, true);
         }
 
-        var isChild = grant.Kind == GrantKind.Child || grant.IsPending;
+        var isChild = assignment.Kind == RoleKind.Child || assignment.IsPending;
         context.Account.AddTrackerRequest(start, isChild);
         if (!isChild)
         {
@@ -91,12 +91,12 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             _services.Sessions.MarkShared();
         }
 
-        if (grant.IsPending)
+        if (assignment.IsPending)
         {
             return (new Opening(null) { IsPending = true }, false);
         }
 
-        List<Peer> parents = [.. grant.Candidates.Select(Remember)];
+        List<Peer> parents = [.. assignment.Candidates.Select(Remember)];
         List<string> names = [.. parents.Select(parent => parent.Name)];
         session.SetCandidates(names);
         _plannedAt = context.Now;
@@ -111,9 +111,9 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     }
 
     /// <summary>Asks to become one more origin. A tracker lets one node go at a time, and denies it to the others.</summary>
-    public async ValueTask<GrantKind> AskToLeaveAsync(long offset) => (await AskTrackerAsync(offset, GrantReason.Escape, null)).Kind;
+    public async ValueTask<RoleKind> AskToLeaveAsync(long offset) => (await AskTrackerAsync(offset, QuestionReason.Escape, null)).Kind;
 
-    private async ValueTask<Grant> AskTrackerAsync(long offset, GrantReason reason, TimeSpan? maxPending)
+    private async ValueTask<RoleAssignment> AskTrackerAsync(long offset, QuestionReason reason, TimeSpan? maxPending)
     {
         var unusable = _named.Values.Where(peer => !IsUsable(peer) || IsRuledOut(peer)).Select(peer => peer.Name);
 
@@ -123,7 +123,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
 
         // Trackers of all releases plan a chain for a blob of unknown size.
         var size = session.IsChained ? 0 : session.Ingest.Total;
-        var request = new GrantRequest(
+        var request = new RoleQuestion(
             session.Key, _number, offset, size, reason, load, [.. unusable.Union(FindAvoided(), StringComparer.Ordinal)])
         {
             MaxPending = maxPending ?? TransferTiming.Heartbeat,
@@ -132,26 +132,26 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
             Slowdown = state.Slowdown,
         };
         var timeout = s_trackerTimeout * Math.Min(state.Slowdown, MaxTrackerSlowdown);
-        var grant = await overlay.AskRoleAsync(request, timeout, CancellationToken.None);
+        var assignment = await overlay.AskRoleAsync(request, timeout, CancellationToken.None);
         if (context.IsAbandoned || session.HasEnded)
         {
             // The question has outlived the download, and may have taken a role after the session released it.
             Leave();
         }
 
-        if (!grant.IsPending)
+        if (!assignment.IsPending)
         {
-            context.Counters?.CountGrant(grant.Kind);
+            context.Counters?.CountRole(assignment.Kind);
             _hasAsked = true;
         }
 
-        if (grant.Ordinal > 0)
+        if (assignment.Ordinal > 0)
         {
-            session.SetOrdinal(grant.Ordinal);
-            context.Pull.HasCompany |= grant.Ordinal > 1;
+            session.SetOrdinal(assignment.Ordinal);
+            context.Pull.HasCompany |= assignment.Ordinal > 1;
         }
 
-        return grant;
+        return assignment;
     }
 
     private async ValueTask<Opening> OpenSmallAsync(List<Peer> parents, ByteRange? range)

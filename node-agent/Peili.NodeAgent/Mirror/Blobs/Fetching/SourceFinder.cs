@@ -118,7 +118,7 @@ internal sealed class SourceFinder(FetchContext context)
     public async ValueTask<bool> MustFollowAsync(long offset)
     {
         if (_parents is null || context.Pull is not { HasCompany: true, CanRenewBudget: true }
-            || await _parents.AskToLeaveAsync(offset) != GrantKind.Denied)
+            || await _parents.AskToLeaveAsync(offset) != RoleKind.Denied)
         {
             return false;
         }
@@ -129,7 +129,7 @@ internal sealed class SourceFinder(FetchContext context)
 
     /// <summary>Asks a tracker whether this node may leave a slow origin for upstream.</summary>
     public async ValueTask<bool> MayEscapeAsync(long offset) =>
-        _parents is not null && await _parents.AskToLeaveAsync(offset) == GrantKind.Origin;
+        _parents is not null && await _parents.AskToLeaveAsync(offset) == RoleKind.Origin;
 
     /// <summary>Searches in rounds, until there is a source or the policy gives up.</summary>
     /// <remarks>

@@ -39,7 +39,7 @@ internal sealed class BlobSession(GrowingBlob ingest, TimeProvider time)
     public long Fetched { get; set; }
 
     /// <summary>True if containerd writes it in one step.</summary>
-    public bool IsSmall => ingest.Total <= GrantRequest.SmallBlob;
+    public bool IsSmall => ingest.Total <= RoleQuestion.SmallBlob;
 
     /// <summary>True if nodes pass it along a chain. For a tiny blob, a tracker names sources only when a node has all of it.</summary>
     public bool IsChained => ingest.Total > TransferLimits.MaxUnchained;

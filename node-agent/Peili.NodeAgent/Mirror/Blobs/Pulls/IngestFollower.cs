@@ -103,7 +103,7 @@ internal sealed partial class IngestFollower(
         RenewLeases([.. Origins]);
         foreach (var gateway in sessions.Active.Where(session => session is { Role.State: BlobState.Gateway, IsLive: true }))
         {
-            Report(gateway, LeasePhase.Granted);
+            Report(gateway, LeasePhase.Assigned);
         }
 
         pulls.FindIdle().FindAll(pull => pull.Manifest is { } manifest && HasActiveLayer(manifest)).ForEach(pull => pull.KeepAlive());
@@ -202,7 +202,7 @@ internal sealed partial class IngestFollower(
             if (!isStalled || (mayBeQueued && areSlotsTaken))
             {
                 origin.KeepAlive();
-                Report(origin, origin.Ingest.Length > 0 ? LeasePhase.Fetching : LeasePhase.Granted);
+                Report(origin, origin.Ingest.Length > 0 ? LeasePhase.Fetching : LeasePhase.Assigned);
             }
             else if (origin.IsLive)
             {

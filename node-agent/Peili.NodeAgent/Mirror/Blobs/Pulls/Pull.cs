@@ -70,7 +70,7 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
         set => field = Math.Max(field, value);
     }
 
-    /// <summary>True if a tracker has placed it behind another node for any blob. One that pulls alone leaves without a grant.</summary>
+    /// <summary>True if a tracker has placed it behind another node for any blob. One that pulls alone needs no new role.</summary>
     public bool HasCompany { get; set; }
 
     /// <summary>True once a test has shown that this node's link is not much faster than the <see cref="Pace"/>.</summary>

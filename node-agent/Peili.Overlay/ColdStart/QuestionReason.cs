@@ -1,7 +1,7 @@
 namespace Peili.Overlay.ColdStart;
 
 /// <summary>Why a member asks for its role in the fetch of a blob.</summary>
-public enum GrantReason
+public enum QuestionReason
 {
     /// <summary>Its containerd has begun to fetch the blob.</summary>
     First = 0,

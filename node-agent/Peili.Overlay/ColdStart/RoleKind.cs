@@ -1,7 +1,7 @@
 namespace Peili.Overlay.ColdStart;
 
 /// <summary>A member's role in the fetch of a blob.</summary>
-public enum GrantKind
+public enum RoleKind
 {
     /// <summary>No tracker could be asked, or the time was over: this node goes upstream, as it would without Peili.</summary>
     None = 0,

@@ -13,12 +13,12 @@ namespace Peili.Overlay.ColdStart;
 /// </param>
 /// <param name="Avoid">Node names of those that it wants none of; eight are told.</param>
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct GrantRequest(DirectoryKey Key, ulong Request, long Offset, long Size, GrantReason Reason, int Load, IReadOnlyCollection<string> Avoid)
+public readonly record struct RoleQuestion(DirectoryKey Key, ulong Request, long Offset, long Size, QuestionReason Reason, int Load, IReadOnlyCollection<string> Avoid)
 {
     /// <summary>Blobs up to this size, in bytes, come in one step: who waits for one is told when somebody has it all.</summary>
     public const long SmallBlob = 1024 * 1024;
 
-    /// <summary>How long to wait for a role that is not decided yet, before <see cref="Grant.IsPending"/>. Defaults to no limit.</summary>
+    /// <summary>How long to wait for an undecided role, before <see cref="RoleAssignment.IsPending"/>. Defaults to no limit.</summary>
     public TimeSpan? MaxPending { get; init; }
 
     /// <summary>True if this node prefers upstream to holders and origins in other zones. Trackers before 0.3.0 ignore it.</summary>
