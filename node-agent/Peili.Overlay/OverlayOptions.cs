@@ -42,7 +42,4 @@ public sealed class OverlayOptions
     /// <see cref="OverlayNode.Epoch"/> for the next.
     /// </summary>
     public ulong PersistedEpoch { get; init; }
-
-    /// <summary>False for a member as 0.1.0 was, whose introductions prove nothing before they are opened; for tests.</summary>
-    internal bool ProvesIntroductions { get; init; } = true;
 }

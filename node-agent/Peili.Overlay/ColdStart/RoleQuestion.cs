@@ -21,7 +21,7 @@ public readonly record struct RoleQuestion(DirectoryKey Key, ulong Request, long
     /// <summary>How long to wait for an undecided role, before <see cref="RoleAssignment.IsPending"/>. Defaults to no limit.</summary>
     public TimeSpan? MaxPending { get; init; }
 
-    /// <summary>True if this node prefers upstream to holders and origins in other zones. Trackers before 0.3.0 ignore it.</summary>
+    /// <summary>True if this node prefers upstream to holders and origins in other zones.</summary>
     public bool InZoneOnly { get; init; }
 
     /// <summary>

@@ -187,7 +187,7 @@ internal sealed class RoleTracker
 
         fetch.Leave(view[member].NameHash);
 
-        // An agent before 0.9.0 does not report a cancelled pull. It only stops asking.
+        // A member that has crashed, or whose release was lost, only stops asking.
         var askedSince = timers.Now - ColdStartLimits.GatherStale.Ticks;
         var stillAsking = fetch.FindWaiting().Where(waiting => waiting.Waiting?.AskedAt >= askedSince);
         foreach (var next in stillAsking.DistinctBy(waiting => waiting.Zone))

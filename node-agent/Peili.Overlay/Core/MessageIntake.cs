@@ -85,8 +85,6 @@ internal sealed class MessageIntake(
             case Datagram.BodyOneofCase.AskReply:
                 lookups.HandleDirectReply(sender, datagram.AskReply);
                 return true;
-            case Datagram.BodyOneofCase.SlotSummary:
-                return true; // trackers of 0.1.0 compare their slots with each other; owners renew them in any case
             case Datagram.BodyOneofCase.SliceSummary:
                 renewals.HandleSummary(sender, datagram.SliceSummary);
                 return true;

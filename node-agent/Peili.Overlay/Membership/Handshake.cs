@@ -27,7 +27,7 @@ internal sealed class Handshake(
 
     private const int DeathsToldPerSecond = 20;
 
-    /// <summary>Introductions opened without proof: those of 0.1.0, and of members that began under a key since taken out.</summary>
+    /// <summary>Introductions opened without proof: those of members that began under a key since taken out.</summary>
     private readonly Allowance unproven = new(ChallengesPerSecond, perAddress: 8);
     private readonly Allowance challenges = new(ChallengesPerSecond, perAddress: 50);
     private readonly AddressSet members = new();

@@ -248,7 +248,7 @@ internal sealed class LocalMember(
     private MemberRecord CreateRecord()
     {
         var drawn = BootId.Draw(random);
-        var bootId = seal.IsClear || !options.ProvesIntroductions ? drawn : drawn with { Rest = seal.Keys.All[0].Prove(drawn.Session, Encoding.UTF8.GetBytes(options.Name)) };
+        var bootId = seal.IsClear ? drawn : drawn with { Rest = seal.Keys.All[0].Prove(drawn.Session, Encoding.UTF8.GetBytes(options.Name)) };
         return MemberRecord.Create(options.Name, bootId, Epoch, currentAddress, currentZone, options.Version);
     }
 }

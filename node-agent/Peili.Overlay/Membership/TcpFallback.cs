@@ -17,7 +17,7 @@ internal sealed class TcpFallback(Choice choice, MemberView view, PingSender pin
     public Action<int>? Probe { get; set; }
 
     /// <summary>
-    /// A member has answered two probes over TCP only. An old agent, or one with another key, will not answer this ping. It is sent
+    /// A member has answered two probes over TCP only. An agent with another key will not answer this ping. It is sent
     /// beyond the limit too, to tell these apart from the members that only lack a tunnel.
     /// </summary>
     public void NoteUdpBlocked(int member)

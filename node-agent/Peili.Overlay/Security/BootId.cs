@@ -5,7 +5,7 @@ namespace Peili.Overlay.Security;
 
 /// <summary>
 /// 128 bits of each start. The first 64 are random and name the session on the wire; the rest proves that whoever introduces itself by them has a key of
-/// the cluster (<see cref="ClusterKey.Prove"/>). In 0.1.0 it was random as well.
+/// the cluster (<see cref="ClusterKey.Prove"/>).
 /// </summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct BootId(ulong Session, ulong Rest)

@@ -52,7 +52,6 @@ internal static class MessageCatalog
             ["lease-report"] = new() { LeaseReport = new() { Key = key, Stage = LeaseStage.Fetching, Mark = 15, Origin = other.Session } },
             ["ask"] = new() { Ask = new() { Number = 10, Key = key } },
             ["ask-reply"] = new() { AskReply = new() { Number = 10, Has = true } },
-            ["slot-summary"] = new() { SlotSummary = new() { Slot = { 1, 16_383 }, Count = { 2, 3 }, Sum = { 4, 5 } } },
             ["slice-summary"] = new() { SliceSummary = new() { Number = 1, PlacementHash = 2, Count = 3, Sum = 4, Confirm = true } },
             ["slice-reply"] = new() { SliceReply = new() { Number = 1, Verdict = SliceVerdict.Different } },
         };

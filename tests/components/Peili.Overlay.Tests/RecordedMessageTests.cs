@@ -6,7 +6,7 @@ using Peili.Overlay.Wire;
 namespace Peili.Overlay.Tests;
 
 /// <summary>
-/// Versions understand each other. `Recorded/v1` holds the messages of protocol 1 as its first build wrote them; a later build must
+/// Versions understand each other. `Recorded/v1` holds the messages of protocol 1 as 0.9.0 writes them; a later build must
 /// read the same from them. `Recorded/v2` holds what a next version may send: the same with fields that nobody here knows.
 /// PEILI_RECORD=directory writes the files of the current version.
 /// </summary>
@@ -67,7 +67,7 @@ public sealed class RecordedMessageTests
 
     private static Simulation.Simulation AsRecorded()
     {
-        var simulation = new Simulation.Simulation(1) { ProvesIntroductions = false };
+        var simulation = new Simulation.Simulation(1);
         simulation.AddSettled(3);
         return simulation;
     }

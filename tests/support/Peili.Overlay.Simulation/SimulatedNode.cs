@@ -101,7 +101,6 @@ internal sealed class SimulatedNode : IOverlayTransport
             SeedAddresses = () => Seeds,
             KnownPeers = KnownPeers,
             PersistedEpoch = PersistedEpoch,
-            ProvesIntroductions = simulation.ProvesIntroductions,
         },
         this,
         time,

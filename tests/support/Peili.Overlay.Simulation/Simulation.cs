@@ -43,9 +43,6 @@ internal sealed class Simulation : IDisposable
     /// <summary>Told of errors that members survive; by default nobody survives one here.</summary>
     public Action<Exception> Faulted { get; set; } = ExceptionDispatchInfo.Throw;
 
-    /// <summary>False for members that start as those of 0.1.0 did.</summary>
-    public bool ProvesIntroductions { get; set; } = true;
-
     public long Events { get; private set; }
 
     public static ClusterKeys ParseKeys(string text) =>

@@ -6,9 +6,6 @@ namespace Peili.NodeAgent.Common.Configuration;
 /// <summary>What <c>serve</c> and <c>configure</c> write into certs.d, the same for both.</summary>
 internal static class HostsTarget
 {
-    /// <summary>The path of a second host of the agent, which the files of 0.2.0 to 0.4.0 have.</summary>
-    public const string ReferralPath = "/upstream";
-
     /// <summary>A file of this name under the state path says that the node was given back, and that nothing is to be written.</summary>
     private const string Released = "released";
 

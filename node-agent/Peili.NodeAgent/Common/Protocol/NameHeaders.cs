@@ -1,6 +1,6 @@
 namespace Peili.NodeAgent.Common.Protocol;
 
-/// <summary>The headers by which agents tell each other about the names of manifests. Agents before 0.4.0 send none.</summary>
+/// <summary>The headers by which agents tell each other about the names of manifests.</summary>
 internal static class NameHeaders
 {
     /// <summary>In a request for a manifest: the sender checks who may have an image.</summary>
@@ -11,6 +11,6 @@ internal static class NameHeaders
     /// </summary>
     public const string HasName = "Peili-Has-Name";
 
-    /// <summary>In the 404 for a HEAD request: the content is on the disk, but is not mirrored. Agents before 0.8.0 do not tell.</summary>
+    /// <summary>In the 404 for a HEAD request: the content is on the disk, but is not mirrored.</summary>
     public const string Withheld = "Peili-Withheld";
 }

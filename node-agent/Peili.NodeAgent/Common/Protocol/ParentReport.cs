@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Peili.NodeAgent.Common.Protocol;
 
-/// <summary>What a node tells its children of its own pull. Agents before 0.7.0 send none.</summary>
+/// <summary>What a node tells its children of its own pull.</summary>
 /// <param name="Limit">What limits the blob that the child has asked for.</param>
 /// <param name="Rate">The bytes a second that its pull has received, over all blobs.</param>
 /// <param name="Pace">The highest such rate that it knows in this rollout.</param>

@@ -11,13 +11,13 @@ internal static class RelayHeaders
     /// <summary>Nodes to ask instead, with blanks between; together with status 503.</summary>
     public const string Instead = "X-Peili-Instead";
 
-    /// <summary>The nodes that the parent's pull has left, and confirmed as slow. Agents before 0.6.0 do not send it.</summary>
+    /// <summary>The nodes that the parent's pull has left, and confirmed as slow.</summary>
     public const string LeftPeers = "X-Peili-Left-Peers";
 
-    /// <summary>The bytes that the parent has so far; together with status 503. Agents before 0.3.0 do not send it.</summary>
+    /// <summary>The bytes that the parent has so far; together with status 503.</summary>
     private const string Received = "X-Peili-Received";
 
-    /// <summary>The milliseconds that the sender's zone has lost to other zones. Agents before 0.3.0 do not send it.</summary>
+    /// <summary>The milliseconds that the sender's zone has lost to other zones.</summary>
     private const string ZoneDelay = "X-Peili-Zone-Delay";
 
     private const int MostNames = 32;

@@ -17,7 +17,7 @@ internal readonly record struct RelayQuestion(string Child, uint Ordinal, TimeSp
     private const int LongestName = 253;
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
-    /// <summary>True if the child follows a background fetch, not a pull. Agents before 0.4.0 then send only a whole blob.</summary>
+    /// <summary>True if the child follows a background fetch, not a pull.</summary>
     public bool IsBackground { get; init; }
 
     /// <summary>Reads the header; null when there is none that makes sense.</summary>

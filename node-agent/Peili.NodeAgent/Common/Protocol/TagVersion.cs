@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// <param name="NamedAt">The time at which the registry named this digest to the node.</param>
 internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness, DateTimeOffset NamedAt)
 {
-    /// <summary>Header of a peer's HEAD request for a tag: the architecture of the node that asks. Older agents ignore it.</summary>
+    /// <summary>Header of a peer's HEAD request for a tag: the architecture of the node that asks.</summary>
     public const string RequestHeader = "Peili-Architecture";
 
     /// <summary>
@@ -19,7 +19,7 @@ internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness,
 
     private const int MaxArchitectureLength = 16;
 
-    /// <summary>What the node lacks of the other entries for the platform. It is only reported. Agents before 0.9.0 report none.</summary>
+    /// <summary>What the node lacks of the other entries for the platform. It is only reported.</summary>
     public EntryGap Gap { get; init; }
 
     /// <summary>The value of <see cref="ResponseHeader"/>.</summary>

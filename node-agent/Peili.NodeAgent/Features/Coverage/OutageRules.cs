@@ -44,9 +44,7 @@ internal sealed class OutageRules(
     /// <summary>Returns true if the cluster holds a digest, but only from other registries or repositories.</summary>
     public async Task<bool> HasOtherNameAsync(ContentRequest request, CancellationToken cancellationToken) =>
         resolution.IsShared && request.Digest is not null && !loaded.Contains(request)
-        && await holdings.FindAsync(request, isLastChance: true, cancellationToken)
-            is var holding and not (Holding.None or Holding.Unanswered)
-        && holding < resolution.RequiredHolding;
+        && await holdings.FindAsync(request, isLastChance: true, cancellationToken) == Holding.OtherName;
 
     /// <summary>Returns who has a grant for the image; null if a pull needs none.</summary>
     public async Task<ImageGrant?> FindGrantAsync(ContentRequest request, CancellationToken cancellationToken)

@@ -127,7 +127,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
         return copies.Count >= 2 && !zones.Except(copies.Select(copy => copy.Source.Zone), StringComparer.Ordinal).Any();
     }
 
-    /// <summary>Finds two sources of every blob. This also finds the complete copies of agents that do not report their layers.</summary>
+    /// <summary>Finds two sources of every blob. This also finds the complete copies of nodes that could not report their layers.</summary>
     private async Task<ImageCopies> CheckBlobsAsync(
         ImageCopies result, Digest root, List<Source> holders, List<Source> complete, CancellationToken cancellationToken)
     {

@@ -6,7 +6,7 @@ using Peili.NodeAgent.Mirror.PullApi;
 
 namespace Peili.NodeAgent.Features.Coverage;
 
-/// <summary>Sends the requests of a pull, which agents of every release answer. A node that fails once is not asked again.</summary>
+/// <summary>Sends the requests of a pull. A node that fails once is not asked again.</summary>
 internal sealed class SourceClient(PeerClient client, LocalContent local, LocalTags tags, string architecture, TimeProvider time)
     : ISourceClient
 {

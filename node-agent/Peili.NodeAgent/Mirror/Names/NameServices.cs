@@ -20,7 +20,7 @@ internal static class NameServices
             Listener.Registry, request => request.Path == CredentialChallenge.Path, challenge => challenge.IssueAsync);
 
         services.AddSingleton<SlowHash>(CredentialHashes.Pbkdf2Async);
-        services.AddSingleton<OldAgentGuard>();
+        services.AddSingleton<PeerGrantGuard>();
         services.AddSingleton<GrantExchange>();
         services.AddAlias<IGrantExchange, GrantExchange>();
         services.AddRoute<GrantExchange>(Listener.Peer, request => request.Path == GrantExchange.Path, grants => grants.HandleAsync);

@@ -15,7 +15,7 @@ internal sealed class PeerEndpoint(
     LocalContent local,
     LocalTags localTags,
     WithheldContent withheld,
-    OldAgentGuard oldAgents,
+    PeerGrantGuard grants,
     BlobSender sender,
     RelayServer relayServer,
     KeptLayers kept,
@@ -60,7 +60,7 @@ internal sealed class PeerEndpoint(
     {
         var hasName = request.Content.Digest is null
             || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
-        if (oldAgents.Check(request, hasName) is { } refusal)
+        if (grants.Check(request, hasName) is { } refusal)
         {
             return refusal;
         }

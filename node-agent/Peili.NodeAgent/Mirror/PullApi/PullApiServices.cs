@@ -29,19 +29,5 @@ internal static class PullApiServices
         services.AddDefaultRoute<RunningPullRequests>(Listener.Registry, requests => requests.HandleAsync);
         services.AddSingleton<PeerEndpoint>();
         services.AddDefaultRoute<PeerEndpoint>(Listener.Peer, endpoint => endpoint.HandleAsync);
-
-        // The probes of AddNode and AddUpstream also arrive below this path, so their routes must be registered before this one.
-        services.AddSingleton(new Route(Listener.Registry, IsReferral, PassAsync));
-    }
-
-    private static bool IsReferral(HttpRequest request) =>
-        request.Path.StartsWithSegments(HostsTarget.ReferralPath, StringComparison.Ordinal);
-
-    /// <summary>Sends containerd from the first host of an old hosts file on to the second, which is the agent itself.</summary>
-    private static Task PassAsync(HttpContext http)
-    {
-        http.Response.StatusCode = StatusCodes.Status404NotFound;
-        http.Response.ContentLength = 0;
-        return Task.CompletedTask;
     }
 }

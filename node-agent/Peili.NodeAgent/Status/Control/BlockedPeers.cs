@@ -6,8 +6,6 @@ namespace Peili.NodeAgent.Status.Control;
 /// <summary>Tells apart the two reasons why no datagram reaches a live member: it cannot use a tunnel, or none is left.</summary>
 internal static class BlockedPeers
 {
-    private static readonly Version s_firstWithTunnel = new(0, 6, 0);
-
     /// <summary>Returns the members that a free tunnel would not help.</summary>
     public static IEnumerable<OverlayMember> FindFaulty(IEnumerable<OverlayMember> members) =>
         members.Where(member => member is { IsLive: true, IsCutOff: true } && !LacksOnlyTunnel(member));
@@ -20,6 +18,5 @@ internal static class BlockedPeers
         return beyond == 0 ? null : new TunnelLimit { MaxPeers = OverlayMember.MaxTunnels, CutsOffMost = 2 * beyond > peers };
     }
 
-    private static bool LacksOnlyTunnel(OverlayMember member) => member is { IsLive: true, IsBeyondTunnelLimit: true }
-        && !(Version.TryParse(member.Version.Split('-', '+')[0], out var version) && version < s_firstWithTunnel);
+    private static bool LacksOnlyTunnel(OverlayMember member) => member is { IsLive: true, IsBeyondTunnelLimit: true };
 }

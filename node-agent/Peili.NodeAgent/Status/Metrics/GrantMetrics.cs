@@ -17,10 +17,6 @@ internal static class GrantMetrics
             "peili.agent.unverified_pulls",
             () => (long)(statistics.Read()?.UnverifiedPulls ?? 0),
             description: "Pulls that the nodes resolved without a grant. With privateImages: Verified they would have failed.");
-        meter.CreateObservableCounter(
-            "peili.agent.old_agent_refusals",
-            () => (long)(statistics.Read()?.OldAgentRefusals ?? 0),
-            description: "Requests for private images that were refused because the asking agent is too old to check grants.");
     }
 
     private static Measurement<long>[] CountRepositories(GrantStatistics statistics)

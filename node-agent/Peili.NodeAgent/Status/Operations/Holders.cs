@@ -58,7 +58,7 @@ internal sealed class Holders(
         };
     }
 
-    /// <summary>A node holds an image only with all layers for this node's platform. Agents before 0.3.0 do not report them.</summary>
+    /// <summary>A node holds an image only with all layers for this node's platform.</summary>
     private static HolderReport Holding(string node, string address, string zone, bool announced, TagVersion version)
     {
         var lacks = version.Completeness switch

@@ -11,16 +11,16 @@ public sealed class BlockedPeersTests
     private static readonly OverlayMember s_beyond = s_tunneled with { Name = "beyond", IsCutOff = true, IsBeyondTunnelLimit = true };
 
     [Fact]
-    public void Another_key_and_an_old_agent_are_faults_also_beyond_the_limit()
+    public void Another_key_is_a_fault_also_beyond_the_limit()
     {
         OverlayMember[] members =
         [
-            s_tunneled, s_beyond, s_beyond with { Name = "old", Version = "0.5.0" },
+            s_tunneled, s_beyond,
             s_beyond with { Name = "other key", IsBeyondTunnelLimit = false },
             s_beyond with { Name = "dead", IsBeyondTunnelLimit = false, State = MemberState.Dead },
         ];
 
-        BlockedPeers.FindFaulty(members).Select(member => member.Name).ShouldBe(["old", "other key"]);
+        BlockedPeers.FindFaulty(members).Select(member => member.Name).ShouldBe(["other key"]);
     }
 
     [Theory]

@@ -43,7 +43,7 @@ public sealed class TagVersionTests : IDisposable
     [InlineData("Complete -1", false)]
     [InlineData("17 20000", false)]
     [InlineData("Complete 999999999999999999", false)]
-    public void A_header_that_cannot_be_read_counts_as_that_of_an_old_agent(string? header, bool isValid) =>
+    public void A_header_that_cannot_be_read_leaves_completeness_and_time_unknown(string? header, bool isValid) =>
         TagVersion.Parse(DigestOf(1), header)
             .ShouldBe(isValid ? Version(1, ImageCompleteness.Complete, 20) : Version(1, ImageCompleteness.Unknown, 0));
 

@@ -72,7 +72,7 @@ public sealed class TrackerTests : IDisposable
 
     [Theory]
     [InlineData(100, true)]
-    [InlineData(1000, false)] // an agent before 0.9.0, whose pull was cancelled
+    [InlineData(1000, false)] // it has stopped asking, and its release was lost
     public void A_released_role_goes_unasked_to_the_next_member_that_still_waits(int millisecondsSinceQuestion, bool getsRole)
     {
         var roles = CreateRoles();

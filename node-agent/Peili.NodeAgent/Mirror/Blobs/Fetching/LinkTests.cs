@@ -122,7 +122,7 @@ internal sealed partial class LinkTests(
         return await client.PostAsync(peer.Address, LinkTestEndpoint.Path, new byte[1], maxReply: 0, deadline.Token) is not null;
     }
 
-    /// <summary>Sends one test. Returns null if the node refuses it, as agents before 0.6.0 do.</summary>
+    /// <summary>Sends one test. Returns null if the node refuses it.</summary>
     /// <param name="peer">The node.</param>
     /// <param name="pullRate">The bytes a second of the slow pull, which decide the test's size.</param>
     /// <param name="minRate">The bytes a second with which the test passes.</param>
@@ -152,7 +152,7 @@ internal sealed partial class LinkTests(
         var reply = await client.GetAsync(parent.Address, LinkTestEndpoint.Path, maxReply: sizeof(long), deadline.Token);
         if (!BinaryPrimitives.TryReadInt64BigEndian(reply, out var parentRate))
         {
-            // Its agent is of 0.6.0, or not even a request gets through.
+            // Not even a request gets through.
             return true;
         }
 

@@ -36,7 +36,6 @@ internal sealed class ParentMonitor(FetchContext context, BodyStream body)
         return _poll;
     }
 
-    /// <summary>Agents before 0.3.0 report no length until they have all. They close a stream whose download has stalled.</summary>
     private async Task<bool> AskAsync()
     {
         var question = context.CreateQuestion(ordinal: 0, TimeSpan.Zero);

@@ -53,7 +53,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
     {
         HasFoundAbsence = false;
 
-        // The plan is renewed now and then: an older agent keeps its children waiting when its download has stalled.
+        // The plan is renewed now and then: a parent whose download has stalled may keep its children waiting.
         var isPlanned = session.IsChained && (!isNeeded || context.Since(_plannedAt) < s_planLifetime);
         var role = session.Role;
         IEnumerable<string> known = Awaited is not null ? [Awaited.Peer.Name] : [.. role.Path.TakeLast(1), .. role.Candidates];
@@ -121,7 +121,7 @@ internal sealed class ParentSearch(FetchContext context, BlobSession session, Ov
         var load = _services.Sessions.RequeuesDownloads ? 0 : _services.Sessions.Load;
         var state = context.State;
 
-        // Trackers of all releases plan a chain for a blob of unknown size.
+        // Trackers plan a chain for a blob of unknown size.
         var size = session.IsChained ? 0 : session.Ingest.Total;
         var request = new RoleQuestion(
             session.Key, _number, offset, size, reason, load, [.. unusable.Union(FindAvoided(), StringComparer.Ordinal)])

@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 
 /// <summary>
 /// Discards the body of a POST, so that its sender can tell how fast this node receives. A GET returns the rate of
-/// <see cref="LinkTestMeter"/> as a big-endian number. 0.6.0 answers that with 405.
+/// <see cref="LinkTestMeter"/> as a big-endian number.
 /// </summary>
 internal sealed class LinkTestEndpoint(LinkTestMeter meter, TimeProvider time)
 {

@@ -12,7 +12,7 @@ namespace Peili.NodeAgent.Mirror.Blobs.Serving;
 internal sealed partial class OwnCopies(ImageStoreWatcher watcher, DamagedBlobs damaged, TimeProvider time, ILogger<OwnCopies> logger)
     : IDisposable
 {
-    /// <summary>A POST on the peer listener, with a slash and the digest behind it. 0.1.0 answers 405.</summary>
+    /// <summary>A POST on the peer listener, with a slash and the digest behind it.</summary>
     public const string Path = "/peili/v1/Verify";
 
     private const int Most = 4096;

@@ -9,7 +9,7 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>Computes the keys of grants: slowly, so that root on a node cannot guess passwords cheaply, and one at a time.</summary>
 /// <remarks>
-/// A grant's ID needs a slow hash for each repository, and agents of 0.4.0 know only that. Its alias needs one for the whole registry.
+/// A grant's ID needs a slow hash for each repository, and stored grants may have only that. Its alias needs one for the whole registry.
 /// So only the node that makes a grant computes the ID. The salts are names, so that all nodes agree without exchanging anything.
 /// </remarks>
 internal sealed class CredentialHashes(SlowHash slowHash, TimeProvider time) : IDisposable

@@ -17,7 +17,6 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
 
     private readonly ConcurrentDictionary<string, bool> _nodeCredentials = new(StringComparer.OrdinalIgnoreCase);
     private long _unverifiedPulls;
-    private long _oldAgentRefusals;
     private volatile bool _hasCheckedAll;
 
     /// <summary>Records that every repository was checked once. Until then public ones lack their grants too, so none is named.</summary>
@@ -25,9 +24,6 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
 
     /// <summary>Counts a pull that the nodes resolved without a grant.</summary>
     public void CountUnverifiedPull() => Interlocked.Increment(ref _unverifiedPulls);
-
-    /// <summary>Counts a request of an agent that cannot check grants. Returns the number so far.</summary>
-    public long CountOldAgentRefusal() => Interlocked.Increment(ref _oldAgentRefusals);
 
     /// <summary>Records that containerd has credentials for a registry that it does not give to the agent.</summary>
     public void SuggestNodeCredentials(string registry)
@@ -61,7 +57,6 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
             None = (uint)ungranted.Count,
             WithoutGrant = { ungranted.Take(_hasCheckedAll ? MaxNames : 0) },
             UnverifiedPulls = (ulong)Interlocked.Read(ref _unverifiedPulls),
-            OldAgentRefusals = (ulong)Interlocked.Read(ref _oldAgentRefusals),
             NodeCredentials = { suggested.Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal).Take(MaxNames) },
         };
     }

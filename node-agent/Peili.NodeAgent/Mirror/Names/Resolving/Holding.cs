@@ -12,9 +12,6 @@ internal enum Holding
     /// <summary>A holder has not answered in time, and none of the others has the name.</summary>
     Unanswered,
 
-    /// <summary>An agent before 0.4.0 holds it, which does not report names.</summary>
-    Unconfirmed,
-
     /// <summary>A node has it from the registry and repository of the request.</summary>
     Named,
 }

@@ -89,7 +89,6 @@ internal sealed class Holdings(LocalContent local, PeerOpener peers, AllHolders 
             { Outcome: PeerOutcome.Cancelled } => Holding.Unanswered,
             { Outcome: not PeerOutcome.Found } => Holding.None,
             { HasName: true } => Holding.Named,
-            { HasName: null } => Holding.Unconfirmed,
             _ => Holding.OtherName,
         };
     }

@@ -44,8 +44,6 @@ internal sealed class NodeAdmission(
     public bool IsPossible(ContentRequest question, RegistryVerdict verdict) =>
         policy.NodesResolve(InOutage(question, Access.Public) with { Verdict = verdict });
 
-    public bool Suffices(Holding? holding) => holding >= policy.RequiredHolding;
-
     /// <summary>Returns true if an ImageSet draws conclusions from the error of a pull of this image.</summary>
     public bool IsWatched(ContentRequest question) => kept.IsWatched(question) || registryOnly.Contains(question);
 
@@ -61,7 +59,7 @@ internal sealed class NodeAdmission(
     /// <summary>Returns true if the nodes resolve the name for this pull, and counts it then.</summary>
     public async Task<bool> AdmitsAsync(Resolution resolution, RegistryVerdict verdict, CancellationToken cancellationToken)
     {
-        if (!Suffices(resolution.Holding) || !IsPossible(resolution.Content, verdict))
+        if (resolution.Holding != Holding.Named || !IsPossible(resolution.Content, verdict))
         {
             return false;
         }

@@ -14,9 +14,6 @@ internal sealed record ResolutionPolicy(TagResolution ResolveTags, PrivateImages
     /// <summary>Whether registries have a say; otherwise the cluster answers whatever it holds.</summary>
     public bool IsShared => ResolveTags != TagResolution.Always;
 
-    /// <summary>What the holders must say of a digest's name. The word of an old agent is not enough for a grant.</summary>
-    public Holding RequiredHolding => PrivateImages == PrivateImages.Verified ? Holding.Named : Holding.Unconfirmed;
-
     /// <summary>Returns true if the nodes resolve the image.</summary>
     public bool NodesResolve(Evidence evidence)
     {

@@ -191,12 +191,11 @@ internal sealed class Resolver(
             return false;
         }
 
-        var holding = await FindHoldingAsync(resolution, cancellationToken);
-        return holding == Holding.Unanswered || admission.Suffices(holding);
+        return await FindHoldingAsync(resolution, cancellationToken) is Holding.Unanswered or Holding.Named;
     }
 
-    private ResolutionOutcome LeaveToRegistry(Resolution resolution) =>
-        resolution.Holding is null || admission.Suffices(resolution.Holding) ? ResolutionOutcome.Registry : ResolutionOutcome.NotHeld;
+    private static ResolutionOutcome LeaveToRegistry(Resolution resolution) =>
+        resolution.Holding is null or Holding.Named ? ResolutionOutcome.Registry : ResolutionOutcome.NotHeld;
 
     private async Task<Holding> FindHoldingAsync(Resolution resolution, CancellationToken cancellationToken) =>
         resolution.Holding ??= await holdings.FindAsync(resolution.Content, isLastChance: true, cancellationToken);

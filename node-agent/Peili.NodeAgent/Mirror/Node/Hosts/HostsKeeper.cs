@@ -289,8 +289,8 @@ internal sealed class HostsKeeper(
     }
 
     /// <summary>
-    /// Whether to wait for containerd's version. Without it, files would get a form for all releases, which agents of 0.1.0 cannot read. Nothing is pulled meanwhile, and
-    /// files that this agent wrote earlier are kept.
+    /// Whether to wait for containerd's version. Without it, files would be written in a form for all releases, and then again.
+    /// Nothing is pulled meanwhile, and files that this agent wrote earlier are kept.
     /// </summary>
     private bool IsWaitingForVersion => watcher.State.Version is null
         && (time.GetElapsedTime(_started) < VersionTimeout || HostsDirectory.Recorded(options.StatePath) is not null

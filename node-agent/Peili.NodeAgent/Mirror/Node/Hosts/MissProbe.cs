@@ -22,9 +22,7 @@ internal sealed partial class MissProbe(AgentOptions options, TimeProvider time,
     private volatile bool _wasResolved;
 
     /// <summary>Whether a request on the registry listener belongs to the probe.</summary>
-    public static bool Has(PathString path) => path.Value is { } value
-        && (value.StartsWith(PathPrefix, StringComparison.Ordinal)
-            || value.StartsWith(HostsTarget.ReferralPath + PathPrefix, StringComparison.Ordinal));
+    public static bool Has(PathString path) => path.Value?.StartsWith(PathPrefix, StringComparison.Ordinal) == true;
 
     /// <summary>
     /// Answers such a request with a miss. A redirect or a request of the agent would reach the listener in containerd's place.

@@ -36,8 +36,8 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>The value of <see cref="Common.Protocol.TagVersion.ResponseHeader"/>; null if the peer sent none.</summary>
     public string? TagVersion { get; private init; }
 
-    /// <summary>True if the peer has a manifest from the repository of the request; null if it does not say.</summary>
-    public bool? HasName { get; private init; }
+    /// <summary>True if the peer has a manifest from the repository of the request.</summary>
+    public bool HasName { get; private init; }
 
     /// <inheritdoc cref="NameHeaders.Withheld"/>
     public bool IsWithheld { get; private init; }
@@ -128,7 +128,7 @@ internal sealed class PeerAnswer : IDisposable
             Report = ParentReport.Read(response),
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Common.Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
-            HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) ? named.First() == "true" : null,
+            HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) && named.First() == "true",
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
             Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Oci.Digest.TryParse(values.First(), out var digest)
                 ? digest
