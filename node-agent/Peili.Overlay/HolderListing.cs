@@ -1,10 +1,19 @@
 namespace Peili.Overlay;
 
 /// <summary>The holders of a key, other than this node, as a tracker has listed them.</summary>
+/// <param name="Tracker">The name of that tracker.</param>
 /// <param name="Holders">One of each zone in turn, so that the first few are a sample of all zones. All nodes get the same order.</param>
-/// <param name="IsComplete">True if the directory has no further holder.</param>
-public sealed record HolderListing(IReadOnlyList<LookupCandidate> Holders, bool IsComplete)
+public sealed record HolderListing(string Tracker, IReadOnlyList<LookupCandidate> Holders)
 {
     /// <summary>The longest list. Beyond it, the holders are a sample.</summary>
     public const int MaxHolders = 256;
+
+    /// <summary>True if the tracker has all records of the key.</summary>
+    public bool IsSure { get; init; }
+
+    /// <summary>True if the tracker knows holders that are not in the list.</summary>
+    public bool HasMore { get; init; }
+
+    /// <summary>Members that have just joined, restarted or returned. Their announcements may not have reached the tracker yet.</summary>
+    public IReadOnlyList<LookupCandidate> Settling { get; init; } = [];
 }

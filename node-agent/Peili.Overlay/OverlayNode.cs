@@ -148,19 +148,6 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
     }
 
-    /// <summary>Finds up to three more holders. A member that is asked directly may still be among the known ones.</summary>
-    /// <param name="key">A digest or a name's hash.</param>
-    /// <param name="known">Names of holders to leave out. Only the first eight count.</param>
-    /// <param name="cancellation">Ends the wait, not the lookup.</param>
-    /// <param name="isThorough">Also returns avoided members, and asks members directly before it reports a miss.</param>
-    public ValueTask<LookupResult> LookupMoreAsync(
-        DirectoryKey key, IEnumerable<string> known, CancellationToken cancellation, bool isThorough = false)
-    {
-        var ended = new TaskCompletionSource<LookupResult>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Lookup(key, ended.SetResult, isThorough, known);
-        return new ValueTask<LookupResult>(ended.Task.WaitAsync(cancellation));
-    }
-
     /// <summary>Lists the holders of a key, by a call over TCP. Returns null if no tracker lists them.</summary>
     /// <param name="key">A digest or a name's hash.</param>
     /// <param name="cancellation">Ends the wait, not the call.</param>
@@ -373,11 +360,11 @@ public sealed class OverlayNode : IOverlayReceiver, IDisposable
         }
     }
 
-    internal void Lookup(DirectoryKey key, Action<LookupResult> done, bool isThorough = false, IEnumerable<string>? except = null)
+    internal void Lookup(DirectoryKey key, Action<LookupResult> done, bool isThorough = false)
     {
         using (Enter())
         {
-            Core.Lookups.Begin(key, isThorough, done, except);
+            Core.Lookups.Begin(key, isThorough, done);
         }
     }
 

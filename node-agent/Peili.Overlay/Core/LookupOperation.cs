@@ -20,9 +20,6 @@ internal sealed class LookupOperation(DirectoryKey key, Trackers trackers, bool 
 
     public uint Number { get; init; }
 
-    /// <summary>Sessions of members that the trackers leave out of their answers.</summary>
-    public IReadOnlyList<ulong> Skipped { get; init; } = [];
-
     public Action<LookupResult> Done { get; } = done;
 
     /// <summary>When each tracker was asked, in ticks; its count is how many were.</summary>

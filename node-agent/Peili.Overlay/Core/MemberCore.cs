@@ -82,7 +82,7 @@ internal sealed class MemberCore
         Renewals = new Renewals(timers, View, Placement, Tracker, Publisher, confirmations, Messenger, memory);
         var direct = new DirectQuestions(timers, choice, View, Messenger);
         Lookups = new Lookups(timers, choice, View, Placement, Local, order, Tracker, Avoided, Candidates, direct, Messenger, Counters);
-        HolderLists = new HolderLists(View, Placement, order, Tracker, Candidates, Messenger);
+        HolderLists = new HolderLists(timers, View, Placement, order, Tracker, Candidates, Messenger);
         roleTracker = new RoleTracker(timers, View, Placement, order, Tracker, Messenger, Counters);
         Roles = new RoleClient(timers, choice, View, Placement, Local, order, roleTracker, Candidates, Messenger);
         Joiner = new Joiner(options, timers, choice, View, Local, pushPull, detector, Transfer, changes, dissemination, Messenger, memory);

@@ -24,7 +24,16 @@ internal static class Timing
     /// <summary>The same bound for a member that has had a long stall within this time. It outlasts the timeout of a handshake.</summary>
     public static readonly TimeSpan TcpCheckWhileStarved = TimeSpan.FromSeconds(20);
 
-    /// <summary>The bound of a list of holders: two silent trackers, and the third one's reply.</summary>
+    /// <summary>The time that the first tracker gets for a list of holders, before all three get twice as long.</summary>
+    public static readonly TimeSpan FirstList = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Added to <see cref="FirstList"/> for each live member: about the CPU time of a handshake.</summary>
+    public static readonly TimeSpan FirstListPerMember = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The bound of their sum.</summary>
+    public static readonly TimeSpan LongestFirstList = TimeSpan.FromMilliseconds(1600);
+
+    /// <summary>The bound of a list of holders. It outlasts both rounds of calls.</summary>
     public static readonly TimeSpan HolderList = TimeSpan.FromSeconds(5);
 
     /// <summary>How soon a member that answered through others only is probed again directly.</summary>

@@ -8,66 +8,120 @@ namespace Peili.Overlay.Directory;
 /// Lists all holders of a key, by a bulk call to a tracker. A lookup is cheaper, but names only three, and prefers the asker's zone.
 /// </summary>
 internal sealed class HolderLists(
-    MemberView view, PlacementTable placement, TrackerOrder order, Tracker tracker, CandidateList candidates, Messenger messenger)
+    TimerQueue timers, MemberView view, PlacementTable placement, TrackerOrder order, Tracker tracker, CandidateList candidates,
+    Messenger messenger)
 {
-    /// <summary>Asks the trackers in turn, until one is sure. The result is null if all are silent, or older than 0.9.0.</summary>
-    public void Begin(DirectoryKey key, Action<HolderListing?> done) =>
-        Ask(key, order.ForLookup(placement.Of(key.Slot)), place: 0, unsure: null, done);
+    /// <summary>Without a list, the caller connects to every member. So the more there are, the longer a list is worth waiting for.</summary>
+    private TimeSpan FirstTimeout => TimeSpan.FromTicks(
+        Math.Min(Timing.FirstList.Ticks + (view.LiveCount * Timing.FirstListPerMember.Ticks), Timing.LongestFirstList.Ticks));
+
+    /// <summary>
+    /// Asks the tracker that every member asks first. If it is unsure or silent, asks all trackers at once. The result is the first sure
+    /// list, or else the longest one; null if all trackers are silent.
+    /// </summary>
+    public void Begin(DirectoryKey key, Action<HolderListing?> done)
+    {
+        var trackers = order.ForRoles(placement.Of(key.Slot));
+        if (trackers.Count == 0)
+        {
+            done(null);
+            return;
+        }
+
+        Ask(key, trackers.First, FirstTimeout, first =>
+        {
+            if (first is { IsSure: true })
+            {
+                done(first);
+            }
+            else
+            {
+                AskAll(key, trackers, done);
+            }
+        });
+    }
 
     public HoldersReply Answer(DirectoryKey key)
     {
         var holders = tracker.ListHolders(key);
-        var spread = holders.Select(holder => view[holder].Record).OrderBy(record => record.NameHash)
-            .GroupBy(record => record.ZoneHash).SelectMany(zone => zone.Index()).OrderBy(entry => entry.Index);
-        var reply = new HoldersReply { Sure = tracker.IsSureOf(key), More = holders.Count > HolderListing.MaxHolders };
-        reply.Holder.AddRange(spread.Take(HolderListing.MaxHolders).Select(entry => entry.Item.NameHash));
-        return reply;
+        var settling = Enumerable.Range(0, view.End).Where(member => view.IsSettling(member, timers.Now)).Except(holders);
+        return new HoldersReply
+        {
+            Holder = { NameInZoneOrder(holders) },
+            Settling = { NameInZoneOrder(settling) },
+            Sure = tracker.IsSureOf(key),
+            More = holders.Count > HolderListing.MaxHolders,
+        };
     }
 
-    private void Ask(DirectoryKey key, Trackers trackers, int place, HolderListing? unsure, Action<HolderListing?> done)
+    /// <summary>Returns the hashes of as many names as a list has room for, one of each zone in turn.</summary>
+    private IEnumerable<ulong> NameInZoneOrder(IEnumerable<int> members) => members
+        .Select(member => view[member].Record).OrderBy(record => record.NameHash)
+        .GroupBy(record => record.ZoneHash).SelectMany(zone => zone.Index()).OrderBy(entry => entry.Index)
+        .Take(HolderListing.MaxHolders).Select(entry => entry.Item.NameHash);
+
+    private void AskAll(DirectoryKey key, Trackers trackers, Action<HolderListing?> done)
     {
-        if (place == trackers.Count)
+        List<HolderListing?> replies = [];
+        var isDone = false;
+        for (var place = 0; place < trackers.Count && !isDone; place++)
         {
-            done(unsure);
+            Ask(key, trackers[place], 2 * FirstTimeout, Take);
         }
-        else if (trackers[place] == view.Self)
+
+        void Take(HolderListing? listing)
         {
-            Take(Answer(key));
+            replies.Add(listing);
+            if (!isDone && (listing is { IsSure: true } || replies.Count == trackers.Count))
+            {
+                isDone = true;
+                done(replies.OfType<HolderListing>().MaxBy(reply => (reply.IsSure, reply.Holders.Count)));
+            }
         }
-        else if (view[trackers[place]] is { IsLive: true } entry)
+    }
+
+    private void Ask(DirectoryKey key, int member, TimeSpan timeout, Action<HolderListing?> done)
+    {
+        if (member == view.Self)
+        {
+            done(Read(view[member].Record.Name, Answer(key)));
+        }
+        else if (view[member] is { IsLive: true, Record: var record })
         {
             var request = new BulkRequest { Holders = new HoldersRequest { Key = KeyBytes.Of(key) } };
-            messenger.Call(entry.Record.Address, request, Timing.TcpCheck, reply => Take(reply?.Holders));
+            messenger.Call(record.Address, request, timeout, reply => done(Read(record.Name, reply?.Holders)));
         }
         else
         {
-            Take(null);
-        }
-
-        void Take(HoldersReply? reply)
-        {
-            var listing = reply is { Holder.Count: <= HolderListing.MaxHolders } ? Read(reply) : null;
-            if (listing is not null && reply is { Sure: true })
-            {
-                done(listing);
-                return;
-            }
-
-            var isLonger = listing is not null && listing.Holders.Count >= (unsure?.Holders.Count ?? 0);
-            Ask(key, trackers, place + 1, isLonger ? listing : unsure, done);
+            done(null);
         }
     }
 
-    private HolderListing Read(HoldersReply reply)
+    private HolderListing? Read(string from, HoldersReply? reply)
     {
-        var members = reply.Holder.Select(view.FindName).ToList();
-        var holders = new List<LookupCandidate>(members.Count);
-        foreach (var member in members)
+        if (reply is not { Holder.Count: <= HolderListing.MaxHolders, Settling.Count: <= HolderListing.MaxHolders })
         {
-            candidates.Add(holders, member, includeAvoided: true);
+            return null;
         }
 
         // A holder can be so new that its news has not arrived here.
-        return new HolderListing(holders, IsComplete: reply is { Sure: true, More: false } && members.TrueForAll(member => member >= 0));
+        var hasUnknownHolder = reply.Holder.Any(name => view.FindName(name) < 0);
+        return new HolderListing(from, ToCandidates(reply.Holder))
+        {
+            IsSure = reply.Sure,
+            HasMore = reply.More || hasUnknownHolder,
+            Settling = ToCandidates(reply.Settling),
+        };
+    }
+
+    private List<LookupCandidate> ToCandidates(IEnumerable<ulong> names)
+    {
+        List<LookupCandidate> found = [];
+        foreach (var name in names)
+        {
+            candidates.Add(found, view.FindName(name), includeAvoided: true);
+        }
+
+        return found;
     }
 }

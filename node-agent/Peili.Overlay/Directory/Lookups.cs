@@ -30,7 +30,7 @@ internal sealed class Lookups(
     /// <summary>Answers name the question: a member that was not asked cannot guess it.</summary>
     public NumberSource Numbers { get; } = new((uint)choice.Below(int.MaxValue));
 
-    public void Begin(DirectoryKey key, bool isThorough, Action<LookupResult> done, IEnumerable<string>? except = null)
+    public void Begin(DirectoryKey key, bool isThorough, Action<LookupResult> done)
     {
         counters.Lookups++;
         if (!local.IsActive || lookups.Count >= MostLookups)
@@ -41,7 +41,7 @@ internal sealed class Lookups(
 
         var number = Numbers.Next();
         var trackers = order.ForLookup(placement.Of(key.Slot));
-        var operation = new LookupOperation(key, trackers, isThorough, timers.Now, done) { Number = number, Skipped = SessionsOf(except) };
+        var operation = new LookupOperation(key, trackers, isThorough, timers.Now, done) { Number = number };
         lookups[number] = operation;
         AskNext(number, operation);
     }
@@ -53,9 +53,6 @@ internal sealed class Lookups(
         lookups.Clear();
         pending.ForEach(operation => operation.Done(LookupResult.Unsure));
     }
-
-    private ulong[] SessionsOf(IEnumerable<string>? names) => names is null ? []
-        : [.. names.Select(view.FindLive).Where(member => member >= 0).Select(member => view[member].Session).Take(Limits.Avoided)];
 
     private void AskNext(uint number, LookupOperation operation)
     {
@@ -97,11 +94,6 @@ internal sealed class Lookups(
     private void Send(uint number, LookupOperation operation, int to)
     {
         var message = new Lookup { Number = number, Key = KeyBytes.Of(operation.Key) };
-        if (operation.Skipped.Count > 0)
-        {
-            message.Avoid.AddRange(operation.Skipped);
-        }
-
         if (!operation.IsThorough)
         {
             avoided.AddTo(message.Avoid);
@@ -135,7 +127,7 @@ internal sealed class Lookups(
     private void AnswerMyself(uint number, LookupOperation operation, int place)
     {
         Span<int> holders = stackalloc int[Limits.Candidates];
-        holders = holders[..tracker.ChooseHolders(operation.Key, view.Self, [.. operation.Skipped], holders)];
+        holders = holders[..tracker.ChooseHolders(operation.Key, view.Self, avoid: [], holders)];
         var found = new List<LookupCandidate>(Limits.Candidates);
         foreach (var holder in holders)
         {

@@ -9,7 +9,7 @@ internal sealed class TrackerOrder(MemberView view)
     public Trackers ForLookup(Trackers trackers) => Sort(trackers, tracker =>
         tracker == view.Self ? 0 : view[tracker].IsCutOff ? 3 : view[tracker].State == MemberState.Suspect ? 2 : 1);
 
-    /// <summary>For roles: every member asks the same tracker first, the best one that is not in doubt.</summary>
+    /// <summary>For roles and lists: every member asks the same tracker first, the best one that is not in doubt.</summary>
     public Trackers ForRoles(Trackers trackers) => Sort(trackers, tracker => IsDoubtful(tracker) ? 1 : 0);
 
     private bool IsDoubtful(int tracker) =>

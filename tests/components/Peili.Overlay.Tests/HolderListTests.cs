@@ -13,7 +13,7 @@ public sealed class HolderListTests
 
         var listings = simulation.Nodes[^3..].ConvertAll(asker => List(simulation, asker, key).ShouldNotBeNull());
 
-        listings.ShouldAllBe(listing => listing.IsComplete && listing.Holders.SequenceEqual(listings[0].Holders));
+        listings.ShouldAllBe(listing => listing.IsSure && !listing.HasMore && listing.Holders.SequenceEqual(listings[0].Holders));
         listings[0].Holders.Select(holder => holder.Name).ShouldBe(simulation.Nodes.Take(95).Select(node => node.Name), ignoreOrder: true);
         listings[0].Holders.Take(3).DistinctBy(holder => holder.Zone).Count().ShouldBe(3);
     }
@@ -28,7 +28,7 @@ public sealed class HolderListTests
 
         var listing = List(simulation, simulation.Nodes[^1], key).ShouldNotBeNull();
 
-        (listing.Holders.Count, listing.IsComplete).ShouldBe((HolderListing.MaxHolders, isComplete));
+        (listing.Holders.Count, listing.HasMore).ShouldBe((HolderListing.MaxHolders, !isComplete));
     }
 
     [Theory]
@@ -42,7 +42,57 @@ public sealed class HolderListTests
         var asker = simulation.Nodes.Last(node => !trackers.Contains(node.Name));
         simulation.Network.IsTcpCut = (_, to) => trackers.Take(silent).Contains(simulation.Nodes[to].Name);
 
-        (List(simulation, asker, key) is { Holders.Count: 10, IsComplete: true }).ShouldBe(isListed);
+        (List(simulation, asker, key) is { Holders.Count: 10, IsSure: true }).ShouldBe(isListed);
+    }
+
+    /// <summary>That tracker then polls the holders for all of them.</summary>
+    [Fact]
+    public void All_members_get_the_list_from_the_same_tracker()
+    {
+        using var simulation = FactFromSimulation.Settled(20);
+        var key = Announce(simulation, holders: 10);
+
+        var trackers = simulation.Nodes.Select(asker => List(simulation, asker, key).ShouldNotBeNull().Tracker).Distinct();
+
+        trackers.ShouldBe([simulation.Nodes[0].Node!.GetTrackers(key)[0]]);
+    }
+
+    [Theory]
+    [InlineData(1, 0.5)]
+    [InlineData(2, 0.5)]
+    [InlineData(3, 1.3)]
+    public void Crashed_trackers_delay_the_list_of_a_small_cluster_only_briefly(int crashed, double maxSeconds)
+    {
+        using var simulation = FactFromSimulation.Settled(5);
+        var key = Announce(simulation, holders: 5);
+        var trackers = simulation.Nodes[0].Node!.GetTrackers(key);
+        var asker = simulation.Nodes.Last(node => !trackers.Contains(node.Name));
+        simulation.Network.IsTcpCut = (_, to) => trackers.Take(crashed).Contains(simulation.Nodes[to].Name);
+        List<HolderListing?> results = [];
+
+        asker.Node!.ListHolders(key, results.Add);
+        simulation.RunFor(TimeSpan.FromSeconds(maxSeconds));
+
+        (results.ShouldHaveSingleItem()?.Tracker).ShouldBe(trackers.ElementAtOrDefault(crashed));
+    }
+
+    [Fact]
+    public void A_member_that_has_just_joined_is_named_until_its_announcements_must_have_arrived()
+    {
+        using var simulation = FactFromSimulation.Settled(20);
+        simulation.RunFor(TimeSpan.FromSeconds(20));
+        var key = Announce(simulation, holders: 10);
+
+        var joiner = simulation.Add();
+        joiner.Seeds = [simulation.Nodes[0].Address];
+        joiner.Start();
+        simulation.RunFor(TimeSpan.FromSeconds(3));
+        var early = List(simulation, simulation.Nodes[0], key).ShouldNotBeNull();
+        simulation.RunFor(TimeSpan.FromSeconds(20));
+        var late = List(simulation, simulation.Nodes[0], key).ShouldNotBeNull();
+
+        early.Settling.Select(member => member.Name).ShouldBe([joiner.Name]);
+        late.Settling.ShouldBeEmpty();
     }
 
     private static DirectoryKey Announce(Simulation.Simulation simulation, int holders)

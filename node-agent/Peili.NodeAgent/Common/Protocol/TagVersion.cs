@@ -22,6 +22,9 @@ internal sealed record TagVersion(Digest Digest, ImageCompleteness Completeness,
     /// <summary>What the node lacks of the other entries for the platform. It is only reported.</summary>
     public EntryGap Gap { get; init; }
 
+    /// <summary>False if the node could not read <see cref="NamedAt"/>.</summary>
+    public bool HasTime => NamedAt > DateTimeOffset.UnixEpoch;
+
     /// <summary>The value of <see cref="ResponseHeader"/>.</summary>
     public string HeaderValue => string.Create(
         CultureInfo.InvariantCulture, $"{Completeness} {NamedAt.ToUnixTimeMilliseconds()}{(Gap == EntryGap.None ? "" : $" {Gap}")}");

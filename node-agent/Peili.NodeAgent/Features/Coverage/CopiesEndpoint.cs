@@ -18,7 +18,6 @@ internal sealed class CopiesEndpoint(
     AgentOptions options,
     ClusterOverlay overlay,
     OutageRules rules,
-    PeerClient shared,
     LocalContent local,
     LocalTags tags,
     NodeSandbox sandbox,
@@ -98,8 +97,8 @@ internal sealed class CopiesEndpoint(
         var search = new QuerySources(HolderSearch.Create(node, staying), new Source(options.NodeName, overlay.Zone, null), query);
 
         // The shared client would keep idle connections to thousands of nodes.
-        using var own = search.IsSmallCluster ? null : new PeerClient(tls);
-        var client = new SourceClient(own ?? shared, local, tags, query.Architecture, time);
+        using var connections = new PeerClient(tls);
+        var client = new SourceClient(connections, local, tags, query.Architecture, time);
         var next = -1;
         await Task.WhenAll(Enumerable.Range(0, ConcurrentImages).Select(async _ =>
         {

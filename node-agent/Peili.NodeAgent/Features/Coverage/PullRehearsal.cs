@@ -15,7 +15,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     /// <summary>Where not all holders are asked, so many are at a time, until two are complete and every zone has a copy.</summary>
     private const int SampleSize = 6;
 
-    /// <summary>Where all holders are asked, but not all members, so many are at a time.</summary>
+    /// <summary>Where all holders are asked, so many are at a time.</summary>
     private const int BatchSize = 32;
 
     /// <summary>The budget for the manifests and configs of one image. A usual image has three, of a few kilobytes.</summary>
@@ -92,7 +92,7 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
     {
         var (sources, isExhaustive) = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
         var versions = new List<(Source Source, TagVersion Version)>();
-        foreach (var sample in sources.Chunk(CountAskedAtOnce(sources)))
+        foreach (var sample in sources.Chunk(search.AsksAllHolders ? BatchSize : SampleSize))
         {
             if (!search.AsksAllHolders && IsEnough(versions, sources))
             {
@@ -106,16 +106,6 @@ internal sealed class PullRehearsal(string image, ContentRequest request, string
 
         _hasUnaskedHolders |= !isExhaustive && versions.Count < 2;
         return (versions, isExhaustive && _silent.Count == 0);
-    }
-
-    private int CountAskedAtOnce(IReadOnlyList<Source> sources)
-    {
-        if (search.IsSmallCluster)
-        {
-            return Math.Max(sources.Count, 1);
-        }
-
-        return search.AsksAllHolders ? BatchSize : SampleSize;
     }
 
     /// <summary>Returns true if the digest that would be chosen has two complete copies, and one in each zone that may have any.</summary>

@@ -10,9 +10,6 @@ namespace Peili.NodeAgent.Features.Coverage;
 /// <param name="query">The exclusions.</param>
 internal sealed class QuerySources(HolderSearch search, Source self, CopiesQuery query)
 {
-    /// <inheritdoc cref="HolderSearch.IsSmallCluster"/>
-    public bool IsSmallCluster => search.IsSmallCluster;
-
     /// <summary>True if all holders of every image can be asked. In a larger cluster, that would take too many connections.</summary>
     public bool AsksAllHolders => search.Members.Count <= HolderListing.MaxHolders;
 
@@ -20,9 +17,8 @@ internal sealed class QuerySources(HolderSearch search, Source self, CopiesQuery
     public async Task<(IReadOnlyList<Source> Sources, bool IsExhaustive)> FindAsync(DirectoryKey key, CancellationToken cancellationToken)
     {
         var holders = await search.FindAsync(key, cancellationToken);
-        var peers = holders.Announced.Concat(holders.IsExhaustive ? [] : holders.Others);
-        var sources = peers.Select(ToSource).Prepend(self).DistinctBy(source => source.Node);
-        return ([.. sources.Where(Counts)], holders.IsExhaustive || IsSmallCluster);
+        var sources = holders.All.Select(ToSource).Prepend(self).DistinctBy(source => source.Node);
+        return ([.. sources.Where(Counts)], holders.IsExhaustive);
     }
 
     private static Source ToSource(LookupCandidate member) => new(member.Name, member.Zone, member.Address.ToEndPoint());

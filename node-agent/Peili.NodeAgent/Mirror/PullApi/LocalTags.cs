@@ -8,8 +8,8 @@ namespace Peili.NodeAgent.Mirror.PullApi;
 internal sealed partial class LocalTags(
     ImageStoreWatcher watcher, ContainerdClient containerd, AdoptedTags adopted, ILogger<LocalTags> logger)
 {
-    /// <summary>A peer waits a second for the response.</summary>
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMilliseconds(500);
+    /// <summary>A version without a time loses, so containerd gets nearly all the time that a peer waits for the response.</summary>
+    private static readonly TimeSpan s_timeout = TagPoll.HolderPatience - TimeSpan.FromMilliseconds(500);
 
     /// <summary>Describes a tag that this node holds.</summary>
     /// <param name="name">The image's name, as containerd has it.</param>

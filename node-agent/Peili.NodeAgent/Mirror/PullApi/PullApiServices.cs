@@ -18,7 +18,7 @@ internal static class PullApiServices
         services.AddSingleton<LocalTags>();
         services.AddSingleton<WithheldContent>();
         services.AddSingleton<TagSelection>();
-        services.AddSingleton<TagPoll>();
+        services.AddSingleton<ITagHolders, TagHolders>();
         services.AddSingleton<TagArbiter>();
         services.AddRoute<TagArbiter>(Listener.Peer, TagArbiter.Has, arbiter => arbiter.HandleAsync);
         services.AddSingleton<ReferrerIndex>();

@@ -118,16 +118,33 @@ internal sealed class RegistryEndpoint(
         }
 
         using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
-        if (names.IsTagInOutage(request)
-            && await tags.SelectAsync(request.Content, request.Http.RequestAborted) is { } selected
-            && selected != found?.Digest)
+        return names.IsTagInOutage(request) ? await SendSelectedAsync(request, found) : await SendAsync(request, found);
+    }
+
+    /// <summary>Sends the best version of a tag that a node delivers.</summary>
+    private async Task<Answer> SendSelectedAsync(MirrorRequest request, LocalBlob? found)
+    {
+        var deadlineStart = containerd.HasDeadline(request.Http.Request) ? request.Asked : (long?)null;
+        Answer? miss = null;
+        await foreach (var selected in tags.SelectAsync(request.Content, deadlineStart, request.Http.RequestAborted))
         {
-            request = request with { Content = request.Content.At(selected) };
-            using var other = await local.OpenAsync(request.Content, request.Http.RequestAborted);
-            return await SendAsync(request, other);
+            if (selected == found?.Digest)
+            {
+                return await SendAsync(request, found);
+            }
+
+            var byDigest = request with { Content = request.Content.At(selected) };
+            using var other = await local.OpenAsync(byDigest.Content, request.Http.RequestAborted);
+            var answer = await SendAsync(byDigest, other);
+            if (answer.Outcome != RequestOutcome.Miss)
+            {
+                return answer;
+            }
+
+            miss = answer;
         }
 
-        return await SendAsync(request, found);
+        return miss ?? await SendAsync(request, found);
     }
 
     private async Task FollowPullAsync(MirrorRequest request)

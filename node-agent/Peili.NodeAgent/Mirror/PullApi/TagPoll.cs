@@ -1,44 +1,115 @@
 using System.Collections.Concurrent;
+using Peili.Hosting;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Blobs.Fetching;
-using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
-using Peili.NodeAgent.Mirror.Upstream.Probes;
+using Peili.Overlay;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
 
-/// <summary>Asks the holders of a tag which digest they have, and chooses by <see cref="TagVersion.Choose"/>.</summary>
-internal sealed class TagPoll(LocalContent local, LocalTags localTags, PeerOpener peers)
+/// <summary>
+/// One round of asking the holders of a tag which digest they have. A slow holder may be the only one with the newest image, so the poll
+/// waits while answers keep arriving, and <see cref="HolderPatience"/> longer.
+/// </summary>
+internal sealed class TagPoll(TagQuestion question, ITagHolders nodes, TimeProvider time)
 {
-    /// <summary>Returns the best version among some holders and this node; null if none has the tag.</summary>
-    /// <param name="request">The request for a tag.</param>
-    /// <param name="architecture">The architecture of the node that pulls.</param>
-    /// <param name="holders">The nodes to ask.</param>
-    /// <param name="cancellationToken">Ends the poll.</param>
-    public async Task<TagVersion?> RunAsync(
-        ContentRequest request, string architecture, IReadOnlyCollection<Peer> holders, CancellationToken cancellationToken)
-    {
-        var versions = new ConcurrentBag<TagVersion>();
-        var head = new PeerRequest(HttpMethod.Head, request, ProbeTiming.Prompt) { Architecture = architecture };
+    /// <summary>The silence after which a poll gives up on the holders that have not answered.</summary>
+    public static readonly TimeSpan HolderPatience = TimeSpan.FromSeconds(3);
 
-        // A client that leaves ends each request at once, so the loop needs no token.
-        var limit = new ParallelOptions { MaxDegreeOfParallelism = HolderSearch.MaxAskedAtOnce };
-        var asking = Parallel.ForEachAsync(holders, limit, async (holder, _) =>
+    /// <summary>The bound of a poll whose answers keep arriving.</summary>
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(20);
+
+    /// <summary>The longest time for which a later poll reuses an answer.</summary>
+    public static readonly TimeSpan MaxAnswerAge = TimeSpan.FromSeconds(3);
+
+    /// <summary>The patience with members that no tracker has listed. A silent one has more likely crashed than it is a holder.</summary>
+    private static readonly TimeSpan s_memberPatience = TimeSpan.FromSeconds(1);
+
+    /// <summary>Answers are reused only to save requests. Where there are few to save, a tag that has just moved counts sooner.</summary>
+    private static readonly TimeSpan s_answerAgePerNode = TimeSpan.FromMilliseconds(50);
+
+    private readonly ConcurrentDictionary<string, Reply> _replies = new(StringComparer.Ordinal);
+    private volatile TagVersion? _own;
+
+    /// <summary>The best version among the answers so far, by <see cref="TagVersion.Choose"/>; null if none has the tag.</summary>
+    public TagVersion? Best => TagVersion.Choose(_replies.Values.Select(reply => reply.Version).Append(_own).OfType<TagVersion>());
+
+    /// <summary>Asks some nodes and this one. Call it once.</summary>
+    /// <param name="holders">The nodes to ask.</param>
+    /// <param name="previous">An earlier poll of the same question, whose fresh answers are reused; null for none.</param>
+    /// <param name="cancellationToken">Ends the poll with the answers so far.</param>
+    public async Task RunAsync(HolderList holders, TagPoll? previous, CancellationToken cancellationToken)
+    {
+        var listed = holders.Announced.ToHashSet();
+        var unasked = ReuseAnswers(holders, previous);
+        using var bound = new CancellationTokenSource(MaxDuration, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(bound.Token, cancellationToken);
+
+        // The open requests, each with the silence that it is worth waiting for.
+        var open = new Dictionary<Task, TimeSpan> { [Observe(ReadOwnAsync())] = HolderPatience };
+        while ((open.Count > 0 || unasked.Count > 0) && !end.IsCancellationRequested)
         {
-            using var answer = (await peers.SendAsync(head, holder, cancellationToken)).Answer;
-            if (answer is { Outcome: PeerOutcome.Found, Digest: { } digest })
+            while (open.Count < HolderSearch.MaxAskedAtOnce && unasked.TryDequeue(out var node))
             {
-                versions.Add(TagVersion.Parse(digest, answer.TagVersion));
+                open[Observe(AskAsync(node, end.Token))] = listed.Contains(node) ? HolderPatience : s_memberPatience;
             }
-        });
-        using var own = await local.OpenAsync(request, cancellationToken);
-        if (own is not null)
-        {
-            versions.Add(await localTags.DescribeAsync(request.QualifiedName, own.Digest, architecture, cancellationToken));
+
+            Task next = Task.WhenAny(open.Keys).WaitAsync(open.Values.Max(), time, end.Token);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // Silent nodes give up their places to those that are not asked yet. An answer still counts until the poll ends.
+            var isSilent = !next.IsCompletedSuccessfully;
+            foreach (var request in open.Keys.Where(request => isSilent || request.IsCompleted))
+            {
+                open.Remove(request);
+            }
         }
 
-        await asking;
-        return TagVersion.Choose(versions);
+        await end.CancelAsync();
     }
+
+    /// <summary>A request may outlive the poll, so it reports its own failure.</summary>
+    private static Task Observe(Task request)
+    {
+        request.Detach("tag poll");
+        return request;
+    }
+
+    /// <summary>Copies the answers that still hold, and returns the other nodes.</summary>
+    private Queue<LookupCandidate> ReuseAnswers(HolderList holders, TagPoll? previous)
+    {
+        var maxAge = TimeSpan.FromTicks(Math.Min(holders.All.Count() * s_answerAgePerNode.Ticks, MaxAnswerAge.Ticks));
+        var unasked = new Queue<LookupCandidate>();
+        foreach (var node in holders.All)
+        {
+            var reply = previous?._replies.GetValueOrDefault(node.Name);
+
+            // A node that lacked the tag and is listed now has pulled it since.
+            var isFinal = reply?.Version?.HasTime ?? holders.Others.Contains(node);
+            if (reply is not null && isFinal && time.GetElapsedTime(reply.ReceivedAt) <= maxAge)
+            {
+                _replies[node.Name] = reply;
+            }
+            else
+            {
+                unasked.Enqueue(node);
+            }
+        }
+
+        return unasked;
+    }
+
+    private async Task AskAsync(LookupCandidate node, CancellationToken cancellationToken)
+    {
+        var (hasAnswered, version) = await nodes.AskAsync(question, Peer.Of(node), cancellationToken);
+        if (hasAnswered)
+        {
+            _replies[node.Name] = new Reply(version, time.GetTimestamp());
+        }
+    }
+
+    private async Task ReadOwnAsync() => _own = await nodes.ReadOwnAsync(question);
+
+    /// <summary>A node's answer. The version is null if it lacks the tag.</summary>
+    private sealed record Reply(TagVersion? Version, long ReceivedAt);
 }

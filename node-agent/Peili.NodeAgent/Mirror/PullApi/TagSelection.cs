@@ -1,87 +1,116 @@
+using System.Runtime.CompilerServices;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
 
 /// <summary>
 /// Resolves a tag in an outage, when its holders may disagree: to the digest that the registry named last, among those that are
-/// complete for this node's platform. All holders are compared, so every node gets the same digest. In a small cluster each node asks
-/// them itself. In a large one, the <see cref="TagArbiter"/> of the tag's tracker asks them for all.
+/// complete for this node's platform. The <see cref="TagArbiter"/> of the tag's tracker compares all holders, so every node gets the same
+/// digest. This node polls the members itself only if that brings no usable result.
 /// </summary>
 internal sealed class TagSelection(
     AgentOptions options,
     AdoptedTags adopted,
-    AllHolders all,
-    TagPoll poll,
+    ITagHolders nodes,
     TagArbiter arbiter,
     IOverlayHost overlay,
+    OtherMembers members,
     PeerClient client,
     TimeProvider time)
 {
-    /// <summary>Enough for a poll in which some holders are silent. After it, this node asks a sample.</summary>
-    private static readonly TimeSpan s_arbiterTimeout = TimeSpan.FromSeconds(6);
+    /// <summary>The longest wait for a tracker that has listed the holders, and may have crashed since.</summary>
+    private static readonly TimeSpan s_arbiterTimeout = TimeSpan.FromSeconds(12);
 
-    /// <summary>Returns the digest; null if no holder responds.</summary>
-    /// <param name="request">The request for a tag.</param>
+    /// <summary>
+    /// Yields the tracker's choice, and then this node's own if that differs. Take the second only if no node delivers the first: the
+    /// tracker may reach holders that this node does not. Yields nothing if no holder responds.
+    /// </summary>
+    /// <param name="tag">The request for a tag.</param>
+    /// <param name="receivedAt">
+    /// The timestamp of the request, if its containerd has a deadline. A silent registry may have used up most of it. The answers so far
+    /// decide before it ends.
+    /// </param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>
-    public async Task<Digest?> SelectAsync(ContentRequest request, CancellationToken cancellationToken)
+    public async IAsyncEnumerable<Digest> SelectAsync(
+        ContentRequest tag, long? receivedAt, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var architecture = Platform.Node.Architecture;
-        var shared = all.IsLargeCluster ? await AskArbiterAsync(request, architecture, cancellationToken) : null;
-        var holders = shared is null ? await all.FindAsync(request, cancellationToken, sampleSize: HolderSearch.MaxAskedAtOnce) : [];
+        var start = receivedAt ?? time.GetTimestamp();
+        using var deadline = new CancellationTokenSource(TimeLeft(start), time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var question = new TagQuestion(tag, Platform.Node.Architecture);
+        var search = HolderSearch.Create(overlay.Node, members());
+        var holders = await ListAsync(search, tag, end.Token);
 
-        // This node's own copy always counts: it may be newer than the shared result.
-        var polled = await poll.RunAsync(request, architecture, holders, cancellationToken);
-        if (TagVersion.Choose(new[] { shared, polled }.OfType<TagVersion>()) is not { } chosen)
+        // This node's own copy always counts: the tracker may not know of it yet.
+        var own = PollAsync(question, HolderList.Empty, end.Token);
+        var shared = await AskArbiterAsync(holders.Tracker, question, TimeLeft(start), end.Token);
+        var first = shared is null ? null : TagVersion.Choose(new[] { shared, await own }.OfType<TagVersion>());
+        if (first is not null)
         {
-            return null;
+            yield return Adopt(tag, first);
         }
 
-        adopted.Add(request.QualifiedName, chosen);
-        return chosen.Digest;
+        var sample = search.AddMembers(holders).Take(HolderSearch.MaxAskedAtOnce);
+        if (await PollAsync(question, sample, end.Token) is { } second && second.Digest != first?.Digest)
+        {
+            yield return Adopt(tag, second);
+        }
     }
 
-    /// <summary>Asks the tag's trackers in turn; one before 0.9.0 refuses at once. Returns null without a result in time.</summary>
-    private async Task<TagVersion?> AskArbiterAsync(ContentRequest request, string architecture, CancellationToken cancellationToken)
+    private static async Task<HolderList> ListAsync(HolderSearch search, ContentRequest tag, CancellationToken end)
     {
-        using var deadline = new CancellationTokenSource(s_arbiterTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
-            foreach (var tracker in overlay.Node?.GetTrackers(AnnouncedKeys.Of(request)) ?? [])
-            {
-                if (await AskTrackerAsync(tracker, request, architecture, either.Token) is { } version)
-                {
-                    return version;
-                }
-            }
+            return await search.FindAsync(AnnouncedKeys.Of(tag), end);
         }
-        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // This node is the tracker, and its poll is slow.
+            // The time is over, or the client has left. Only this node's own copy can still count.
+            return HolderList.Empty;
         }
-
-        return null;
     }
 
-    private async Task<TagVersion?> AskTrackerAsync(
-        string tracker, ContentRequest request, string architecture, CancellationToken cancellationToken)
+    private TimeSpan TimeLeft(long start) => TimeSpan.FromTicks(Math.Max(0, (ProbeTiming.AnswerTime - time.GetElapsedTime(start)).Ticks));
+
+    private Digest Adopt(ContentRequest tag, TagVersion version)
     {
+        adopted.Add(tag.QualifiedName, version);
+        return version.Digest;
+    }
+
+    private async Task<TagVersion?> PollAsync(TagQuestion question, HolderList holders, CancellationToken cancellationToken)
+    {
+        var poll = new TagPoll(question, nodes, time);
+        await poll.RunAsync(holders, previous: null, cancellationToken);
+        return poll.Best;
+    }
+
+    /// <summary>Returns the choice of the tracker that has just listed the holders; null without a result in time.</summary>
+    private async Task<TagVersion?> AskArbiterAsync(
+        string? tracker, TagQuestion question, TimeSpan timeLeft, CancellationToken cancellationToken)
+    {
+        var timeout = TimeSpan.FromTicks(Math.Min(timeLeft.Ticks, s_arbiterTimeout.Ticks));
+
+        // The last quarter is for the reply's way.
+        var wait = timeout * 0.75;
         if (tracker == options.NodeName)
         {
-            return await arbiter.FindAsync(request, architecture, cancellationToken);
+            return await arbiter.FindAsync(question, wait, cancellationToken);
         }
 
-        if (overlay.Node?.FindMember(tracker) is not { } member)
+        if (tracker is null || overlay.Node?.FindMember(tracker) is not { } member)
         {
             return null;
         }
 
-        var path = TagArbiter.PathFor(request, architecture);
-        var reply = await client.GetAsync(member.Address.ToEndPoint(), path, TagArbiter.MaxLength, cancellationToken);
+        using var deadline = new CancellationTokenSource(timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var path = TagArbiter.PathFor(question, wait);
+        var reply = await client.GetAsync(member.Address.ToEndPoint(), path, TagArbiter.MaxLength, either.Token);
         return reply is null ? null : TagArbiter.Parse(reply);
     }
 }

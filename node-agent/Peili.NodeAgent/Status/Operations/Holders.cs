@@ -1,6 +1,5 @@
 using Peili.AgentApi.Reports.Status;
 using Peili.Containerd;
-using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
@@ -12,15 +11,13 @@ using Peili.Overlay;
 namespace Peili.NodeAgent.Status.Operations;
 
 /// <summary>
-/// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. In small clusters every member is asked,
-/// so that the answer is complete; in large ones those that a tracker lists.
+/// Finds out for a person who holds an image or a blob: who announced it, and who has it indeed. No tracker lists a copy that the filters
+/// withhold, so every member is asked where they are few enough.
 /// </summary>
 internal sealed class Holders(
     AgentOptions options, ClusterOverlay overlay, PeerOpener peers, ImageStoreWatcher watcher, LocalTags tags, RegistryPolicy policy,
     WithheldContent withheld)
 {
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
-
     /// <summary>Looks a reference up: a digest, <c>host/repository@digest</c>, or an image's name. Null when it is none of these.</summary>
     public async Task<LocateReport?> LocateAsync(string reference, CancellationToken cancellationToken)
     {
@@ -32,19 +29,20 @@ internal sealed class Holders(
 
         var node = await overlay.WaitForStartAsync(cancellationToken);
         var search = HolderSearch.Create(node, overlay.Others);
-        var holders = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
+        var listed = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
+        var asksEveryMember = search.Members.Count <= HolderSearch.MaxAskedAtOnce;
+        var holders = asksEveryMember ? search.AddMembers(listed) : listed;
         var announced = holders.Announced.Select(member => member.Name).ToHashSet(StringComparer.Ordinal);
         List<HolderReport> answers = [];
-        foreach (var batch in holders.Announced.Concat(holders.Others).Chunk(HolderSearch.MaxAskedAtOnce))
+        foreach (var batch in holders.All.Chunk(HolderSearch.MaxAskedAtOnce))
         {
             var asking = batch.Select(member => AskAsync(request, member, announced.Contains(member.Name), cancellationToken));
             answers.AddRange(await Task.WhenAll(asking));
         }
 
-        var hasOtherVersions = overlay.Others.Any(member => member.IsLive && member.Version != AgentVersion.Current);
         return new LocateReport(
             name,
-            search.IsSmallCluster,
+            asksEveryMember,
             [
                 .. await SelfAsync(request, cancellationToken),
                 .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
@@ -52,9 +50,9 @@ internal sealed class Holders(
             ],
             node.GetTrackers(AnnouncedKeys.Of(request)))
         {
-            IsSample = !search.IsSmallCluster && !holders.IsExhaustive,
-            MayMissWithheld = !policy.IsUnrestricted && (!search.IsSmallCluster || hasOtherVersions),
-            Asked = search.IsSmallCluster ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
+            IsSample = !holders.IsExhaustive,
+            MayMissWithheld = !policy.IsUnrestricted && !asksEveryMember,
+            Asked = asksEveryMember ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
         };
     }
 
@@ -100,7 +98,7 @@ internal sealed class Holders(
     private async Task<HolderReport> AskAsync(
         ContentRequest request, LookupCandidate member, bool announced, CancellationToken cancellationToken)
     {
-        var head = new PeerRequest(HttpMethod.Head, request, AnswerTimeout) { Architecture = Platform.Node.Architecture };
+        var head = new PeerRequest(HttpMethod.Head, request, TagPoll.HolderPatience) { Architecture = Platform.Node.Architecture };
         using var answer = (await peers.SendAsync(head, Peer.Of(member), cancellationToken)).Answer;
         var address = member.Address.ToString();
         if (answer.Outcome == PeerOutcome.Found && (request.Digest ?? answer.Digest) is { } digest)

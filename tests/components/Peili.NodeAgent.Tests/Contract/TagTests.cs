@@ -1,6 +1,11 @@
 using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Peili.Containerd;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Peers.Client;
+using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.PullApi;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;
 using Peili.TestSupport.Files;
@@ -139,6 +144,46 @@ public sealed class TagTests(Nodes nodes)
         (stranger.Requests.Count + stranger.Probes).ShouldBe(0);
     }
 
+    [Fact]
+    public async Task A_tag_still_resolves_if_no_node_delivers_the_choice_of_its_tracker()
+    {
+        using var hosts = Hosts(await FakePeer.RefusingAsync());
+        var unreachable = new UnreachableHolder();
+        await using var agent = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(),
+            "tracker",
+            [],
+            options => WithHosts(options, TagResolution.WhenUpstreamDown, hosts),
+            services => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, unreachable)));
+        var overlay = agent.Services.GetRequiredService<ClusterOverlay>();
+        await Eventually.IsTrueAsync(() => overlay.Node?.GetTrackers(default) is ["tracker"], "the agent is a tracker");
+
+        var answer = await RawClient.GetAsync(agent.Registry, Tag);
+
+        (unreachable.WasAsked, answer.Status).ShouldBe((true, 200));
+        answer.Body.ToArray().ShouldBe(nodes.Image.Blobs[nodes.Image.Target]);
+    }
+
+    [Theory]
+    [InlineData(false, 404)]
+    [InlineData(true, 200)]
+    public async Task With_Verified_only_a_peer_that_checks_grants_resolves_a_private_tag(bool checksGrants, int expected)
+    {
+        using var hosts = Hosts(await FakePeer.RefusingAsync());
+        await using var agent = await StartAsync(
+            TagResolution.WhenUpstreamDown, hosts, options => options with { PrivateImages = PrivateImages.Verified });
+        string[] headers = checksGrants ? [$"{NameHeaders.ChecksGrants}: true"] : [];
+
+        (await RawClient.GetAsync(agent.Peer, Tag, headers)).Status.ShouldBe(expected);
+    }
+
+    /// <summary>The agent reads the folder, and leaves it alone.</summary>
+    private static AgentOptions WithHosts(AgentOptions options, TagResolution resolveTags, TestDirectory hosts)
+    {
+        HostsTarget.SetReleased(options.StatePath, released: true);
+        return options with { ResolveTags = resolveTags, HostsDirectory = hosts.Path };
+    }
+
     private static TestDirectory Hosts(IPEndPoint upstream)
     {
         var hosts = new TestDirectory();
@@ -152,9 +197,7 @@ public sealed class TagTests(Nodes nodes)
         [],
         options =>
         {
-            // The agent reads the folder, and leaves it alone.
-            HostsTarget.SetReleased(options.StatePath, released: true);
-            options = options with { ResolveTags = resolveTags, HostsDirectory = hosts.Path };
+            options = WithHosts(options, resolveTags, hosts);
             return change?.Invoke(options) ?? options;
         });
 
@@ -164,5 +207,22 @@ public sealed class TagTests(Nodes nodes)
         using var client = await RawClient.ConnectAsync(agent.Registry);
         await client.SendAsync("HEAD", target);
         return (await client.ReadHeadAsync()).Status;
+    }
+
+    /// <summary>A fake that gives a tracker the newest version of every tag, with a digest that no node has.</summary>
+    private sealed class UnreachableHolder : ITagHolders
+    {
+        private static readonly TagVersion s_newest = new(Oci.Digest.Of(new byte[32]), ImageCompleteness.Complete, DateTimeOffset.MaxValue);
+
+        public bool WasAsked { get; private set; }
+
+        public Task<(bool HasAnswered, TagVersion? Version)> AskAsync(TagQuestion question, Peer holder, CancellationToken cancellationToken) =>
+            Task.FromResult<(bool, TagVersion?)>((false, null));
+
+        public Task<TagVersion?> ReadOwnAsync(TagQuestion question)
+        {
+            WasAsked = true;
+            return Task.FromResult<TagVersion?>(s_newest);
+        }
     }
 }

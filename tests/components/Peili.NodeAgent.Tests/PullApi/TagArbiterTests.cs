@@ -12,7 +12,7 @@ using Peili.TestSupport.Containerd;
 
 namespace Peili.NodeAgent.Tests.PullApi;
 
-/// <summary>The choice of a tag's digest in a large cluster. The agents are real; the members that make it large are not.</summary>
+/// <summary>The choice of a tag's digest by its tracker, among real agents.</summary>
 [Tier(Tier.E2E)]
 public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
 {
@@ -62,6 +62,8 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
     [InlineData("name=registry.test/team/app:1&arch=amd64", HttpStatusCode.OK)]
     [InlineData("name=registry.test/team/app:1", HttpStatusCode.BadRequest)]
     [InlineData("name=registry.test/team/app:1&arch=a%0D%0Ab", HttpStatusCode.BadRequest)]
+    [InlineData("name=registry.test/team/app:1&arch=amd64&wait=0", HttpStatusCode.OK)]
+    [InlineData("name=registry.test/team/app:1&arch=amd64&wait=-1", HttpStatusCode.BadRequest)]
     [InlineData("name=%2F%2F&arch=amd64", HttpStatusCode.BadRequest)]
     public async Task A_request_needs_a_tag_and_an_architecture(string query, HttpStatusCode expected)
     {
@@ -73,13 +75,8 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
         TagArbiter.Parse(await response.Content.ReadAsByteArrayAsync(Cancellation)).ShouldBeNull();
     }
 
-    private static Task<Digest?> SelectAsync(TestAgent agent) =>
-        agent.Services.GetRequiredService<TagSelection>().SelectAsync(ContentRequest.Parse(Tag)!, Cancellation);
-
-    private static IEnumerable<OverlayMember> MakeUpMembers() => Enumerable.Range(0, HolderSearch.MaxAskedAtOnce).Select(number =>
-        new OverlayMember(
-            $"made-up-{number}", PeerAddress.From(new IPEndPoint(IPAddress.Loopback, 1)), "b", "0.9.0", 1, 1, MemberState.Alive,
-            MemberStatus.Ready, UdpBlocked: false, Avoided: false));
+    private static async Task<Digest> SelectAsync(TestAgent agent) => await agent.Services.GetRequiredService<TagSelection>()
+        .SelectAsync(ContentRequest.Parse(Tag)!, receivedAt: null, Cancellation).FirstAsync(Cancellation);
 
     /// <summary>Waits until all agents name the same trackers, and these list every holder.</summary>
     private Task WaitUntilAllListAsync(int holders) => Eventually.IsTrueAsync(
@@ -91,7 +88,7 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
             var expected = members.Select((_, index) => index < 2 ? holders : holders - 1);
             return members.TrueForAll(member => member.GetMembers().All(other => other.Status == MemberStatus.Ready))
                 && members.DistinctBy(member => string.Join(' ', member.GetTrackers(key))).Count() == 1
-                && listings.Select(listing => listing is { IsComplete: true } ? listing.Holders.Count : 0).SequenceEqual(expected);
+                && listings.Select(listing => listing is { IsSure: true, HasMore: false } ? listing.Holders.Count : 0).SequenceEqual(expected);
         },
         "the trackers list every holder");
 
@@ -102,9 +99,7 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
             $"node-{_agents.Count}",
             _agents.Take(1).Select(seed => seed.Peer),
             options => options with { Zone = zone },
-            services => services
-                .AddSingleton<OtherMembers>(provider => () => [.. provider.GetRequiredService<ClusterOverlay>().Others, .. MakeUpMembers()])
-                .AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, _time)));
+            services => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, _time)));
         _agents.Add(agent);
         return agent;
     }

@@ -6,7 +6,7 @@ internal enum Reach
     /// <summary>Those of one lookup: three at most.</summary>
     Few,
 
-    /// <summary>In a large cluster, some of each zone, which pass a change on within their zones. In a small one, all.</summary>
+    /// <summary>Some of each zone, which pass a change on within their zones.</summary>
     EveryZone,
 
     /// <summary>All that can be found.</summary>

@@ -1,10 +1,8 @@
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Tests.Support;
-using Peili.TestSupport;
 using Peili.TestSupport.Files;
 
 namespace Peili.NodeAgent.Tests.Features.Coverage;
@@ -31,13 +29,6 @@ public sealed class CopiesEndpointTests(Nodes nodes)
         await asked.WaitForCopiesAsync($"{image}&without-zone=near&without-node=d", "NoHolder on");
         await asked.WaitForCopiesAsync($"ref={nodes.Image.Name}&arch=arm64", "PlatformNotBuilt on");
         await asked.WaitForCopiesAsync($"ref={nodes.Index.Name}&arch=arm64", "None on a b c d");
-
-        // In a large cluster nobody asks every member, so the directory itself must skip the known holders.
-        var overlay = asked.Services.GetRequiredService<ClusterOverlay>().Node.ShouldNotBeNull();
-        await Eventually.IsTrueAsync(
-            async () => await overlay.LookupMoreAsync(AnnouncedKeys.Of(nodes.Layer), ["a", "b", "c"], TestContext.Current.CancellationToken)
-                is { Candidates: [{ Name: "d" }] },
-            "the directory lists the fourth holder alone");
 
         Task<TestAgent> StartAsync(string name, string zone) =>
             TestAgent.StartInOverlayAsync(holding, name, [asked.Peer], options => options with { Zone = zone });

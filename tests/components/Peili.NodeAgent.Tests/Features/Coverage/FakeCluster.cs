@@ -24,14 +24,14 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     /// <summary>The nodes that have the tag.</summary>
     public HashSet<Source> Tagged { get; } = [];
 
-    /// <summary>The nodes whose agents do not report their layers.</summary>
-    public HashSet<Source> Older { get; } = [];
+    /// <summary>The nodes that cannot report their layers.</summary>
+    public HashSet<Source> Unreported { get; } = [];
 
     /// <summary>The nodes that do not respond.</summary>
     public HashSet<Source> Silent { get; } = [];
 
-    /// <summary>True if the trackers are older than 0.9.0, and list no holders.</summary>
-    public bool HasOldTrackers { get; init; }
+    /// <summary>True if no tracker lists the holders.</summary>
+    public bool HasSilentTrackers { get; init; }
 
     /// <summary>The nodes that got a request.</summary>
     public HashSet<Source> Asked { get; } = [];
@@ -46,7 +46,7 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
     {
         var query = new CopiesQuery("amd64", [image.Name], withoutNodes, withoutZones);
         var members = Nodes.Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone));
-        var search = new QuerySources(new HolderSearch(LookupAsync, ListAsync, [.. members]), new Source("self", "z0", null), query);
+        var search = new QuerySources(new HolderSearch(ListAsync, [.. members]), new Source("self", "z0", null), query);
         return new PullRehearsal(image.Name, ContentRequest.Parse(image.Name)!, "amd64", search, this).RunAsync(CancellationToken.None);
     }
 
@@ -58,7 +58,8 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
         }
 
         var content = new PlatformContent(digest => image.Blobs[digest], Blobs[source].Contains, Platform.Linux("amd64"));
-        var completeness = Older.Contains(source) || request.Digest is not null ? ImageCompleteness.Unknown : content.Check(image.Target);
+        var isReported = request.Digest is null && !Unreported.Contains(source);
+        var completeness = isReported ? content.Check(image.Target) : ImageCompleteness.Unknown;
         return new TagVersion(request.Digest ?? image.Target, completeness, DateTimeOffset.UnixEpoch);
     }
 
@@ -80,16 +81,7 @@ internal sealed class FakeCluster(TestImage image, int size) : ISourceClient
         var holders = Blobs.Keys.Where(node => Holds(node, key))
             .Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone)).ToList();
         var listed = HolderSearch.Spread(holders).Take(HolderListing.MaxHolders).ToList();
-        return Task.FromResult(HasOldTrackers ? null : new HolderListing(listed, IsComplete: listed.Count == holders.Count));
-    }
-
-    private ValueTask<LookupResult> LookupAsync(DirectoryKey key, IEnumerable<string> known, CancellationToken cancellationToken)
-    {
-        LookupCandidate[] found =
-        [
-            .. Blobs.Keys.Where(node => Holds(node, key) && !known.Take(8).Contains(node.Node)).OrderBy(node => node.Zone != "z0").Take(3)
-                .Select(node => new LookupCandidate(node.Node, PeerAddress.From(s_address), node.Zone)),
-        ];
-        return new(new LookupResult(found.Length > 0 ? LookupOutcome.Found : LookupOutcome.NotFound, found));
+        var listing = new HolderListing("tracker", listed) { IsSure = true, HasMore = listed.Count < holders.Count };
+        return Task.FromResult(HasSilentTrackers ? null : listing);
     }
 }

@@ -25,7 +25,7 @@ public sealed class PullRehearsalTests
                 cluster.Blobs[node] =
                     [.. _image.Blobs.Keys.Where(blob => random.NextDouble() < share || (isTagged && blob == _image.Target))];
                 cluster.Tagged.UnionWith(isTagged ? [node] : []);
-                cluster.Older.UnionWith(random.Next(3) == 0 ? [node] : []);
+                cluster.Unreported.UnionWith(random.Next(3) == 0 ? [node] : []);
             }
 
             var (withoutNode, withoutZone) = ($"n{random.Next(8)}", $"z{random.Next(6)}");
@@ -62,15 +62,15 @@ public sealed class PullRehearsalTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Among_140_nodes_the_copies_of_all_zones_are_counted(bool hasOldTrackers)
+    public async Task Among_140_nodes_the_copies_of_all_zones_are_counted(bool hasSilentTrackers)
     {
-        var cluster = new FakeCluster(_image, 140) { HasOldTrackers = hasOldTrackers };
+        var cluster = new FakeCluster(_image, 140) { HasSilentTrackers = hasSilentTrackers };
         cluster.Nodes.ToList().ForEach(cluster.AddCopy);
 
         var result = await cluster.RehearseAsync([], []);
 
-        result.IsSample.ShouldBe(hasOldTrackers);
-        (result.Copies.Count == 140).ShouldBe(!hasOldTrackers);
+        result.IsSample.ShouldBe(hasSilentTrackers);
+        (result.Copies.Count == 140).ShouldBe(!hasSilentTrackers);
         result.Copies.Select(copy => copy.Zone).Distinct().Count().ShouldBe(3);
     }
 
@@ -89,9 +89,9 @@ public sealed class PullRehearsalTests
     [InlineData(60, true, nameof(PullObstacle.None))]
     [InlineData(5000, false, nameof(PullObstacle.None))]
     [InlineData(5000, true, nameof(PullObstacle.Unsure))]
-    public async Task A_copy_behind_many_excluded_ones_is_never_reported_as_absent(int size, bool hasOldTrackers, string expected)
+    public async Task A_copy_behind_many_excluded_ones_is_never_reported_as_absent(int size, bool hasSilentTrackers, string expected)
     {
-        var cluster = new FakeCluster(_image, size) { HasOldTrackers = hasOldTrackers };
+        var cluster = new FakeCluster(_image, size) { HasSilentTrackers = hasSilentTrackers };
         cluster.Nodes.Where(node => node.Zone == "z0").Take(20).Append(cluster.Nodes[1]).ToList().ForEach(cluster.AddCopy);
 
         (await cluster.RehearseAsync([], ["z0"])).Obstacle.ToString().ShouldBe(expected);
