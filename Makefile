@@ -2,9 +2,9 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help setup tools build package publish programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench bench-operator bench-herd bench-many bench-worst bench-large bench-field bench-rollout bench-new-node bench-coverage bench-load soak simulate fuzz format check-format clean
+.PHONY: help setup build package publish programs native arm64 crds chart docs manifests images deploy lint check test test-e2e test-all audit demo bench soak simulate fuzz format check-format clean
 # Steps of other targets, which `make help` does not list.
-.PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites
+.PHONY: _package-here _lint-here _analyze _test-here _test-e2e-here _downloads-of-test _build-suites _run-bench
 
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
@@ -47,8 +47,6 @@ setup: ## Install what test-e2e, demo and benches need (packages of Debian or Ub
 	@scripts/setup/fetch-containerd
 	@scripts/setup/fetch-runc
 	@scripts/setup/fetch-clients
-
-tools: setup ## The same as setup
 
 build: ## Build everything, without the analyzers; artifacts/bin has the programs, which need .NET
 	@$(BUILD)
@@ -158,38 +156,12 @@ audit: ## Fail if a dependency has a security advisory
 demo: ## Show what Peili does: nodes pull from each other, on k3s in Docker, or else on this machine (ARGS=--quick, ARGS=--help)
 	@scripts/demo/demo $(ARGS)
 
-bench: setup native ## Measure the agent; writes artifacts/bench.json (ARGS=light, serve, metrics, pair, miss, keep, burst, healthy or busy: only that)
+bench: ## List the benchmarks, or run one and add its figures to artifacts/bench.json (ARGS=agent, ARGS="many --nodes 40")
+	@scripts/test/list-benchmarks $(firstword $(ARGS))
+	@$(if $(strip $(ARGS)),$(MAKE) --no-print-directory _run-bench)
+
+_run-bench: setup native
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(ARGS)
-
-bench-operator: setup native ## Measure the operator with 5,000 nodes and 10,000 workloads (ARGS="operator 500": a smaller cluster; ARGS="workloads [nodes]": only those)
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench $(or $(ARGS),operator)
-
-bench-herd: setup native ## Measure eight nodes that want one new image, with agents and without; adds to artifacts/bench.json (ARGS="--containerd 2.1 --pieces")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench herd $(ARGS)
-
-bench-many: setup native ## Measure 140 real nodes, with agents and without: idle cost, two rollouts and an outage (ARGS="--nodes 40")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench many $(ARGS)
-
-bench-worst: setup native ## Measure a pull with and without an agent, for each of a table of faults (ARGS="--containerd 2.1 --pieces")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench worst $(ARGS)
-
-bench-large: setup native ## Measure blobs of gigabytes: from several nodes at once, on eight nodes that want them at once, unpacking, staging, and a model on small disks; adds to artifacts/bench.json (ARGS="--containerd 2.1 --megabytes 500 --only sources")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench large $(ARGS)
-
-bench-field: setup native ## Measure pulls over four kinds of network, with agents and without (ARGS="--only edge.layers5")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench field $(ARGS)
-
-bench-rollout: setup native ## Measure a DaemonSet's rollout of a large image: without Peili, with the mirror, with staging (ARGS="--nodes 5")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench rollout $(ARGS)
-
-bench-new-node: setup native ## Measure how soon a new node pulls from a peer and loses its startup taint (ARGS="--rounds 5")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench new-node $(ARGS)
-
-bench-coverage: setup native ## Measure kubectl peili coverage for 2,000 images
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench coverage $(ARGS)
-
-bench-load: setup native ## Measure kubectl peili load: 500 MB against the bare upload, a pushed rebuild, and 600 images (ARGS="--megabytes 100 --images 100")
-	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench load $(ARGS)
 
 soak: setup native ## Pull for 20 minutes while agents, containerds, links and the registry fail (ARGS="--seed 2 --rtt 30 --loss 0.01")
 	@artifacts/dotnet/bin/Peili.Bench/release/Peili.Bench soak $(ARGS)

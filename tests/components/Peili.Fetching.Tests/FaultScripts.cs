@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Peili.Fetching.Tests;
 
-/// <summary>A script for each fault of <c>make bench-worst</c>, by its name there.</summary>
+/// <summary>A script for each fault of <c>make bench ARGS=worst</c>, by its name there.</summary>
 internal static class FaultScripts
 {
     /// <summary>These faults lie in the agent's process or its files, outside the engine. Only real nodes show them.</summary>

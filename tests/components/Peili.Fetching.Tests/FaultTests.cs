@@ -2,7 +2,7 @@ using Peili.LocalCluster.Worst;
 
 namespace Peili.Fetching.Tests;
 
-/// <summary>The faults of <c>make bench-worst</c>, with its limits.</summary>
+/// <summary>The faults of <c>make bench ARGS=worst</c>, with its limits.</summary>
 public sealed class FaultTests
 {
     public static MatrixTheoryData<string, string> Rows => new(FaultScripts.All.Keys, ["1.7", "2.1"]);

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Peili.Fetching.Tests;
 
-/// <summary>The rows of <c>make bench-field</c>, with its limits: six healthy nodes on the networks of real clusters.</summary>
+/// <summary>The rows of <c>make bench ARGS=field</c>, with its limits: six healthy nodes on the networks of real clusters.</summary>
 [Tier(Tier.E2E)]
 public sealed class FieldTests
 {

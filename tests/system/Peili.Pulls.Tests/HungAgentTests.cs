@@ -5,7 +5,7 @@ namespace Peili.Pulls.Tests;
 
 /// <summary>
 /// A stopped agent cannot bound itself: the kernel accepts for it, and containerd waits minutes. Its supervisor kills it, and the waiting pull
-/// goes on from upstream. <c>make bench-worst</c> limits the time that this takes.
+/// goes on from upstream. <c>make bench ARGS=worst</c> limits the time that this takes.
 /// </summary>
 public abstract class HungAgentTests(MirroredCluster nodes) : ClusterTest(nodes)
 {

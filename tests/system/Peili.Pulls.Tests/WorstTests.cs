@@ -5,7 +5,7 @@ using Peili.LocalCluster.Worst;
 namespace Peili.Pulls.Tests;
 
 /// <summary>
-/// The short form of <c>make bench-worst</c>, in counts. FetchPolicyTests checks the durations on virtual time.
+/// The short form of <c>make bench ARGS=worst</c>, in counts. FetchPolicyTests checks the durations on virtual time.
 /// </summary>
 public sealed class WorstTests
 {

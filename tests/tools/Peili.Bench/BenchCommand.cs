@@ -14,52 +14,45 @@ using Peili.Reporting;
 namespace Peili.Bench;
 
 /// <summary>
-/// Measures, shows and writes down. Exit status 0: all targets were met; 1: a target was missed, or it could not measure.
+/// Measures, shows and writes down. Exit status 0: all targets were met; 1: a target was missed, or it could not measure;
+/// 64: invalid options.
 /// </summary>
 internal static class BenchCommand
 {
-    public const string Operator = "operator";
-    public const string Workloads = "workloads";
-
     private const int Failure = 1;
-    private const string Agent = "agent";
-    private const string Metrics = "metrics";
-    private const string Pair = "pair";
-    private const string Light = "light";
-    private const string Miss = "miss";
-    private const string Keep = "keep";
-    private const string Burst = "burst";
-    private const string Serve = "serve";
-    private const string Healthy = "healthy";
-    private const string Busy = "busy";
+    private const int Usage = 64;
 
-    private static readonly string[] s_parts = [Agent, Metrics, Pair, Light, Miss, Keep, Burst, Serve, Healthy, Busy, Workloads, Operator];
-
-    /// <summary>Measures the operator, or only its work for workloads, in a smaller cluster.</summary>
-    public static async Task<int> RunSmallerAsync(string part, string nodes)
+    /// <summary>Runs a benchmark. Those of the operator take a number of nodes, and the others take no arguments.</summary>
+    public static async Task<int> RunAsync(BenchPart part, IReadOnlyList<string> arguments)
     {
         const int Step = WorkloadMeasurement.NodeStep;
         const int Max = WorkloadMeasurement.MaxNodes;
-        return int.TryParse(nodes, CultureInfo.InvariantCulture, out var count) && count is >= Step and <= Max && count % Step == 0
-            ? await RunAsync(part, count)
-            : Refuse($"the number of nodes is a multiple of {Step}, up to {Max}", Failure);
-    }
-
-    /// <param name="part">agent or operator, or one of their measurements; null for agent.</param>
-    /// <param name="nodes">The size of the operator's cluster.</param>
-    public static async Task<int> RunAsync(string? part, int nodes = WorkloadMeasurement.MaxNodes)
-    {
-        if (part is not null && !s_parts.Contains(part, StringComparer.Ordinal))
+        if (arguments.Count == 0)
         {
-            return Refuse($"{part} is none of {string.Join(", ", s_parts)}", Failure);
+            return await RunAsync(part, Max);
         }
 
+        if (part is not (BenchPart.Operator or BenchPart.Workloads))
+        {
+            return Refuse("this benchmark takes no options", Usage);
+        }
+
+        return arguments is [var text] && int.TryParse(text, CultureInfo.InvariantCulture, out var nodes)
+            && nodes is >= Step and <= Max && nodes % Step == 0
+            ? await RunAsync(part, nodes)
+            : Refuse($"the only option is the number of nodes: a multiple of {Step}, up to {Max}", Usage);
+    }
+
+    private static async Task<int> RunAsync(BenchPart part, int nodes)
+    {
         // The oldest containerd that is here; the agent alone is measured.
         var releases = Enum.GetValues<ContainerdRelease>();
         var release = Array.Find(releases, release => Cluster.WhyNot(release) is null);
-        var whyNot = part is Operator or Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
-        whyNot ??= part is Burst && release == ContainerdRelease.V2_1 ? $"{Burst} needs a containerd before 2.1 (make setup)" : null;
-        whyNot ??= part is null or Agent or Healthy or Busy ? Cluster.WhyNot(HealthyCluster.Release) : null;
+        var whyNot = part is BenchPart.Operator or BenchPart.Workloads ? OperatorMeasurement.WhyNot : Cluster.WhyNot(release);
+        whyNot ??= part is BenchPart.Burst && release == ContainerdRelease.V2_1
+            ? "burst needs a containerd before 2.1 (make setup)"
+            : null;
+        whyNot ??= part is BenchPart.Agent or BenchPart.Healthy or BenchPart.Busy ? Cluster.WhyNot(HealthyCluster.Release) : null;
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
@@ -82,21 +75,21 @@ internal static class BenchCommand
     }
 
     private static async Task<int> RunAsync(
-        string? part, int nodes, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
+        BenchPart part, int nodes, ContainerdRelease release, Screen screen, CancellationToken cancellationToken)
     {
         IReadOnlyList<Figure> figures = part switch
         {
-            Operator => await MeasureOperatorAsync(nodes, screen, cancellationToken),
-            Workloads => await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
-            Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
-            Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
-            Serve => await OnWorkbenchAsync(MeasureServingAsync),
-            Light => await OnWorkbenchAsync(LightMeasurement.RunAsync),
-            Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
-            Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
-            Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
-            Healthy => await HealthyMeasurement.RunAsync(screen, cancellationToken),
-            Busy => await BusyMeasurement.RunAsync(screen, cancellationToken),
+            BenchPart.Operator => await MeasureOperatorAsync(nodes, screen, cancellationToken),
+            BenchPart.Workloads => await WorkloadMeasurement.RunAsync(nodes, screen, cancellationToken),
+            BenchPart.Metrics => await OnWorkbenchAsync(MeasureMetricsAsync),
+            BenchPart.Pair => await OnWorkbenchAsync(PairMeasurement.RunAsync),
+            BenchPart.Serve => await OnWorkbenchAsync(MeasureServingAsync),
+            BenchPart.Light => await OnWorkbenchAsync(LightMeasurement.RunAsync),
+            BenchPart.Miss => await UncachedPullMeasurement.RunAsync(release, cancellationToken),
+            BenchPart.Keep => await KeptLayersMeasurement.RunAsync(release, cancellationToken),
+            BenchPart.Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
+            BenchPart.Healthy => await HealthyMeasurement.RunAsync(screen, cancellationToken),
+            BenchPart.Busy => await BusyMeasurement.RunAsync(screen, cancellationToken),
             _ =>
             [
                 .. await OnWorkbenchAsync(MeasureAgentAsync),

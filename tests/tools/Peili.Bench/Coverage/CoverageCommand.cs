@@ -11,8 +11,6 @@ namespace Peili.Bench.Coverage;
 /// <summary>Times <c>kubectl peili coverage</c> on a real Kubernetes of three nodes, and checks every verdict.</summary>
 internal static class CoverageCommand
 {
-    public const string Name = "coverage";
-
     private const int Runs = 3;
     private const int TargetImages = 2000;
     private const int TargetSeconds = 10;

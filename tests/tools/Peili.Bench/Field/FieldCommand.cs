@@ -9,13 +9,11 @@ using Spectre.Console;
 namespace Peili.Bench.Field;
 
 /// <summary>
-/// <c>make bench-field</c>: pulls by CRI with and without agents, for each network, shape of image and situation. Each row runs exactly
-/// once. The exit status is 1 if a target was missed.
+/// <c>make bench ARGS=field</c>: pulls by CRI with and without agents, for each network, shape of image and situation. Each row runs
+/// exactly once. The exit status is 1 if a target was missed.
 /// </summary>
 internal static class FieldCommand
 {
-    public const string Name = "field";
-
     private const string Usage = "field [--containerd 1.6|1.7|2.1] [--only TEXT[|TEXT...]]";
 
     public static Task<int> RunAsync(IReadOnlyList<string> arguments) => BenchArguments.RunAsync(arguments, Usage, MeasureAsync);

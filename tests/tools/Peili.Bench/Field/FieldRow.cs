@@ -2,7 +2,7 @@ using Peili.Bench.Results;
 
 namespace Peili.Bench.Field;
 
-/// <summary>One measurement of <c>make bench-field</c>, and its targets.</summary>
+/// <summary>One measurement of <c>make bench ARGS=field</c>, and its targets.</summary>
 /// <param name="Network">The network.</param>
 /// <param name="Shape">The name of the images' shape.</param>
 /// <param name="Images">The number of images that each node pulls at once.</param>

@@ -13,8 +13,6 @@ namespace Peili.Bench.Herd;
 /// </summary>
 internal static class HerdCommand
 {
-    public const string Name = "herd";
-
     private const int Nodes = 8;
     private const int AtATime = 2;
     private const int Rounds = 3;

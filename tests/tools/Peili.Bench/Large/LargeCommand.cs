@@ -15,8 +15,6 @@ namespace Peili.Bench.Large;
 /// </summary>
 internal static class LargeCommand
 {
-    public const string Name = "large";
-
     private const string Sources = "sources";
     private const string Herd = "herd";
     private const string Pair = "pair";

@@ -9,8 +9,6 @@ namespace Peili.Bench.LoadedImages;
 /// <summary>Times <c>kubectl peili load</c> on three real nodes: a large image, a slow link, a push, and a bundle.</summary>
 internal static class LoadCommand
 {
-    public const string Name = "load";
-
     public static Task<int> RunAsync(IReadOnlyList<string> arguments) =>
         BenchArguments.RunAsync(arguments, "load [--megabytes 1-5000] [--images 10-1500]", (parsed, cancellationToken) => RunAsync(
             (long)parsed.GetNumber("--megabytes", 500, 5000),

@@ -11,8 +11,7 @@ namespace Peili.Bench.Many;
 /// <summary>Compares many real nodes on this machine, first without agents and then with them. It needs no Kubernetes.</summary>
 internal static class ManyCommand
 {
-    public const string Name = "many";
-
+    private const string Name = "many";
     private const int DefaultNodes = 140;
     private const int MinNodes = 2;
 

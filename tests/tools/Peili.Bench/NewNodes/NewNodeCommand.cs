@@ -6,13 +6,11 @@ using Peili.Reporting;
 namespace Peili.Bench.NewNodes;
 
 /// <summary>
-/// <c>make bench-new-node</c>: how soon a new node pulls from a peer and loses its startup taint. The control is a plain DaemonSet with
-/// the agent's image, on new nodes that take turns with the others. The exit status is 1 if a target was missed.
+/// <c>make bench ARGS=new-node</c>: how soon a new node pulls from a peer and loses its startup taint. The control is a plain DaemonSet
+/// with the agent's image, on new nodes that take turns with the others. The exit status is 1 if a target was missed.
 /// </summary>
 internal static class NewNodeCommand
 {
-    public const string Name = "new-node";
-
     private const string Usage = "new-node [--rounds 3]";
 
     public static Task<int> RunAsync(IReadOnlyList<string> arguments) => BenchArguments.RunAsync(arguments, Usage, MeasureAsync);

@@ -3,7 +3,7 @@ using Peili.Bench.Results;
 
 namespace Peili.Bench.Operator;
 
-/// <summary>Selects the figures of <c>make bench-operator</c> that the manual shows.</summary>
+/// <summary>Selects the figures of <c>make bench ARGS=operator</c> that the manual shows.</summary>
 internal static class OperatorTable
 {
     public static PageTable Create(int nodes, IReadOnlyList<Figure> figures)

@@ -8,9 +8,6 @@ internal static class PerformancePage
 {
     private const string End = "<!-- end -->";
 
-    private static readonly string[] s_targets =
-        ["herd", "many", "large", "worst", "field", "load", "coverage", "rollout", "new-node", "operator"];
-
     /// <summary>The running benchmark's table; null if it has none for the manual.</summary>
     public static PageTable? Table { get; set; }
 
@@ -38,13 +35,8 @@ internal static class PerformancePage
         return true;
     }
 
-    private static string DescribeCommand(string[] arguments)
-    {
-        var hasOwnTarget = arguments.Length > 0 && s_targets.Contains(arguments[0], StringComparer.Ordinal);
-        var target = hasOwnTarget ? $"make bench-{arguments[0]}" : "make bench";
-        var rest = string.Join(' ', hasOwnTarget ? arguments[1..] : arguments);
-        return rest.Length == 0 ? target : $"{target} ARGS={rest}";
-    }
+    private static string DescribeCommand(string[] arguments) =>
+        arguments is [var name] ? $"make bench ARGS={name}" : $"make bench ARGS=\"{string.Join(' ', arguments)}\"";
 
     private static string ReadCommit()
     {

@@ -10,13 +10,11 @@ using Peili.Reporting;
 namespace Peili.Bench.Rollout;
 
 /// <summary>
-/// <c>make bench-rollout</c>: a DaemonSet is rolled to a large image on real kubelets, one pod at a time: without Peili, with the mirror,
-/// and with staging. Then single pods start beside staging and on staged nodes. The exit status is 1 if a target was missed.
+/// <c>make bench ARGS=rollout</c>: a DaemonSet is rolled to a large image on real kubelets, one pod at a time: without Peili, with the
+/// mirror, and with staging. Then single pods start beside staging and on staged nodes. The exit status is 1 if a target was missed.
 /// </summary>
 internal sealed class RolloutCommand(KubernetesCluster kubernetes, Screen screen, CancellationToken cancellationToken)
 {
-    public const string Name = "rollout";
-
     private const string Usage = "rollout [--containerd 1.6|1.7|2.1] [--nodes 3] [--min-ready-seconds 10] [--upstream-mbit 1000]";
     private const string Staged = "peili_agent_staging_images{state=\"staged\"}";
     private const string Held = "peili_agent_staging_held_bytes";

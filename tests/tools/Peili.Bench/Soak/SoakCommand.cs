@@ -16,8 +16,6 @@ namespace Peili.Bench.Soak;
 /// </summary>
 internal static class SoakCommand
 {
-    public const string Name = "soak";
-
     private const string Usage = "soak [--containerd 1.6|1.7|2.1] [--seed N] [--minutes N] [--rtt MILLISECONDS] [--loss SHARE]";
     private const int Images = 24;
 

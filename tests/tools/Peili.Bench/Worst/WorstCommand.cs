@@ -16,8 +16,6 @@ namespace Peili.Bench.Worst;
 /// </summary>
 internal static class WorstCommand
 {
-    public const string Name = "worst";
-
     private const int FaultsOnPage = 8;
     private const int Failure = 1;
     private const int Usage = 64;

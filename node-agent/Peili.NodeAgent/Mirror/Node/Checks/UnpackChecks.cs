@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Mirror.Node.Checks;
 
 /// <summary>
 /// What makes unpacking slow, which often takes longer than the transfer. It keeps no node from mirroring, so all findings are notes.
-/// The costs are those that <c>make bench-large ARGS="--only unpack"</c> measures.
+/// The costs are those that <c>make bench ARGS="large --only unpack"</c> measures.
 /// </summary>
 internal static class UnpackChecks
 {
