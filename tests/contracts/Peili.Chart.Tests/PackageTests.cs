@@ -67,6 +67,7 @@ public sealed class PackageTests : IDisposable
             File.Exists(Path.Combine(_folder, Path.GetRelativePath(Checkout.PathOf(), page))).ShouldBeTrue(page);
         }
 
+        File.Exists(Path.Combine(_folder, "CHANGELOG.md")).ShouldBeTrue("the upgrade page links to the changelog");
         await ShouldBeScannableAsync(dist, "peili-agent");
         await ShouldBeScannableAsync(dist, "peili-operator");
     }

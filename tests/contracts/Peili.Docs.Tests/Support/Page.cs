@@ -6,12 +6,15 @@ namespace Peili.Docs.Tests.Support;
 /// <summary>A page of the documentation.</summary>
 internal sealed partial record Page(string Path, IReadOnlyList<string> Lines, IReadOnlyList<Block> Blocks)
 {
+    public const string Changelog = "CHANGELOG.md";
+
     private const int MostMilliseconds = 60_000;
 
-    /// <summary>README.md, CONTRIBUTING.md, SECURITY.md, those of config, chart and tests, and everything below docs.</summary>
+    /// <summary>The pages in the checkout's root, those of config, chart and tests, and everything below docs.</summary>
     public static IReadOnlyList<Page> All { get; } =
     [
-        .. new[] { "README.md", "CONTRIBUTING.md", "SECURITY.md", "config/README.md", "config/chart/README.md", "tests/README.md" }
+        .. new[] { "README.md", Changelog, "CONTRIBUTING.md", "SECURITY.md" }
+            .Concat(["config/README.md", "config/chart/README.md", "tests/README.md"])
             .Concat(Directory.EnumerateFiles(Checkout.PathOf("docs"), "*.md", SearchOption.AllDirectories)
                 .Select(file => System.IO.Path.GetRelativePath(Checkout.PathOf(), file)))
             .Order(StringComparer.Ordinal)
@@ -23,8 +26,9 @@ internal sealed partial record Page(string Path, IReadOnlyList<string> Lines, IR
     /// <summary>The lines that are in no block, each with its number.</summary>
     public IEnumerable<(int Line, string Text)> Prose { get; } = [.. Outside(Lines)];
 
-    /// <summary>What stands between backticks, each with its line.</summary>
+    /// <summary>What stands between backticks, each with its line. Omits what the changelog lists as removed.</summary>
     public IEnumerable<(int Line, string Text)> Spans => Paragraphs()
+        .Where(paragraph => !ListsRemovals(paragraph.Line))
         .SelectMany(paragraph => Span().Matches(paragraph.Text).Select(match => (paragraph.Line, Whitespace().Replace(match.Groups["text"].Value, " "))));
 
     /// <summary>The targets of links and pictures, each with its line.</summary>
@@ -78,6 +82,9 @@ internal sealed partial record Page(string Path, IReadOnlyList<string> Lines, IR
             }
         }
     }
+
+    private bool ListsRemovals(int line) =>
+        Path == Changelog && Prose.Last(above => above.Line <= line && Heading().IsMatch(above.Text)).Text == "### Removed";
 
     // What is between backticks may go on in the next line, but not in the next paragraph or row.
     private IEnumerable<(int Line, string Text)> Paragraphs()
