@@ -76,9 +76,9 @@ public static class ConfigurationBehavior
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.16/services/server/config/config.go#L264"/>
         public bool ResolvesImportPatternsFromFile => release >= new ReleaseNumber(1, 7, 16) || release is (1, 6, >= 29);
 
-        /// <summary>The parser accepts a byte order mark and invalid UTF-8.</summary>
+        /// <summary>The parser accepts a byte order mark and invalid UTF-8, in the configuration and in hosts files.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.0/vendor/github.com/pelletier/go-toml/toml.go#L480"/>
-        public bool ToleratesConfigEncoding => release.Major < 2;
+        public bool ToleratesTomlEncoding => release.Major < 2;
 
         /// <summary>Every build rejects the syntax of TOML 1.1, because its parser is go-toml v1.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.0/go.mod#L55"/>

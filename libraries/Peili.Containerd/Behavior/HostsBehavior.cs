@@ -21,7 +21,7 @@ public static class HostsBehavior
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/go.mod#L61"/>
         public bool TomlSyntaxDependsOnBuild => release.Major == 2 && release < FirstWithNewerToml;
 
-        /// <summary>The parser is go-toml v1, which differs in host order, letter case, encoding and crashes.</summary>
+        /// <summary>The parser is go-toml v1, which differs in host order, letter case and crashes.</summary>
         /// <seealso href="https://github.com/containerd/containerd/blob/v1.7.0/remotes/docker/config/hosts.go#L498"/>
         /// <seealso href="https://github.com/containerd/containerd/blob/v2.0.0/core/remotes/docker/config/hosts.go#L519"/>
         public bool HasLegacyHostsParser => release.Major < 2;

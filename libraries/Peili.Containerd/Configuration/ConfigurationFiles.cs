@@ -1,4 +1,3 @@
-using System.Text;
 using Peili.Containerd.Toml;
 
 namespace Peili.Containerd.Configuration;
@@ -60,7 +59,7 @@ internal static class ConfigurationFiles
             var real = host.At(path);
             var document = new FileInfo(real).Length > MaxLength
                 ? throw new ConfigurationException($"{path} is longer than {MaxLength} bytes")
-                : Parse(File.ReadAllBytes(real), path, release);
+                : TomlDocument.Parse(TomlEncoding.Decode(File.ReadAllBytes(real), release), path);
             return release.RejectsNewerTomlSyntax && document.NewerSyntax is { } newer
                 ? throw newer
                 : new ConfigurationFile(path, document) { Keys = new KeyComparer(release) };
@@ -73,20 +72,6 @@ internal static class ConfigurationFiles
         {
             throw new ConfigurationException($"{path} cannot be read: {exception.Message}", exception);
         }
-    }
-
-    /// <summary>containerd 1 reads whatever is not UTF-8 as replacement characters, and skips a byte order mark. containerd 2 refuses both.</summary>
-    private static TomlDocument Parse(byte[] toml, string path, ReleaseNumber release)
-    {
-        if (release.ToleratesConfigEncoding)
-        {
-            return TomlDocument.Parse(Encoding.UTF8.GetString(toml), path);
-        }
-
-        return toml.AsSpan().StartsWith(Encoding.UTF8.Preamble)
-            ? throw new ConfigurationException(
-                $"{path}:1:1: begins with a byte order mark, which containerd 2 refuses; save it as UTF-8 without one")
-            : TomlDocument.Parse(toml, path);
     }
 
     /// <summary>

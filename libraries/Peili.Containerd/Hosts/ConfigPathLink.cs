@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Peili.Containerd.Hosts;
 
 /// <summary>
@@ -90,8 +88,7 @@ public sealed class ConfigPathLink(HostRoot root, string list, string hostsDirec
     private string? FindForeignFile(string registry) => HostsFolder.Read(root, $"{hostsDirectory}/{registry}") switch
     {
         { Fault: not null } folder => folder.Path,
-        { Toml: { } toml } folder when IsForeign(Encoding.UTF8.GetString(toml).TrimStart('\ufeff'))
-            => $"{folder.Path}/{HostsFolder.FileName}",
+        { Toml: { } toml } folder when IsForeign(HostsFile.ReadText(toml)) => $"{folder.Path}/{HostsFolder.FileName}",
         { Others: [var other, ..] } folder => $"{folder.Path}/{other}",
         _ => null,
     };

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Peili.Containerd.Hosts;
 
 /// <summary>A registry's folder as it is found.</summary>
@@ -16,7 +14,7 @@ internal sealed record ExistingHosts(string Folder, string File, FileContent? Cu
     public FileContent? Original => _original.Value;
 
     /// <summary>The file's text, without a byte order mark; what is not UTF-8 is replaced, as by containerd 1. Null if there is no file.</summary>
-    public string? Text => Current is null ? null : Encoding.UTF8.GetString(Current.Bytes).TrimStart('\ufeff');
+    public string? Text => Current is null ? null : HostsFile.ReadText(Current.Bytes);
 
     /// <summary>Whether the file is as we wrote it, and its backup is whole. Otherwise only the marks in the file count.</summary>
     public bool IsOurs => Current is not null && Backup.IsOurs(Current.Bytes) && !IsOriginalLost();
@@ -79,7 +77,7 @@ internal sealed record ExistingHosts(string Folder, string File, FileContent? Cu
             return false;
         }
 
-        var saved = MadeMark.Essence(Encoding.UTF8.GetString(Original?.Bytes ?? []).TrimStart('\ufeff'));
+        var saved = MadeMark.Essence(HostsFile.ReadText(Original?.Bytes ?? []));
         return saved != settings && (saved.Contains('\0') || settings.StartsWith(saved, StringComparison.Ordinal));
     }
 }

@@ -1,3 +1,5 @@
+using Peili.Containerd.Toml;
+
 namespace Peili.Containerd.Hosts;
 
 /// <summary>What a file holds.</summary>
@@ -43,11 +45,11 @@ internal sealed record FileContent(byte[] Bytes, UnixFileMode Mode)
     {
         try
         {
-            return HostsFile.Encoding.GetString(Bytes);
+            return TomlEncoding.Decode(Bytes);
         }
-        catch (System.Text.DecoderFallbackException exception)
+        catch (TomlException exception)
         {
-            throw new InvalidDataException($"{path} is not UTF-8: {exception.Message}", exception);
+            throw TomlFault.In(path, exception);
         }
     }
 }

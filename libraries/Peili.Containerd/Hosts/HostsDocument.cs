@@ -58,12 +58,12 @@ internal sealed partial class HostsDocument
     }
 
     /// <summary>The place of a header that has a bracket in quotes; null if there is none.</summary>
-    public string? HeaderWithBracket => _headers.Keys.Where(line => BracketInQuotes().IsMatch(_lines[line - 1])).Select(line => $"{File}:{line}:1").FirstOrDefault();
+    public string? HeaderWithBracket => _headers.Keys.Where(line => BracketInQuotes().IsMatch(_toml.Line(line))).Select(line => $"{File}:{line}:1").FirstOrDefault();
 
     /// <summary>The place of a dotted <c>skip_verify</c> of a host that has other dotted keys before it; null if there is none.</summary>
     public string? LateSkipVerify => (Root.GetValueOrDefault(HostKey) as TomlTable ?? []).Select(host => host.Value).OfType<TomlTable>()
         .Where(host => host.Keys.Skip(1).Contains("skip_verify")).Select(host => host.KeyPosition("skip_verify"))
-        .Where(key => _lines[key.Line - 1].AsSpan(0, key.Column - 1).TrimEnd().EndsWith("."))
+        .Where(key => _toml.Line(key.Line)[..(key.Column - 1)].TrimEnd().EndsWith("."))
         .Select(key => $"{File}:{key.Line}:{key.Column}").FirstOrDefault();
 
     /// <summary>Whether there is a host table, if only an empty one.</summary>
@@ -144,7 +144,7 @@ internal sealed partial class HostsDocument
     private void AddHeader(TomlTable table, bool isHost, string? name)
     {
         var line = table.Position.Line;
-        if (_lines[line - 1].AsSpan().TrimStart("\ufeff \t").StartsWith("[") && !(_headers.TryGetValue(line, out var known) && known.Name is not null))
+        if (_toml.Line(line).TrimStart(" \t").StartsWith("[") && !(_headers.TryGetValue(line, out var known) && known.Name is not null))
         {
             _headers[line] = (isHost, name);
         }
@@ -153,7 +153,7 @@ internal sealed partial class HostsDocument
     /// <summary>Whether a table stands in braces. Its position is then theirs.</summary>
     private bool IsInline(TomlTable table)
     {
-        var line = _lines[table.Position.Line - 1].AsSpan().TrimStart('\ufeff');
+        var line = _toml.Line(table.Position.Line);
         var column = 1;
         foreach (var rune in line.EnumerateRunes())
         {

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Peili.Containerd.Toml;
+using Peili.Containerd.Toml.Parsing;
 
 namespace Peili.Containerd.Hosts;
 
@@ -8,7 +10,11 @@ namespace Peili.Containerd.Hosts;
 internal static class HostsFile
 {
     /// <summary>UTF-8 without a byte order mark; invalid bytes are an error, for they could not be written back.</summary>
-    public static Encoding Encoding { get; } = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    public static Encoding Encoding => TomlEncoding.Strict;
+
+    /// <summary>Decodes a file without its byte order marks. Invalid UTF-8 is replaced, as by containerd 1.</summary>
+    /// <remarks><see cref="StreamReader"/> skips only one mark. A second would make the next edit disable the owner's hosts.</remarks>
+    public static string ReadText(byte[] content) => Encoding.UTF8.GetString(content).TrimStart(SourceText.ByteOrderMark);
 
     /// <summary><paramref name="text"/> with our hosts around the others.</summary>
     /// <param name="file">Its name, for messages.</param>

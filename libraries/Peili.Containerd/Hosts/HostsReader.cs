@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Toml;
@@ -29,44 +28,18 @@ internal sealed partial class HostsReader
     public static IReadOnlyList<RegistryHost> Read(byte[] toml, string folder, ReleaseNumber release)
     {
         var file = $"{folder}/{HostsFolder.FileName}";
-        var isOld = release.HasLegacyHostsParser;
         try
         {
-            return new HostsReader(folder, release, HostsDocument.Parse(file, Decode(toml, file, isOld), isOld)).Read();
+            var document = HostsDocument.Parse(file, TomlEncoding.Decode(toml, release), release.HasLegacyHostsParser);
+            return new HostsReader(folder, release, document).Read();
+        }
+        catch (TomlException exception)
+        {
+            throw new HostsRefusedException(TomlFault.In(file, exception).Message);
         }
         catch (InvalidDataException exception)
         {
             throw new HostsRefusedException(exception.Message);
-        }
-    }
-
-    /// <summary>containerd 1 skips a byte order mark and reads whatever is not UTF-8 as replacement characters. containerd 2 refuses both.</summary>
-    private static string Decode(byte[] toml, string file, bool isOld)
-    {
-        if (toml.AsSpan().StartsWith(Encoding.Unicode.Preamble) || toml.AsSpan().StartsWith(Encoding.BigEndianUnicode.Preamble))
-        {
-            throw new HostsRefusedException($"{file}:1:1: is UTF-16, which no containerd reads; save it as UTF-8");
-        }
-
-        var hasMark = toml.AsSpan().StartsWith(Encoding.UTF8.Preamble);
-        if (hasMark && !isOld)
-        {
-            throw new HostsRefusedException($"{file}:1:1: begins with a byte order mark, which containerd 2 refuses; save it as UTF-8 without one");
-        }
-
-        toml = hasMark ? toml[Encoding.UTF8.Preamble.Length..] : toml;
-        if (toml.AsSpan().StartsWith(Encoding.UTF8.Preamble))
-        {
-            throw new HostsRefusedException($"{file}:1:1: begins with two byte order marks, which no containerd reads; save it as UTF-8 without one");
-        }
-
-        try
-        {
-            return (isOld ? Encoding.UTF8 : HostsFile.Encoding).GetString(toml);
-        }
-        catch (DecoderFallbackException exception)
-        {
-            throw new HostsRefusedException($"{file}: is not UTF-8, which containerd 2 refuses: {exception.Message}");
         }
     }
 

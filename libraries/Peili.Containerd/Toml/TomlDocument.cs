@@ -144,6 +144,9 @@ public sealed class TomlDocument
     /// <summary>The text as it stands in a file.</summary>
     public byte[] ToUtf8() => Encoding.UTF8.GetBytes(_source.Text);
 
+    /// <inheritdoc cref="SourceText.Line"/>
+    internal ReadOnlySpan<char> Line(int number) => _source.Line(number);
+
     private void Apply(List<TextEdit> edits)
     {
         Read(SourceText.From(TextEdit.Apply(_source.Text, edits), _source.File));

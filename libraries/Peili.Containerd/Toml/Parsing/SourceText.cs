@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Unicode;
 
 namespace Peili.Containerd.Toml.Parsing;
 
@@ -46,15 +45,7 @@ internal sealed class SourceText(string text, string? file)
             throw TooLong();
         }
 
-        if (Utf8.IsValid(utf8))
-        {
-            return new SourceText(Encoding.UTF8.GetString(utf8), file);
-        }
-
-        var valid = new char[utf8.Length];
-        Utf8.ToUtf16(utf8, valid, out var read, out var written, replaceInvalidSequences: false);
-        var source = new SourceText(new string(valid, 0, written), file);
-        throw new TomlException($"byte 0x{utf8[read]:X2} is not valid UTF-8", source.PositionOf(written));
+        return new SourceText(TomlEncoding.Decode(utf8), file);
     }
 
     /// <summary>A text from the document, short enough for an error message.</summary>
@@ -68,8 +59,7 @@ internal sealed class SourceText(string text, string? file)
             at += next;
             if (text[at] != '\r' || at + 1 == text.Length || text[at + 1] != '\n')
             {
-                throw Failure(
-                    text[at] == '\r' ? "carriage return without a line feed; save the file with Unix line ends" : $"the character U+{(int)text[at]:X4} is not allowed here", at);
+                throw Failure(DescribeControl(text[at]), at);
             }
         }
     }
@@ -91,6 +81,14 @@ internal sealed class SourceText(string text, string? file)
         return new TomlPosition(line + 1, column);
     }
 
+    /// <summary>Returns a line, counted from 1, whose columns are those of <see cref="TomlPosition"/>.</summary>
+    public ReadOnlySpan<char> Line(int number)
+    {
+        _lines ??= FindLines();
+        var start = Math.Max(_lines[number - 1], Start);
+        return text.AsSpan(start..LineEnd(start));
+    }
+
     /// <summary>The offset of the first character of the line that <paramref name="offset"/> is on.</summary>
     public int LineStart(int offset) => Math.Max(offset == 0 ? 0 : text.LastIndexOf('\n', offset - 1) + 1, Start);
 
@@ -107,6 +105,13 @@ internal sealed class SourceText(string text, string? file)
         var newline = text.IndexOf('\n', offset);
         return newline < 0 ? text.Length : newline + 1;
     }
+
+    private static string DescribeControl(char control) => control switch
+    {
+        '\r' => "carriage return without a line feed; save the file with Unix line ends",
+        '\0' => "the character U+0000 is not allowed here; if the file is UTF-16, save it as UTF-8",
+        _ => $"the character U+{(int)control:X4} is not allowed here",
+    };
 
     private static TomlException TooLong()
         => new($"the document is longer than {TomlDocument.MaxLength} bytes", new TomlPosition(1, 1));

@@ -157,6 +157,18 @@ public sealed class ConfigurationReaderTests : IDisposable
         Read("2.1.9").Version.ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData(new byte[] { 0xef, 0xbb, 0xbf }, ":1:1: begins with a byte order mark")]
+    [InlineData(new byte[] { (byte)'#', 0xe4, (byte)'\n' }, ":1:2: byte 0xE4 is not UTF-8")]
+    public void Only_containerd_2_refuses_a_byte_order_mark_and_invalid_UTF_8(byte[] start, string reason)
+    {
+        Write(Root, "");
+        File.WriteAllBytes(_folder.FullName + Root, [.. start, .. "version = 2\n"u8]);
+
+        Read("1.7.24").Version.ShouldBe(2);
+        Should.Throw<ConfigurationException>(() => Read("2.1.9")).Message.ShouldStartWith(Root + reason);
+    }
+
     [Fact]
     public void An_import_that_is_not_there_is_named()
     {

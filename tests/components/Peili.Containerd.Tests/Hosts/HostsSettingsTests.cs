@@ -57,7 +57,9 @@ public sealed class HostsSettingsTests : IDisposable
     {
         _certs.Write("quay.io/hosts.toml", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(CertsTrees.Mirror)]);
 
-        _certs.Plan(s_all).Skipped.Single().ShouldBe($"{_certs.File("quay.io/hosts.toml")}:1:1: is UTF-16, which no containerd reads; save it as UTF-8; its registry is pulled as before");
+        _certs.Plan(s_all).Skipped.Single().ShouldBe(
+            $"{_certs.File("quay.io/hosts.toml")}:1:1: byte 0xFF is not UTF-8, which containerd 2 requires; "
+            + "save the file as UTF-8, not as UTF-16 or Latin-1; its registry is pulled as before");
     }
 
     /// <summary>containerd 2.0 to 2.3 as published have a parser of TOML 1.0 that is stricter than the one of containerd 1.</summary>
