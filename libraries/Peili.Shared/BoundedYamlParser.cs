@@ -28,22 +28,11 @@ public sealed class BoundedYamlParser(string text) : IParser
     /// <exception cref="IOException">The file cannot be read, or is too long.</exception>
     public static string ReadFile(string path, int maxLength = DefaultMaxLength)
     {
-        using var file = File.OpenRead(path);
-        using var content = new MemoryStream();
-        var buffer = new byte[16 * 1024];
-        for (int count; (count = file.Read(buffer)) > 0;)
-        {
-            if (content.Length + count > maxLength)
-            {
-                throw new IOException($"a YAML file must be at most {maxLength} bytes");
-            }
-
-            content.Write(buffer, 0, count);
-        }
-
-        content.Position = 0;
-        using var reader = new StreamReader(content);
-        return reader.ReadToEnd();
+        // Uninitialized, so that only the pages which the file fills take memory.
+        var buffer = GC.AllocateUninitializedArray<char>(maxLength + 1);
+        using var reader = File.OpenText(path);
+        var length = reader.ReadBlock(buffer);
+        return length <= maxLength ? new string(buffer, 0, length) : throw new IOException($"a YAML file must be at most {maxLength} characters");
     }
 
     /// <exception cref="YamlException">The text is not YAML, or exceeds a limit.</exception>

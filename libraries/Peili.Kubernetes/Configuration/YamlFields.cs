@@ -94,7 +94,7 @@ internal sealed class YamlFields
     /// <summary>The text that stands there in base64, without the byte order mark that editors on Windows begin files with.</summary>
     public string? Data(string name) =>
         Optional(name) is not { } text ? null
-        : Base64.IsValid(text) ? Encoding.UTF8.GetString(Convert.FromBase64String(text)).TrimStart('\uFEFF')
+        : Base64.IsValid(text) ? ReadText(Convert.FromBase64String(text))
         : throw Wrong(name, "must be base64");
 
     public YamlFields? Child(string name) => Find(name) is { } node ? new YamlFields(_file, At(name), node) : null;
@@ -110,6 +110,12 @@ internal sealed class YamlFields
     public string Place => PlaceOf(_path, _node);
 
     public KubeConfigException Wrong(string name, string message, Exception? innerException = null) => new($"{PlaceOf(At(name), Find(name) ?? _node)} {message}", innerException);
+
+    private static string ReadText(byte[] content)
+    {
+        using var reader = new StreamReader(new MemoryStream(content));
+        return reader.ReadToEnd();
+    }
 
     private string PlaceOf(string path, YamlNode node) => $"{_file}:{node.Start.Line}:{(path.Length > 0 ? " " : "")}{path}";
 
