@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Chart.Generator;
 
@@ -10,7 +11,7 @@ internal static class Kustomization
     {
         var path = Path.Combine(folder, "kustomization.yaml");
         var objects = new List<JsonObject>();
-        var kustomization = YamlReader.Read(path)[0];
+        var kustomization = ManifestYaml.Read(path)[0];
         foreach (var (name, value) in kustomization)
         {
             switch (name)
@@ -31,7 +32,7 @@ internal static class Kustomization
         return objects;
     }
 
-    private static IReadOnlyList<JsonObject> Resources(string path) => Directory.Exists(path) ? Build(path) : YamlReader.Read(path);
+    private static IReadOnlyList<JsonObject> Resources(string path) => Directory.Exists(path) ? Build(path) : ManifestYaml.Read(path);
 
     private static JsonObject ConfigMap(string folder, JsonObject map, JsonObject kustomization) => new()
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.Crds.Generator;
+using Peili.Kubernetes.Serialization;
 
 namespace Peili.Chart.Generator;
 
@@ -14,14 +15,14 @@ internal static class LegacyFiles
     {
         var files = new Dictionary<string, string>(StringComparer.Ordinal);
         var folder = Path.Combine(config, "default");
-        var kustomization = YamlReader.Read(Path.Combine(folder, "kustomization.yaml"))[0];
+        var kustomization = ManifestYaml.Read(Path.Combine(folder, "kustomization.yaml"))[0];
         var resources = kustomization["resources"]!.AsArray().Select(resource => (string)resource!).ToList();
         foreach (var (index, resource) in resources.Index().ToList())
         {
             var path = Path.Combine(folder, resource);
             if (!Directory.Exists(path))
             {
-                files[resource] = Header + string.Join("---\n", YamlReader.Read(path).Select(manifest => Yaml.Write(OlderServers.Manifest(manifest))));
+                files[resource] = Header + string.Join("---\n", ManifestYaml.Read(path).Select(manifest => Yaml.Write(OlderServers.Manifest(manifest))));
             }
             else if (Kustomization.Build(path).Any(manifest => !JsonNode.DeepEquals(manifest, OlderServers.Manifest(manifest))))
             {

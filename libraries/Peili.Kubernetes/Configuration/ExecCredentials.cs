@@ -126,7 +126,7 @@ internal sealed class ExecCredentials(ExternalExecution exec, ClusterConfigurati
 
         var yaml = new YamlStream();
         yaml.Load(new BoundedYamlParser(output));
-        return yaml.Documents is [var first, ..] ? ManifestYaml.ToJson(first.RootNode)!.ToJsonString() : output;
+        return yaml.Documents is [var first, ..] && ManifestYaml.ToJson(first.RootNode) is { } json ? json.ToJsonString() : output;
     }
 
     private ExecCredentialResponse.ExecStatus Check(string output)

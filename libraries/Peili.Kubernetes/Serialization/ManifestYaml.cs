@@ -7,7 +7,7 @@ using YamlDotNet.RepresentationModel;
 namespace Peili.Kubernetes.Serialization;
 
 /// <summary>
-/// Reads the manifests that a program embeds. They are Peili's own files, so there are no limits, and no floats or nulls.
+/// Reads manifests as JSON. They are Peili's own files, so there are no limits and no floats.
 /// </summary>
 public static class ManifestYaml
 {
@@ -18,12 +18,17 @@ public static class ManifestYaml
     {
         ArgumentNullException.ThrowIfNull(assembly);
         using var reader = new StreamReader(assembly.GetManifestResourceStream(name) ?? throw new FileNotFoundException(null, name));
-        var stream = new YamlStream();
-        stream.Load(reader);
-        return [.. stream.Documents.Select(document => ToJson(document.RootNode)!.AsObject())];
+        return ReadDocuments(reader);
     }
 
-    /// <summary>Also converts parts of users' files, which must have passed BoundedYamlParser. Floats and nulls become text.</summary>
+    /// <summary>Returns each document of a file.</summary>
+    public static IReadOnlyList<JsonObject> Read(string path)
+    {
+        using var reader = File.OpenText(path);
+        return ReadDocuments(reader);
+    }
+
+    /// <summary>Also converts parts of users' files, which must have passed BoundedYamlParser. Floats become text.</summary>
     internal static JsonNode? ToJson(YamlNode node) => node switch
     {
         YamlMappingNode mapping => new JsonObject(
@@ -33,8 +38,16 @@ public static class ManifestYaml
         _ => JsonValue.Create(((YamlScalarNode)node).Value),
     };
 
-    private static JsonValue ParsePlain(string text) => text switch
+    private static List<JsonObject> ReadDocuments(TextReader reader)
     {
+        var stream = new YamlStream();
+        stream.Load(reader);
+        return [.. stream.Documents.Select(document => ToJson(document.RootNode)!.AsObject())];
+    }
+
+    private static JsonValue? ParsePlain(string text) => text switch
+    {
+        "" or "~" or "null" => null,
         "true" or "false" => JsonValue.Create(text == "true"),
         ['0', _, ..] when text.Length <= MaxOctalDigits && text.All(digit => char.IsBetween(digit, '0', '7')) =>
             JsonValue.Create(Convert.ToInt32(text, 8)),

@@ -104,6 +104,18 @@ public sealed class CredentialTests : IDisposable
         (await TokenAsync(source)).ShouldBe("Bearer t");
     }
 
+    [Theory]
+    [InlineData("null")]
+    [InlineData("~")]
+    [InlineData("")]
+    public async Task A_null_in_a_plugins_YAML_leaves_the_field_unset(string value)
+    {
+        Write("answer", $"apiVersion: {V1}\nkind: ExecCredential\nstatus:\n  token: t\n  clientCertificateData: {value}\n  expirationTimestamp: {value}\n");
+        using var source = Plugin("cat answer");
+
+        (await TokenAsync(source)).ShouldBe("Bearer t");
+    }
+
     [Fact]
     public async Task A_plugin_may_give_a_certificate()
     {
