@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Http.Headers;
 
 namespace Peili.NodeAgent.Common.Protocol;
 
@@ -13,25 +14,14 @@ internal readonly record struct ByteRange(long? First, long? Last)
     /// <summary>Reads a Range header. Anything that is not exactly one well-formed byte range is no range (RFC 9110 lets a server ignore it).</summary>
     public static ByteRange? Parse(string? header)
     {
-        const string Unit = "bytes=";
-        if (header is null || !header.StartsWith(Unit, StringComparison.OrdinalIgnoreCase))
+        if (!RangeHeaderValue.TryParse(header, out var value) || !value.Unit.Equals("bytes", StringComparison.OrdinalIgnoreCase))
         {
             return null;
         }
 
-        var text = header.AsSpan(Unit.Length).Trim();
-        var dash = text.IndexOf('-');
-        if (dash < 0 || !TryReadPosition(text[..dash], out var first) || !TryReadPosition(text[(dash + 1)..], out var last))
-        {
-            return null;
-        }
-
-        return (first, last) switch
-        {
-            (null, null) => null,
-            ({ } from, { } to) when to < from => null,
-            _ => new ByteRange(first, last),
-        };
+        // The parser accepts white space around the dash, which the RFC's grammar does not.
+        var hasInnerSpace = header.AsSpan(header.IndexOf('=') + 1).Trim().ContainsAny(' ', '\t');
+        return !hasInnerSpace && value.Ranges.ToArray() is [var range] ? new ByteRange(range.From, range.To) : null;
     }
 
     /// <summary>The bytes of a content of <paramref name="length"/> bytes that this range names; null when there are none (416).</summary>
@@ -48,21 +38,4 @@ internal readonly record struct ByteRange(long? First, long? Last)
 
     /// <summary>The header's value.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"bytes={First}-{Last}");
-
-    private static bool TryReadPosition(ReadOnlySpan<char> text, out long? position)
-    {
-        position = null;
-        if (text.IsEmpty)
-        {
-            return true;
-        }
-
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value))
-        {
-            return false;
-        }
-
-        position = value;
-        return true;
-    }
 }
