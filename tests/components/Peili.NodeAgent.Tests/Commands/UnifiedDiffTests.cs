@@ -22,6 +22,14 @@ public sealed class UnifiedDiffTests : IDisposable
         UnifiedDiff.Of("f", "1\n2\n3\n4\n5\n6\n7\n8\n9\n", "1\n2\n3\n4\nfive\n6\n7\n8\n9\n")
             .ShouldBe("--- f\n+++ f\n@@ -2,7 +2,7 @@\n 2\n 3\n 4\n-5\n+five\n 6\n 7\n 8\n");
 
+    [Theory]
+    [InlineData("a\r\nb\r\n", "a\r\nb\n", "@@ -1,2 +1,2 @@\n a\r\n-b\r\n+b\n")]
+    [InlineData("a\n", " a\n", "@@ -1,1 +1,1 @@\n-a\n+ a\n")]
+    [InlineData("a", "a\n", "@@ -1,1 +1,1 @@\n-a\n\\ No newline at end of file\n+a\n")]
+    [InlineData("", "@@ -1,0 \n", "@@ -0,0 +1,1 @@\n+@@ -1,0 \n")]
+    public void Line_ends_and_white_space_are_compared(string before, string after, string hunk) =>
+        UnifiedDiff.Of("f", before, after).ShouldBe($"--- f\n+++ f\n{hunk}");
+
     [Fact]
     [Tier(Tier.E2E)]
     public async Task Patch_makes_the_second_text_of_the_first()
@@ -45,14 +53,15 @@ public sealed class UnifiedDiffTests : IDisposable
     }
 
     [Fact]
-    public void Very_long_texts_are_compared_roughly()
+    public void Very_long_texts_keep_their_common_lines()
     {
         var before = string.Concat(Enumerable.Range(0, 3000).Select(line => $"{line}\n"));
         var after = string.Concat(Enumerable.Range(0, 3000).Select(line => $"{line * 2}\n"));
 
         var diff = UnifiedDiff.Of("f", before, after);
 
-        diff.ShouldStartWith("--- f\n+++ f\n@@ -1,3000 +1,3000 @@\n 0\n-1\n-2\n");
+        diff.ShouldStartWith("--- f\n+++ f\n@@ -1,3000 +1,3000 @@\n 0\n-1\n 2\n-3\n");
+        diff.Split('\n').Count(line => line.StartsWith(' ')).ShouldBe(1500);
     }
 
     private static string Text(Random random, int lines) => string.Concat(Enumerable.Range(0, random.Next(lines)).Select(_ => $"{random.Next(6)}\n")) + (random.Next(2) == 0 ? "end" : "");
