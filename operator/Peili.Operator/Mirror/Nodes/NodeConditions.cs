@@ -43,11 +43,11 @@ internal static class NodeConditions
         return conditions;
     }
 
-    private static Condition DiskFull(KeepLayersSpec limits)
-    {
-        var note = SwitchedRules.DescribeReleasePercent(limits);
-        return False(LayersKept, NodeReasons.DiskFull, note is null ? DiskFullMessage : $"{DiskFullMessage} Or change the limit: {note}");
-    }
+    private static Condition DiskFull(KeepLayersSpec limits) => False(
+        LayersKept,
+        NodeReasons.DiskFull,
+        $"{DiskFullMessage} spec.keepLayers.releasePercent is {limits.ReleasePercent}. "
+        + "With 70 or more, layers in use stay until the disk is at least 84.5 % full.");
 
     private static Condition Agent(NodeObservation seen, IReadOnlyList<Condition>? before) => seen.Report switch
     {

@@ -27,7 +27,7 @@ internal static class MirrorConditions
             ? Make(UpstreamAvailable, "Unknown", MirrorReasons.NoAgentResponds, "No agent responds, so an outage would go unnoticed.")
             : RegistryOutages.ConditionOf(seen.Outages);
         var ready = ReadyOf(seen, degraded, now);
-        degraded = AddSwitchedRules(AddSettingsWithoutEffect(degraded, seen), seen.Mirror.Spec);
+        degraded = AddSettingsWithoutEffect(degraded, seen);
         if (seen.Loss is { } loss)
         {
             // The loss of an API server causes other problems, which must not hide it.
@@ -254,11 +254,6 @@ internal static class MirrorConditions
 
         return Make(Degraded, "False", seen.OtherPools.Notes.Count > 0 ? MirrorReasons.PoolsDiffer : MirrorReasons.UnusedSetting, message);
     }
-
-    /// <summary>They change neither the status nor the reason.</summary>
-    private static Condition AddSwitchedRules(Condition degraded, RegistryMirrorSpec spec) => degraded.Reason == MirrorReasons.InvalidSpec
-        ? degraded
-        : degraded with { Message = Cut(string.Join(' ', SwitchedRules.Find(spec).Prepend(degraded.Message))) };
 
     private static Condition ConflictedOf(MirrorObservation seen) =>
         seen.Lost.Count == 0

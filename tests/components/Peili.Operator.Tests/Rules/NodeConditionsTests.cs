@@ -269,15 +269,15 @@ public sealed class NodeConditionsTests
     }
 
     [Theory]
-    [InlineData(70, false)]
-    [InlineData(71, true)]
-    public void A_node_that_releases_layers_names_the_limit_that_a_user_has_set(int percent, bool isNamed)
+    [InlineData(60)]
+    [InlineData(70)]
+    public void A_node_that_releases_layers_names_its_limit(int percent)
     {
         var seen = Seen(Report(reply => reply.LayerDiskFull = true)) with { KeepLayers = new KeepLayersSpec { ReleasePercent = percent } };
 
         var kept = Conditions(seen).Single(condition => condition.Reason == "DiskFull");
 
-        kept.Message.Contains("spec.keepLayers.releasePercent", StringComparison.Ordinal).ShouldBe(isNamed);
+        kept.Message.ShouldContain($"spec.keepLayers.releasePercent is {percent}.");
     }
 
     private static AgentReport Report(Action<StatusReply> change)

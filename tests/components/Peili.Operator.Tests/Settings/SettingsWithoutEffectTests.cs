@@ -47,26 +47,10 @@ public sealed class SettingsWithoutEffectTests
     public void Setting_that_can_work_is_not_reported(string spec) => DegradedOf(spec).Reason.ShouldBe("AsExpected");
 
     [Theory]
-    [InlineData("""{"keepLayers":{"releasePercent":71}}""", "spec.keepLayers.releasePercent is 71")]
-    [InlineData("""{"keepLayers":{"releasePercent":60,"mode":"Disabled"}}""", "takes no loaded image")]
-    [InlineData("""{"keepLayers":{"maxPercent":11}}""", "spec.keepLayers.maxPercent is 11")]
-    [InlineData("""{"relay":{"minRate":"255Ki"}}""", "spec.relay.minRate is 255Ki")]
-    [InlineData("""{"relay":{"wait":"1s"}}""", "spec.relay.wait is 1s")]
-    public void Number_that_switches_a_rule_is_noted_without_degrading_the_mirror(string spec, string text)
-    {
-        var degraded = DegradedOf(spec);
-
-        (degraded.Status, degraded.Reason).ShouldBe(("False", "AsExpected"));
-        degraded.Message.ShouldContain(text);
-    }
-
-    [Theory]
-    [InlineData("""{"keepLayers":{"releasePercent":70,"maxPercent":10}}""")]
-    [InlineData("""{"keepLayers":{"maxPercent":11,"mode":"Disabled"}}""")]
-    [InlineData("""{"relay":{"minRate":"262144","wait":"5s"}}""")]
-    [InlineData("""{"relay":{"minRate":"0"}}""")]
-    [InlineData("""{"relay":{"minRate":"1Mi","mode":"Disabled"}}""")]
-    public void Number_that_switches_nothing_is_not_noted(string spec) => DegradedOf(spec).Message.ShouldBe("No problems.");
+    [InlineData("""{"keepLayers":{"releasePercent":71,"maxPercent":11}}""")]
+    [InlineData("""{"keepLayers":{"releasePercent":60}}""")]
+    [InlineData("""{"relay":{"minRate":"1Mi","wait":"5s"}}""")]
+    public void Changed_limit_is_not_noted(string spec) => DegradedOf(spec).Message.ShouldBe("No problems.");
 
     [Fact]
     public void Another_problem_does_not_hide_the_setting()
