@@ -9,6 +9,6 @@ spec:
   filters:
   - ^[0-9]+\.dkr\.ecr\.[^/]+/secret/ # never shared with other nodes
   keepLayers:
-    maxPercent: 20 # of the disk; the default is 10, and any other value also limits ImageSets
+    maxPercent: 20 # of the disk; the default is 10, and the layers of ImageSets do not count
   updateStrategy:
     maxUnavailable: 20%

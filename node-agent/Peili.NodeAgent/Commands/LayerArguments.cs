@@ -12,13 +12,14 @@ internal static class LayerArguments
 
     private static readonly Option<int> s_maxPercent = Percent(
         "--keep-layers-max-percent",
-        "Maximum size of kept layers, in percent of containerd's file system. At the default, the layers of ImageSets do not count.",
+        "Maximum size of kept layers, in percent of containerd's file system. The layers of ImageSets do not count.",
         s_defaults.MaxPercent);
 
     private static readonly Option<int> s_releasePercent = Percent(
         "--keep-layers-release-percent",
         "Usage of containerd's file system in percent above which kept layers are released, the least recently served first. "
-        + "At the default, the layers of running pods and of ImageSets stay up to a higher limit.",
+        + "Below 70, it limits all layers and loaded images. From 70 on, loaded images and the layers of running pods and "
+        + "ImageSets may fill the disk to this value or to between 84.5 and 88 percent, whichever is higher.",
         s_defaults.ReleasePercent);
 
     public static Option<Word<bool>> Mode { get; } = WordOption.Create(

@@ -36,24 +36,39 @@ public sealed class NodeDiskTests
     [InlineData(70, 860, 20, 5)]
     [InlineData(70, 860, 500, 20)]
     [InlineData(60, 820, 500, -220)]
+    [InlineData(69, 760, 0, -70)]
+    [InlineData(71, 760, 0, 85)]
+    [InlineData(86, 820, 0, 40)]
+    [InlineData(86, 820, 500, 60)]
+    [InlineData(95, 820, 500, 130)]
     public void Layers_in_use_pass_the_threshold_of_kubelet_only_by_what_it_can_free(int percent, long used, long collectable, long room) =>
         DiskOf(used, 1000 - used, new() { ReleasePercent = percent }).ReadRoom(DiskUse.LayersInUse, collectable).ShouldBe(room);
 
     [Theory]
     [InlineData(10, 900, 400)]
     [InlineData(10, 500, 200)]
-    [InlineData(11, 900, 110)]
-    public void ImageSets_exceed_the_default_budget_while_the_disk_allows(int maxPercent, long available, long allowance) =>
+    [InlineData(11, 900, 410)]
+    [InlineData(1, 900, 310)]
+    public void ImageSets_exceed_any_budget_while_the_disk_allows(int maxPercent, long available, long allowance) =>
         DiskOf(1000 - available, available, new() { MaxPercent = maxPercent })
             .ReadLayerAllowance(DiskUse.UnusedLayers, kept: 0, ofImageSets: 300).ShouldBe(allowance);
 
+    [Theory]
+    [InlineData(60, 0, "keepLayers.releasePercent (60 %)")]
+    [InlineData(70, 0, "kubelet's threshold")]
+    [InlineData(75, 0, "kubelet's threshold")]
+    [InlineData(86, 0, "keepLayers.releasePercent (86 %)")]
+    [InlineData(86, 100, "kubelet's threshold")]
+    public void Messages_name_the_limit_that_applies(int percent, long collectable, string limit) =>
+        DiskOf(used: 500, available: 500, new() { ReleasePercent = percent }).DescribeLimitInUse(collectable).ShouldBe(limit);
+
+    [Theory]
+    [InlineData(5, 50)]
+    [InlineData(10, 100)]
+    [InlineData(20, 100)]
+    public void Layers_above_the_budget_or_a_tenth_of_the_disk_are_presumed_to_belong_to_an_ImageSet(int maxPercent, long threshold) =>
+        DiskOf(used: 0, available: 1000, new() { MaxPercent = maxPercent }).ReadPresumptionThreshold().ShouldBe(threshold);
+
     private static NodeDisk DiskOf(long used, long available, LayerOptions layers) =>
         new(TestOptions.Default with { Layers = layers }, new FakeGauge(new(1000, used, available)), () => [], TimeProvider.System);
-
-    private sealed class FakeGauge(DiskSpace space) : IDiskGauge
-    {
-        public DiskSpace ReadContentStore() => space;
-
-        public DiskSpace? ReadSnapshots() => null;
-    }
 }

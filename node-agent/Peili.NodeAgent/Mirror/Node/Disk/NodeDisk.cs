@@ -27,6 +27,9 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     /// <summary>At 90 % kubelet evicts pods, also where it has no threshold for the file system of images.</summary>
     private const double InUseLimit = 0.88;
 
+    /// <summary>A lower releasePercent is meant for a kubelet with lowered thresholds, where the two limits above are too high.</summary>
+    private const int MinPercentForKubeletsLimits = 70;
+
     /// <summary>Other programs fill the disk too. kubelet measures it every 10 s for evictions.</summary>
     private static readonly TimeSpan s_reclaimPeriod = TimeSpan.FromSeconds(2);
 
@@ -39,11 +42,6 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     /// <summary>False if the node is only inspected, or was released. Nobody may write then.</summary>
     public bool MayWrite => !options.Inspect && !HostsTarget.IsReleased(options.StatePath);
 
-    /// <summary>Names the limit of layers in use and of loaded images, for messages.</summary>
-    public string LimitInUse => options.Layers.ReleasePercent == LayerOptions.DefaultReleasePercent
-        ? "kubelet's threshold"
-        : $"keepLayers.releasePercent ({options.Layers.ReleasePercent} %)";
-
     /// <summary>Returns the bytes that a use may still write; negative if it is above its limit.</summary>
     /// <param name="use">The use.</param>
     /// <param name="collectable">The bytes that kubelet would free by deleting all unused images.</param>
@@ -51,8 +49,18 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     {
         DiskUse.StagedImages => ReadRoomForStaging(),
         DiskUse.UnusedLayers => RoomBelow(gauge.ReadContentStore(), options.Layers.ReleasePercent),
-        _ => RoomBelowKubeletsLimits(gauge.ReadContentStore(), collectable),
+        _ => RoomInUse(gauge.ReadContentStore(), collectable),
     };
+
+    /// <summary>Names the current limit of layers in use and of loaded images, for messages.</summary>
+    /// <param name="collectable">The bytes that kubelet would free by deleting all unused images.</param>
+    public string DescribeLimitInUse(long collectable)
+    {
+        var space = gauge.ReadContentStore();
+        var percent = options.Layers.ReleasePercent;
+        var isKubeletsHigher = RoomInUse(space, collectable) > RoomBelow(space, percent);
+        return isKubeletsHigher ? "kubelet's threshold" : $"keepLayers.releasePercent ({percent} %)";
+    }
 
     /// <summary>Returns true if layers in use have less than one percent of the disk left.</summary>
     public bool IsAtLimit(long collectable) => ReadRoom(DiskUse.LayersInUse, collectable) < gauge.ReadContentStore().Total / 100;
@@ -60,17 +68,17 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
     /// <summary>Returns the bytes that kept layers may take, however empty the disk is.</summary>
     public long ReadLayerBudget() => gauge.ReadContentStore().OnePercent * options.Layers.MaxPercent;
 
+    /// <summary>Returns the size above which layers are presumed to belong to an ImageSet, until the operator names its images.</summary>
+    /// <remarks>It is the budget, but at most a tenth of the disk. A higher budget would otherwise protect fewer layers.</remarks>
+    public long ReadPresumptionThreshold() => Math.Min(ReadLayerBudget(), gauge.ReadContentStore().OnePercent * 10);
+
     /// <summary>Returns the most bytes that kept layers may take, by their budget and the room on the disk.</summary>
     /// <param name="use">Unused layers, or layers in use.</param>
     /// <param name="kept">The bytes that they take now.</param>
-    /// <param name="ofImageSets">The bytes that belong to ImageSets.</param>
+    /// <param name="ofImageSets">The bytes that belong to ImageSets. They do not count against the budget.</param>
     /// <param name="collectable">The bytes that kubelet would free by deleting all unused images.</param>
-    public long ReadLayerAllowance(DiskUse use, long kept, long ofImageSets, long collectable = 0)
-    {
-        // A user has asked for the images of ImageSets, so only a budget that a user has set limits them.
-        var beyondBudget = options.Layers.MaxPercent == LayerOptions.DefaultMaxPercent ? ofImageSets : 0;
-        return Math.Clamp(kept + ReadRoom(use, collectable), 0, ReadLayerBudget() + beyondBudget);
-    }
+    public long ReadLayerAllowance(DiskUse use, long kept, long ofImageSets, long collectable = 0) =>
+        Math.Clamp(kept + ReadRoom(use, collectable), 0, ReadLayerBudget() + ofImageSets);
 
     /// <summary>
     /// Checks that blobs of a loaded image fit. Unused images count as room: kubelet deletes them only above its threshold, so earlier
@@ -87,11 +95,12 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
             return;
         }
 
-        var room = Math.Max(ReadRoom(DiskUse.LoadedImages, await countCollectable()) + evictable, 0);
+        var collectable = await countCollectable();
+        var room = Math.Max(ReadRoom(DiskUse.LoadedImages, collectable) + evictable, 0);
         if (room < bytes)
         {
             throw new NoRoomException($"the disk is too full: {ByteCount.Format(bytes)} are needed, and {ByteCount.Format(room)} "
-                + $"are left below {LimitInUse}. Free space, or unload images");
+                + $"are left below {DescribeLimitInUse(collectable)}. Free space, or unload images");
         }
     }
 
@@ -172,6 +181,16 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
         return Math.Min(room, roomForKubelet);
     }
 
+    /// <summary>
+    /// The usage may pass kubelet's threshold for garbage collection if that can free enough. Otherwise it would never run before the
+    /// last kept layer is gone.
+    /// </summary>
+    private static long RoomBelowKubeletsLimits(DiskSpace space, long collectable)
+    {
+        var limit = Math.Min(space.Total * InUseLimit, (space.Total * UncollectableLimit) + collectable);
+        return (long)limit - space.Unavailable;
+    }
+
     /// <summary>Staging stops one percent early, so that it never causes the release of a kept layer.</summary>
     private long ReadRoomForStaging()
     {
@@ -180,18 +199,11 @@ internal sealed class NodeDisk(AgentOptions options, IDiskGauge gauge, DiskTenan
         return gauge.ReadSnapshots() is { } snapshots ? Math.Min(room, RoomBelow(snapshots, percent)) : room;
     }
 
-    /// <summary>
-    /// The usage may pass kubelet's threshold for garbage collection if that can free enough. Otherwise it would never run before the
-    /// last kept layer is gone. A level that a user has set applies instead.
-    /// </summary>
-    private long RoomBelowKubeletsLimits(DiskSpace space, long collectable)
+    /// <summary>Returns the room of layers in use and of loaded images.</summary>
+    private long RoomInUse(DiskSpace space, long collectable)
     {
-        if (options.Layers.ReleasePercent != LayerOptions.DefaultReleasePercent)
-        {
-            return RoomBelow(space, options.Layers.ReleasePercent);
-        }
-
-        var limit = Math.Min(space.Total * InUseLimit, (space.Total * UncollectableLimit) + collectable);
-        return (long)limit - space.Unavailable;
+        var percent = options.Layers.ReleasePercent;
+        var room = RoomBelow(space, percent);
+        return percent < MinPercentForKubeletsLimits ? room : Math.Max(room, RoomBelowKubeletsLimits(space, collectable));
     }
 }

@@ -54,7 +54,7 @@ internal sealed partial class LayerKeeper(
         /// <summary>The same, and presume that the layers belong to an ImageSet.</summary>
         KeepForImageSet,
 
-        /// <summary>As KeepForImageSet if the layers exceed the budget, and otherwise as Keep.</summary>
+        /// <summary>As KeepForImageSet if the layers exceed the presumption threshold, and otherwise as Keep.</summary>
         KeepForWorkload,
 
         /// <summary>The same as Keep, unless the labels are as recorded: layers that the budget has released stay released.</summary>
@@ -278,7 +278,7 @@ internal sealed partial class LayerKeeper(
         }
 
         var size = discarded.Sum(layer => layer.Size);
-        if (goal == Goal.KeepForImageSet || (goal == Goal.KeepForWorkload && size > disk.ReadLayerBudget()))
+        if (goal == Goal.KeepForImageSet || (goal == Goal.KeepForWorkload && size > disk.ReadPresumptionThreshold()))
         {
             imageSets.Presume(
                 discarded.Select(layer => layer.Digest),
@@ -294,7 +294,7 @@ internal sealed partial class LayerKeeper(
         if (_isDiscarding || kept.Bytes > 0)
         {
             var bytes = kept.Bytes;
-            if (!_hasSeenLabels && bytes > disk.ReadLayerBudget())
+            if (!_hasSeenLabels && bytes > disk.ReadPresumptionThreshold())
             {
                 // An earlier process has kept them for ImageSets, which the operator has yet to name to this one.
                 imageSets.Presume(kept.ListBlobs(), isPulling: () => false);
@@ -347,7 +347,8 @@ internal sealed partial class LayerKeeper(
 
         if (kept.Bytes < before)
         {
-            LogReleased(before - kept.Bytes, allowance, exempt is null ? disk.LimitInUse : "keepLayers.releasePercent");
+            var limit = exempt is null ? disk.DescribeLimitInUse(inUse.CollectableBytes) : "keepLayers.releasePercent";
+            LogReleased(before - kept.Bytes, allowance, limit);
         }
     }
 
