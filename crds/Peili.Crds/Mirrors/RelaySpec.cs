@@ -12,9 +12,9 @@ public sealed record RelaySpec
     public RelayMode Mode { get; init; }
 
     /// <summary>
-    /// Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. A value below 2s also
-    /// limits the wait for a node that is still downloading. A duration between 0s and 1m; more than 20s has the same effect as 20s.
-    /// Defaults to 2s.
+    /// Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. It does not limit the
+    /// wait for a node that is still downloading; mode Disabled avoids that wait. A duration between 0s and 1m. Less than 2s acts as 2s,
+    /// and more than 20s as 20s. Defaults to 2s.
     /// </summary>
     [Length(16, Min = 1)]
     [Pattern(Patterns.Duration, Patterns.DurationMessage)]
@@ -23,8 +23,8 @@ public sealed record RelaySpec
 
     /// <summary>
     /// Lowest rate in bytes per second that the agent expects of a source, such as <c>1Mi</c>. The agent also expects a share of the
-    /// registry's rate, so it leaves slow sources even with 0. Any value but the default also applies to a node that is still
-    /// downloading from the registry. Defaults to 256Ki.
+    /// registry's rate, so it leaves slow sources even with 0. A node that is still downloading from the registry may be 256Ki slower,
+    /// because all nodes may share its slow uplink. Defaults to 256Ki.
     /// </summary>
     [Length(16, Min = 1)]
     [Pattern(Patterns.Rate, Patterns.RateMessage)]

@@ -21,8 +21,8 @@ internal static class RelayArguments
 
     private static readonly Option<TimeSpan?> Wait = new("--relay-wait")
     {
-        Description = "Maximum wait of a pull for nodes that show no sign of life, capped at 20s. A value below the default also limits "
-            + $"the wait for a node that is still downloading (default: {Defaults.Wait.TotalSeconds}s).",
+        Description = "Maximum wait of a pull for nodes that show no sign of life. Less than 2s acts as 2s, and more than 20s as 20s. "
+            + $"It does not limit the wait for a node that is still downloading (default: {Defaults.Wait.TotalSeconds}s).",
         HelpName = "DURATION",
         CustomParser = ParseWait,
     };
@@ -30,8 +30,8 @@ internal static class RelayArguments
     private static readonly Option<long?> MinRate = new("--relay-min-rate")
     {
         Description = "Lowest rate in bytes per second that is expected of another node, such as 1M. A share of the registry's rate is "
-            + "expected too, so slow nodes are left even with 0. Any value but the default also applies to a node that is still "
-            + $"downloading from the registry (default: {Defaults.MinRate / 1024}Ki).",
+            + "expected too, so slow nodes are left even with 0. A node that is still downloading from the registry "
+            + $"may be 256Ki slower (default: {Defaults.MinRate / 1024}Ki).",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };

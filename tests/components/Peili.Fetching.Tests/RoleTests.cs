@@ -10,6 +10,10 @@ public sealed class RoleTests
     private static readonly TestImage s_large = TestImage.Of(1, 20_000_000);
     private static readonly TestImage s_small = TestImage.Of(1, 200_000);
 
+    /// <summary>Waits in milliseconds on both sides of the default, each with a slow uplink that is drawn from it as the seed.</summary>
+    public static TheoryData<int, int> WaitsAndUplinks =>
+        [.. new[] { 0, 100, 1000, 1999, 2000, 2001, 60_000 }.Select(wait => (wait, new Random(wait).Next(40_000, 100_000)))];
+
     [Fact]
     public Task The_first_node_becomes_the_origin_and_the_second_its_child() => new VirtualCluster().RunAsync(async cluster =>
     {
@@ -97,23 +101,25 @@ public sealed class RoleTests
         });
 
     [Theory]
-    [InlineData(2, 1)]
-    [InlineData(1, 2)]
-    public Task Only_a_wait_below_the_default_leaves_a_live_origin(int waitSeconds, int origins) =>
-        new VirtualCluster { Relay = new RelayOptions { Wait = TimeSpan.FromSeconds(waitSeconds) } }.RunAsync(async cluster =>
+    [MemberData(nameof(WaitsAndUplinks))]
+    public Task No_wait_leaves_a_live_origin(int waitMilliseconds, int uplinkRate) =>
+        new VirtualCluster { Relay = new RelayOptions { Wait = TimeSpan.FromMilliseconds(waitMilliseconds) } }.RunAsync(async cluster =>
         {
-            cluster.Registry.Uplink.Rate = 100e3;
+            cluster.Registry.Uplink.Rate = uplinkRate;
 
             var states = await Task.WhenAll(cluster.Nodes.Take(2).Select(node => RecordAsync(cluster, node, s_small)));
 
-            states.Count(history => history.Contains(BlobState.Origin)).ShouldBe(origins);
+            states.Count(history => history.Contains(BlobState.Origin)).ShouldBe(1);
         });
 
+    /// <summary>The origin gets 100 kB a second, and may be 256Ki slower than the minimum rate.</summary>
     [Theory]
     [InlineData(0, false)]
+    [InlineData(255 * 1024, false)]
     [InlineData(256 * 1024, false)]
-    [InlineData(255 * 1024, true)]
-    public Task Only_a_minimum_rate_other_than_the_default_leaves_a_slow_origin(int minRate, bool leaves) =>
+    [InlineData(257 * 1024, false)]
+    [InlineData(512 * 1024, true)]
+    public Task A_high_minimum_rate_leaves_a_slow_origin(int minRate, bool leaves) =>
         new VirtualCluster { Relay = new RelayOptions { MinRate = minRate } }.RunAsync(async cluster =>
         {
             cluster.Nodes[0].FromRegistry.Rate = 100e3;

@@ -5,34 +5,25 @@ namespace Peili.NodeAgent.Common.Configuration;
 /// <summary>How this node takes part in cold starts, and how much it gives to others.</summary>
 internal sealed record RelayOptions
 {
-    private const long DefaultMinRate = 256 * 1024;
-
-    private static readonly TimeSpan s_defaultWait = TimeSpan.FromSeconds(2);
+    /// <summary>Bytes a second by which an origin may miss the minimum rate. Behind a thin uplink, every node would get as little.</summary>
+    private const long OriginTolerance = 256 * 1024;
 
     /// <summary>False with --relay=off: this node neither streams from those that are fetching, nor is streamed from while it fetches.</summary>
     public bool IsOn { get; init; } = true;
 
-    /// <summary>The value of --relay-wait. The engine reads <see cref="MaxTotalWait"/> and <see cref="MaxRelayDelay"/>.</summary>
-    public TimeSpan Wait { get; init; } = s_defaultWait;
+    /// <summary>The value of --relay-wait. The engine reads <see cref="MaxRelayDelay"/>.</summary>
+    public TimeSpan Wait { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The limit of all waiting of a pull, also for a live origin; null for none. Only a wait below the default sets it.</summary>
-    public TimeSpan? MaxTotalWait => Wait < s_defaultWait ? Wait : null;
-
-    /// <summary>The time that a pull may lose to nodes that are still downloading. Only a wait above the default changes it.</summary>
+    /// <summary>The time that a pull may lose to nodes that are still downloading.</summary>
+    /// <remarks>The search for holders shares this time, and must end before containerd stops waiting for headers.</remarks>
     public TimeSpan MaxRelayDelay =>
         TimeSpan.FromTicks(Math.Clamp(Wait.Ticks, TransferTiming.MaxDelay.Ticks, TransferTiming.MaxHeaderDelay.Ticks));
 
-    /// <summary>The value of --relay-min-rate. The engine reads <see cref="MinExpectedRate"/> and <see cref="MinOriginRate"/>.</summary>
-    public long MinRate { get; init; } = DefaultMinRate;
-
     /// <summary>Bytes a second that are expected of another node, even if the registry gives less. Below them it loses time.</summary>
-    public long MinExpectedRate => MinRate;
+    public long MinRate { get; init; } = 256 * 1024;
 
-    /// <summary>
-    /// Bytes a second below which an origin's child asks to download too; 0 for no such limit. The default does not set it: a thin
-    /// uplink is below that rate, and every node would get as little.
-    /// </summary>
-    public long MinOriginRate => MinRate == DefaultMinRate ? 0 : MinRate;
+    /// <summary>Bytes a second below which an origin's child asks to download too; 0 for no such limit.</summary>
+    public long MinOriginRate => Math.Max(MinRate - OriginTolerance, 0);
 
     /// <summary>The most bytes a second sent to other nodes; null for as many as there are.</summary>
     public long? UploadRate { get; init; }

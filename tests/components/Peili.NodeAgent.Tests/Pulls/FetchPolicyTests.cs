@@ -96,25 +96,26 @@ public sealed class FetchPolicyTests
 
     /// <summary>Behind 2 Mbit/s, the first mebibyte of three layers takes 13 s.</summary>
     [Theory]
-    [InlineData(2, 120.5)]
-    [InlineData(60, 120.5)]
-    [InlineData(1.2, 1.2)]
-    [InlineData(0, 0)]
-    public void A_live_origin_is_waited_for_unless_relay_wait_is_below_its_default(double option, double expected)
+    [InlineData(0)]
+    [InlineData(1.2)]
+    [InlineData(2)]
+    [InlineData(60)]
+    public void A_live_origin_is_waited_for_with_any_relay_wait(double option)
     {
         var policy = new FetchPolicy(new RelayOptions { Wait = TimeSpan.FromSeconds(option) });
 
         while (policy.EndSearch(Up, isRelay: true, TimeSpan.Zero) is null
-            && policy.NextWait(Up, TransferTiming.MaxSilence) is { Ticks: > 0 } wait)
+            && FetchPolicy.NextWait(Up, TransferTiming.MaxSilence) is { Ticks: > 0 } wait)
         {
             Pass(wait, _pull.AddWait);
         }
 
-        Up.Waited.TotalSeconds.ShouldBe(expected, 0.001);
+        Up.Elapsed.TotalSeconds.ShouldBe(120.5, 0.001);
         Up.Delay.ShouldBe(TimeSpan.Zero);
     }
 
     [Theory]
+    [InlineData(0, 2)]
     [InlineData(2, 2)]
     [InlineData(10, 10)]
     [InlineData(60, 20)]

@@ -210,7 +210,7 @@ internal sealed class SourceFinder(FetchContext context)
     /// <summary>During a review the polls are short, so that its result counts at once.</summary>
     private TimeSpan NextWait(bool isNeeded)
     {
-        var wait = isNeeded ? _services.Policy.NextWait(context.State, context.MaxSilence) : TransferTiming.Heartbeat;
+        var wait = isNeeded ? FetchPolicy.NextWait(context.State, context.MaxSilence) : TransferTiming.Heartbeat;
         return _waits.IsRunning && wait > TransferTiming.RetryDelay ? TransferTiming.RetryDelay : wait;
     }
 

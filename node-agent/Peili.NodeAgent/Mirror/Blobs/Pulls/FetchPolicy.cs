@@ -75,12 +75,12 @@ internal sealed class FetchPolicy(RelayOptions options)
     public TimeSpan EstimateUpstreamTime(in PullState pull, long bytes, bool isRelay)
     {
         var rate = Math.Min(pull.UpstreamRate > 0 ? pull.UpstreamRate : DefaultUpstreamRate, MaxExpectedRate) / (isRelay ? 2 : 1);
-        return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinExpectedRate));
+        return TimeSpan.FromSeconds(bytes / Math.Max(rate, options.MinRate));
     }
 
     /// <summary>Returns the time that some bytes may take at a rollout's pace. Requests and downloads share this node's link.</summary>
     public TimeSpan EstimateTimeAtPace(in PullState pull, long bytes, double pace) =>
-        TimeSpan.FromSeconds(bytes * Math.Max(1, pull.Requests + pull.Downloads) / Math.Max(pace / MinGain, options.MinExpectedRate));
+        TimeSpan.FromSeconds(bytes * Math.Max(1, pull.Requests + pull.Downloads) / Math.Max(pace / MinGain, options.MinRate));
 
     /// <summary>Returns the time that a peer may take to respond. Two hung peers fit into the pull's budget.</summary>
     public TimeSpan ResponseTimeout(in PullState pull, bool isRelay)
@@ -132,18 +132,8 @@ internal sealed class FetchPolicy(RelayOptions options)
     }
 
     /// <summary>Returns how long to wait next for another node's download; zero if the pull may not wait any more.</summary>
-    public TimeSpan NextWait(in PullState pull, TimeSpan maxSilence)
-    {
-        if (pull.SinceProgress > maxSilence)
-        {
-            return TimeSpan.Zero;
-        }
-
-        // The limit sends a pull upstream, which a background fetch does not have.
-        return options.MaxTotalWait is { } limit && !pull.IsBackground
-            ? Max(Min(limit - pull.Waited, TransferTiming.Heartbeat), TimeSpan.Zero)
-            : TransferTiming.Heartbeat;
-    }
+    public static TimeSpan NextWait(in PullState pull, TimeSpan maxSilence) =>
+        pull.SinceProgress > maxSilence ? TimeSpan.Zero : TransferTiming.Heartbeat;
 
     /// <summary>Returns true if a pull that waits for a parent is slow enough, and long enough, to look for the cause.</summary>
     /// <param name="pull">The pull.</param>

@@ -151,7 +151,6 @@ internal sealed class Pull(ContentRequest first, bool isRetry, TimeProvider time
     {
         IsBackground = IsBackground,
         Delay = _delay,
-        Waited = _waited,
         Elapsed = Elapsed,
         SinceProgress = time.GetElapsedTime(Volatile.Read(ref _progressAt)),
         SinceUpstreamBytes = Volatile.Read(ref _upstreamBytesAt) is not long.MinValue and var at ? time.GetElapsedTime(at) : null,

@@ -12,9 +12,6 @@ internal readonly record struct PullState(UpstreamCondition Upstream)
     /// <summary>The time lost to slow or failed peers.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>The time spent waiting for other nodes' downloads from the registry.</summary>
-    public TimeSpan Waited { get; init; }
-
     /// <summary>The time since the pull began.</summary>
     public TimeSpan Elapsed { get; init; }
 

@@ -18,17 +18,17 @@ internal enum UpstreamReason
     PeersTooSlow,
 
     /// <summary>
-    /// The node that was downloading the blob has a poor link, or got much less than this node gets from the registry, or than
-    /// <c>spec.relay.minRate</c>.
+    /// The node that was downloading the blob has a poor link, or got much less than this node gets from the registry, or missed
+    /// <c>spec.relay.minRate</c> by more than 256Ki.
     /// </summary>
     /// <remarks>Check the network of that node, or lower <c>spec.relay.minRate</c>.</remarks>
     OriginTooSlow,
 
     /// <summary>
     /// The pull had waited for another node's download as long as it may: two minutes without a byte (40 s on containerd 1.7.0 to
-    /// 1.7.9), or a <c>spec.relay.wait</c> below <c>2s</c>.
+    /// 1.7.9).
     /// </summary>
-    /// <remarks>Check the registry's speed, or return <c>spec.relay.wait</c> to its default.</remarks>
+    /// <remarks>Check the registry's speed.</remarks>
     WaitLimit,
 
     /// <summary>Another node had sent corrupt data for the blob.</summary>
