@@ -1,4 +1,5 @@
 using Peili.Crds.Schema;
+using Peili.Shared;
 
 namespace Peili.Crds;
 

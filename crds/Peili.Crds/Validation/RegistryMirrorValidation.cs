@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Peili.Crds.Schema;
+using Peili.Shared;
 
 namespace Peili.Crds;
 

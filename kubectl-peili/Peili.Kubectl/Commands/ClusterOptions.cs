@@ -1,10 +1,10 @@
 using System.CommandLine;
 using k8s.Exceptions;
-using Peili.Crds;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubernetes.Configuration;
 using Peili.Kubernetes.Rest;
+using Peili.Shared;
 
 namespace Peili.Kubectl.Commands;
 

@@ -6,6 +6,7 @@ using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Features.LoadedImages;
 using Peili.Kubectl.Features.LoadedImages.Push;
 using Peili.Oci;
+using Peili.Shared;
 
 namespace Peili.Kubectl.Commands;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Peili.Crds;
+using Peili.Shared;
 
 namespace Peili.Kubectl.Commands;
 

@@ -8,6 +8,7 @@ using Peili.Kubectl.Common.Workloads;
 using Peili.Kubectl.Features.LoadedImages;
 using Peili.Kubernetes.Rest;
 using Peili.Oci;
+using Peili.Shared;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Commands;

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Peili.AgentApi.Arguments;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Commands;
 
@@ -67,7 +68,7 @@ internal static class BootstrapArguments
     private static long? ParseRate(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseBytes(text) is > 0 and var rate)
+        if (Quantity.TryParseRate(text, out var rate) && rate > 0)
         {
             return rate;
         }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.Shared;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -65,7 +66,7 @@ internal static class RelayArguments
     private static TimeSpan? ParseWait(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseDuration(text) is { } wait && wait <= LongestWait)
+        if (GoDuration.TryParse(text, out var wait) && wait <= LongestWait)
         {
             return wait;
         }
@@ -77,7 +78,7 @@ internal static class RelayArguments
     private static long? ParseRate(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseBytes(text) is { } rate)
+        if (Quantity.TryParseRate(text, out var rate))
         {
             return rate;
         }

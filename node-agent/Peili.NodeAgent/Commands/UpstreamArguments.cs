@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.Shared;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -64,7 +65,7 @@ internal static class UpstreamArguments
     private static TimeSpan? ParseSilenceTimeout(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseDuration(text) is { } timeout && timeout >= s_minSilenceTimeout && timeout <= UpstreamOptions.MaxSilenceTimeout)
+        if (GoDuration.TryParse(text, out var timeout) && timeout >= s_minSilenceTimeout && timeout <= UpstreamOptions.MaxSilenceTimeout)
         {
             return timeout;
         }

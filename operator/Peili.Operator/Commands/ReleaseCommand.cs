@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Peili.Crds;
 using Peili.Kubernetes.Rest;
 using Peili.Operator.Mirror.RegistryMirrors;
+using Peili.Shared;
 
 namespace Peili.Operator.Commands;
 

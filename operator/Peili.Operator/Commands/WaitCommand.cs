@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Peili.Crds;
 using Peili.Kubernetes.Rest;
+using Peili.Shared;
 using Polly;
 using Polly.Retry;
 

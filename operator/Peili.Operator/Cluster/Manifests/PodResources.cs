@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.Crds;
+using Peili.Shared;
 
 namespace Peili.Operator.Cluster.Manifests;
 

@@ -26,7 +26,7 @@ internal static class MissingLayers
         return NodesIn(LayerState.NotKept) is [_, ..] full
             ? (NotKept, $"Layers are not kept on {Names.Of(full)}. Free disk space there, or change the RegistryMirror: "
                 + "mode and keepLayers must allow keeping them, and registries and filters must not exclude the image. "
-                + "keepLayers.maxPercent and keepLayers.releasePercent exempt ImageSets only at their defaults.")
+                + "A keepLayers.releasePercent below 70 also limits the layers of ImageSets.")
             : null;
 
         string[] NodesIn(LayerState state) => [.. seen.NodesWithName(image).Where(node => seen.LayersOf(node, image) == state)

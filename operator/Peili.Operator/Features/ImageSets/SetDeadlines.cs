@@ -1,4 +1,5 @@
 using Peili.Crds;
+using Peili.Shared;
 
 namespace Peili.Operator.Features.ImageSets;
 

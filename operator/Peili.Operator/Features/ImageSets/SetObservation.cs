@@ -4,6 +4,7 @@ using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Oci;
 using Peili.Operator.Cluster.Agents;
+using Peili.Shared;
 
 namespace Peili.Operator.Features.ImageSets;
 

@@ -1,7 +1,7 @@
-using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Operator.Cluster;
 using Peili.Operator.Mirror.Nodes;
+using Peili.Shared;
 
 namespace Peili.Operator.Features.ImageSets;
 

@@ -1,4 +1,4 @@
-using Peili.NodeAgent.Common.Configuration;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Tests.ColdStart;
 
@@ -16,16 +16,17 @@ public sealed class QuantitiesTests
     [InlineData("0.25ms", 0.25)]
     [InlineData("1h1m1s1ms", 3_661_001)]
     [InlineData("30s1m", 90_000)]
+    [InlineData("1s1s1s1s1s1s1s1s1s", 9_000)]
     [InlineData("999999999h", 3_599_999_996_400_000d)]
     public void A_duration_is_read(string text, double milliseconds)
     {
         if (milliseconds > TimeSpan.MaxValue.TotalMilliseconds)
         {
-            Quantities.ParseDuration(text).ShouldBeNull("it is longer than any duration");
+            GoDuration.TryParse(text, out _).ShouldBeFalse("it is longer than any duration");
         }
         else
         {
-            Quantities.ParseDuration(text).ShouldBe(TimeSpan.FromMilliseconds(milliseconds));
+            GoDuration.Parse(text).ShouldBe(TimeSpan.FromMilliseconds(milliseconds));
         }
     }
 
@@ -51,11 +52,10 @@ public sealed class QuantitiesTests
     [InlineData("1e3s")]
     [InlineData("00:00:02")]
     [InlineData("1000000000000000s")]
-    [InlineData("1s1s1s1s1s1s1s1s1s")]
     [InlineData("٢s")]
     [InlineData("NaNs")]
     [InlineData("2s\n")]
-    public void What_is_no_duration_is_refused(string text) => Quantities.ParseDuration(text).ShouldBeNull();
+    public void What_is_no_duration_is_refused(string text) => GoDuration.TryParse(text, out _).ShouldBeFalse();
 
     /// <summary>Rule: as Kubernetes' resource.Quantity reads them. Without it 256Ki is 256,000.</summary>
     [Theory]
@@ -68,7 +68,12 @@ public sealed class QuantitiesTests
     [InlineData("1Mi", 1_048_576L)]
     [InlineData("3Gi", 3_221_225_472L)]
     [InlineData("999999999Gi", 999_999_999L * 1_073_741_824L)]
-    public void A_number_of_bytes_is_read(string text, long bytes) => Quantities.ParseBytes(text).ShouldBe(bytes);
+    [InlineData("999999999999Gi", long.MaxValue)]
+    public void A_number_of_bytes_is_read(string text, long bytes)
+    {
+        Quantity.TryParseRate(text, out var rate).ShouldBeTrue();
+        rate.ShouldBe(bytes);
+    }
 
     /// <summary>Rule: what is no number of bytes is refused. Without it a rate is a thousand times another.</summary>
     [Theory]
@@ -93,5 +98,5 @@ public sealed class QuantitiesTests
     [InlineData("0x10")]
     [InlineData("1000000000000")]
     [InlineData("1M\n")]
-    public void What_is_no_number_of_bytes_is_refused(string text) => Quantities.ParseBytes(text).ShouldBeNull();
+    public void What_is_no_number_of_bytes_is_refused(string text) => Quantity.TryParseRate(text, out _).ShouldBeFalse();
 }
