@@ -5,7 +5,7 @@ namespace Peili.NodeAgent.Common.Configuration;
 /// <summary>How this node takes part in cold starts, and how much it gives to others.</summary>
 internal sealed record RelayOptions
 {
-    /// <summary>Bytes a second by which an origin may miss the minimum rate. Behind a thin uplink, every node would get as little.</summary>
+    /// <summary>Bytes a second by which an origin may miss the minimum rate. Behind a thin uplink, no node would get more.</summary>
     private const long OriginTolerance = 256 * 1024;
 
     /// <summary>False with --relay=off: this node neither streams from those that are fetching, nor is streamed from while it fetches.</summary>
