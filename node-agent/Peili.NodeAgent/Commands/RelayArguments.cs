@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.Shared;
 using Peili.Terminal;
 
 namespace Peili.NodeAgent.Commands;
@@ -21,8 +22,8 @@ internal static class RelayArguments
 
     private static readonly Option<TimeSpan?> Wait = new("--relay-wait")
     {
-        Description = "Maximum wait of a pull for nodes that show no sign of life, capped at 20s. A value below the default also limits "
-            + $"the wait for a node that is still downloading (default: {Defaults.Wait.TotalSeconds}s).",
+        Description = "Maximum wait of a pull for nodes that show no sign of life. Less than 2s acts as 2s, and more than 20s as 20s. "
+            + $"It does not limit the wait for a node that is still downloading (default: {Defaults.Wait.TotalSeconds}s).",
         HelpName = "DURATION",
         CustomParser = ParseWait,
     };
@@ -30,8 +31,8 @@ internal static class RelayArguments
     private static readonly Option<long?> MinRate = new("--relay-min-rate")
     {
         Description = "Lowest rate in bytes per second that is expected of another node, such as 1M. A share of the registry's rate is "
-            + "expected too, so slow nodes are left even with 0. Any value but the default also applies to a node that is still "
-            + $"downloading from the registry (default: {Defaults.MinRate / 1024}Ki).",
+            + "expected too, so slow nodes are left even with 0. A node that is still downloading from the registry "
+            + $"may be 256Ki slower (default: {Defaults.MinRate / 1024}Ki).",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };
@@ -65,7 +66,7 @@ internal static class RelayArguments
     private static TimeSpan? ParseWait(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseDuration(text) is { } wait && wait <= LongestWait)
+        if (GoDuration.TryParse(text, out var wait) && wait <= LongestWait)
         {
             return wait;
         }
@@ -77,7 +78,7 @@ internal static class RelayArguments
     private static long? ParseRate(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (Quantities.ParseBytes(text) is { } rate)
+        if (Quantity.TryParseRate(text, out var rate))
         {
             return rate;
         }
