@@ -33,7 +33,7 @@ jobs:
     - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
     - uses: actions/checkout@v7
       with:
-        fetch-depth: 0 # the upgrade tests build earlier releases from their commits
+        fetch-depth: 0 # the upgrade tests build the last release from its commit
     - uses: ./.github/actions/setup
     - run: .ci/run lint test
     - uses: actions/upload-artifact@v7
@@ -60,7 +60,7 @@ jobs:
     - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
     - uses: actions/checkout@v7
       with:
-        fetch-depth: 0 # the upgrade tests build earlier releases from their commits
+        fetch-depth: 0 # the upgrade tests build the last release from its commit
     - uses: ./.github/actions/setup
     # Without the runner's engine the tests start their own, which can mount this container's files into the stand-in for k3s.
     - run: umount /var/run/docker.sock && .ci/run test-e2e SHARD=${{ matrix.shard }}/${{ strategy.job-total }}
@@ -89,7 +89,7 @@ jobs:
     - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72 make zstd
     - uses: actions/checkout@v7
       with:
-        fetch-depth: 0 # the upgrade tests build earlier releases from their commits
+        fetch-depth: 0 # the upgrade tests build the last release from its commit
     - uses: ./.github/actions/setup
     - name: All tests, with the walk on kubeadm and minikube
       if: matrix.containerd == 'debian'

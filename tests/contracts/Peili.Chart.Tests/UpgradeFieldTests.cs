@@ -1,5 +1,4 @@
 using Peili.Chart.Tests.Support;
-using Peili.LocalCluster;
 using Peili.LocalCluster.Kubernetes;
 
 namespace Peili.Chart.Tests;
@@ -34,11 +33,10 @@ public sealed class UpgradeFieldTests(ITestOutputHelper output)
     [MemberData(nameof(InstallTests.OlderVersions), MemberType = typeof(InstallTests))]
     public async Task First_upgrade_of_a_RegistryMirror_from_a_hook_changes_only_those_fields(string helm)
     {
-        var withHooks = new PreviousRelease("0.6.0");
-        Assert.SkipWhen(withHooks.WhyNoImages is not null, withHooks.WhyNoImages ?? "");
+        using var withHooks = await HookChart.ExtractAsync();
         await using var cluster = await ChartCluster.StartAsync(new Helm(helm), output);
 
-        await CheckFirstUpgradeAsync(cluster, withHooks.Chart);
+        await CheckFirstUpgradeAsync(cluster, withHooks.Folder);
     }
 
     /// <summary>Helm 4 and Flux wait for the RegistryMirror between the two Jobs.</summary>

@@ -2,42 +2,43 @@ using Peili.LocalCluster.Processes;
 
 namespace Peili.LocalCluster;
 
-/// <summary>An earlier release, as <c>scripts/build/build-previous</c> leaves it in the cache: its code, on this machine's .NET.</summary>
-/// <param name="Version">Its version, such as 0.1.0.</param>
-public sealed record PreviousRelease(string Version)
+/// <summary>The last release, as <c>scripts/build/build-previous</c> leaves it in the cache: its code, on this machine's .NET.</summary>
+public static class PreviousRelease
 {
-    /// <summary>The version of the last release.</summary>
-    public const string Last = "0.8.0";
+    /// <summary>Its version. <c>scripts/build/build-previous</c> names the same one.</summary>
+    public const string Version = "0.9.0";
 
-    /// <summary>The versions of all earlier releases. scripts/test/run-e2e-tests builds them.</summary>
-    public static IReadOnlyList<string> Versions { get; } = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", Last];
+    private const string NotBuilt = $"{Version} is not built (scripts/build/build-previous)";
 
     /// <summary>The path of its agent.</summary>
-    public string Agent => Fetched.At(["releases", Version, "managed-agent", "peili-agent"]);
+    public static string Agent => PathOfProgram("peili-agent");
+
+    /// <summary>The path of its kubectl plugin.</summary>
+    public static string Plugin => PathOfProgram("kubectl-peili");
 
     /// <summary>The name of its agent's image.</summary>
-    public string AgentImage => $"peili.dev/peili-agent:{Version}";
+    public static string AgentImage => $"peili.dev/peili-agent:{Version}";
 
     /// <summary>The OCI archives of agent and operator.</summary>
-    public IReadOnlyList<string> Archives => [At("images", "peili-agent.tar"), At("images", "peili-operator.tar")];
+    public static IReadOnlyList<string> Archives => [At("images", "peili-agent.tar"), At("images", "peili-operator.tar")];
 
     /// <summary>The folder of those archives.</summary>
-    public string Images => At("images");
-
-    /// <summary>The path of its kubectl plugin. Only the last release has one.</summary>
-    public string Plugin => Fetched.At(["releases", Version, "managed-plugin", "kubectl-peili"]);
+    public static string Images => At("images");
 
     /// <summary>Its folder <c>config</c>.</summary>
-    public string Manifests => At("config");
+    public static string Manifests => At("config");
 
     /// <summary>Its Helm chart.</summary>
-    public string Chart => Path.Combine(Manifests, "chart");
+    public static string Chart => Path.Combine(Manifests, "chart");
 
     /// <summary>The reason why its agent cannot be started, or null.</summary>
-    public string? WhyNoAgent => File.Exists(Agent) ? null : $"{Version} is not built (scripts/build/build-previous {Version} managed)";
+    public static string? WhyNoAgent => File.Exists(Agent) ? null : NotBuilt;
 
     /// <summary>The reason why it cannot be installed, or null.</summary>
-    public string? WhyNoImages => Archives.All(File.Exists) ? null : $"{Version} is not built (scripts/build/build-previous {Version} images)";
+    public static string? WhyNoImages => Archives.All(File.Exists) ? null : NotBuilt;
 
-    private string At(params string[] parts) => Fetched.At(["releases", Version, "managed", .. parts]);
+    /// <summary>Returns the path of <c>peili-agent</c>, <c>peili-operator</c> or <c>kubectl-peili</c>.</summary>
+    public static string PathOfProgram(string name) => At("programs", name);
+
+    private static string At(params string[] parts) => Fetched.At(["releases", Version, .. parts]);
 }

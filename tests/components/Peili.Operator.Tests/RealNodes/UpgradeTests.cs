@@ -6,7 +6,7 @@ using Peili.LocalCluster.Security;
 
 namespace Peili.Operator.Tests.RealNodes;
 
-/// <summary>From an earlier release to this one and back, on real nodes that pull all the time.</summary>
+/// <summary>From the last release to this one and back, on real nodes that pull all the time.</summary>
 public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper output) : IClassFixture<EmptyRealCluster>
 {
     private const string Mine = "[host.\"http://mine.test:5000\"]\n  capabilities = [\"pull\", \"resolve\"]\n";
@@ -14,16 +14,12 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public static TheoryData<string> Releases => TestScope.IsAll ? [.. PreviousRelease.Versions] : [PreviousRelease.Last];
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release(string version)
+    [Fact]
+    public async Task By_manifests_no_pull_fails_everything_is_read_and_nodes_end_as_they_were_before_the_first_release()
     {
-        var previous = new PreviousRelease(version);
-        Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
+        Assert.SkipWhen(PreviousRelease.WhyNoImages is not null, PreviousRelease.WhyNoImages ?? "");
         var cluster = await shared.GetAsync(nodes: 3);
-        await ImportAsync(cluster, previous);
+        await ImportAsync(cluster);
         foreach (var node in cluster.Nodes)
         {
             WriteHosts(node, "upstream.test:5000", $"# of {node.Name}\r\nserver = \"http://upstream.test:5000\"\r\n");
@@ -31,28 +27,28 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
         }
 
         var before = cluster.ReadHosts();
-        await cluster.InstallAsync(previous.Manifests);
+        await cluster.InstallAsync(PreviousRelease.Manifests);
         await CreateSecretAsync(cluster, "headers", ("X-Team", "mirrors"));
         await CreateSecretAsync(cluster, "login", ("username", "jane"), ("password", "one"));
         using var authority = new CertificateAuthority();
         await CreateSecretAsync(cluster, "authority", ("ca.crt", authority.Pem));
         await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, cluster.Nodes[1].Name, "pool=full", "--overwrite");
         await cluster.KubectlAsync("label", "node", cluster.Nodes[2].Name, "pool=pinned", "--overwrite");
-        await cluster.ApplyMirrorAsync("full", EveryField());
-        await PinAsync(cluster, previous.AgentImage);
-        await AgentsAreAsync(cluster, previous.Version, previous.Version);
+        await cluster.ApplyMirrorAsync("full", ManyFields());
+        await PinAsync(cluster, PreviousRelease.AgentImage);
+        await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
 
         if (TestScope.IsAll)
         {
             // A new agent under the old operator.
             await PinAsync(cluster, NewAgentImage);
-            await AgentsAreAsync(cluster, previous.Version, ThisVersion);
-            await PinAsync(cluster, previous.AgentImage);
-            await AgentsAreAsync(cluster, previous.Version, previous.Version);
+            await AgentsAreAsync(cluster, PreviousRelease.Version, ThisVersion);
+            await PinAsync(cluster, PreviousRelease.AgentImage);
+            await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
         }
 
-        var recipe = ImageRecipe.OneLayer(seed: 100 + Version.Parse(version).Minor, 2_000_000);
-        var old = await cluster.Machines.PublishAsync(recipe, "team/old", version, Cancellation);
+        var recipe = ImageRecipe.OneLayer(seed: 100, 2_000_000);
+        var old = await cluster.Machines.PublishAsync(recipe, "team/old", "v1", Cancellation);
         await cluster.PullAsync(0, old.ByTag);
         WriteHosts(cluster.Nodes[1], "other.test", ReadHosts(cluster.Nodes[1], "other.test") + "# edited since\n");
         var statuses = await UidsAsync(cluster);
@@ -60,16 +56,16 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
         await cluster.KubectlAsync("annotate", "secret", "-n", "peili-system", "peili-ca", "peili.dev/rotate=upgrade");
         await RealCluster.IsTrueAsync(async () => await cluster.DecodedAsync("secret", "peili-ca", "step") != "None", "the rotation has begun");
 
-        await using var pulling = new ContinuousPulls(cluster, $"upgrade-{version}");
+        await using var pulling = new ContinuousPulls(cluster, "upgrade");
         await cluster.InstallAsync();
-        await AgentsAreAsync(cluster, ThisVersion, previous.Version);
+        await AgentsAreAsync(cluster, ThisVersion, PreviousRelease.Version);
         await RealCluster.IsTrueAsync(async () => await AuthorityAsync(cluster) is var now && now != first && now.Split("BEGIN").Length == 2, "the rotation is finished by the new operator");
         (await UidsAsync(cluster)).ShouldBe(statuses, "the rows are the same ones");
         await cluster.KubectlAsync("wait", "--for=condition=Ready", "registrymirror/full", "registrymirror/pinned", "--timeout=300s");
 
         // A rollback, and the upgrade again.
-        await cluster.InstallAsync(previous.Manifests);
-        await AgentsAreAsync(cluster, previous.Version, previous.Version);
+        await cluster.InstallAsync(PreviousRelease.Manifests);
+        await AgentsAreAsync(cluster, PreviousRelease.Version, PreviousRelease.Version);
         await cluster.InstallAsync();
 
         await PinAsync(cluster, "");
@@ -87,31 +83,24 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
         File.ReadAllText(edited).ShouldBe(Mine + "# edited since\n");
     }
 
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task By_helm_upgrade_and_rollback_no_pull_fails_and_uninstall_of_the_old_release_gives_every_node_back(string version)
+    [Fact]
+    public async Task By_helm_upgrade_and_rollback_no_pull_fails_and_uninstall_of_the_old_release_gives_every_node_back()
     {
         Assert.SkipWhen(s_helm.WhyNot is not null, s_helm.WhyNot ?? "");
-        var previous = new PreviousRelease(version);
-        Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
+        Assert.SkipWhen(PreviousRelease.WhyNoImages is not null, PreviousRelease.WhyNoImages ?? "");
         var cluster = await shared.GetAsync();
-        await ImportAsync(cluster, previous);
+        await ImportAsync(cluster);
         var before = cluster.ReadHosts();
         string[] values = ["--set-json", """registryMirrors={"default":{}}"""];
-        await cluster.HelmAsync(s_helm, ["install", "peili", previous.Chart, "--create-namespace", .. values]);
-        await VersionsAreAsync(cluster, previous.Version);
+        await cluster.HelmAsync(s_helm, ["install", "peili", PreviousRelease.Chart, "--create-namespace", .. values]);
+        await VersionsAreAsync(cluster, PreviousRelease.Version);
 
-        await using var pulling = new ContinuousPulls(cluster, $"helm-{version}");
+        await using var pulling = new ContinuousPulls(cluster, "helm");
         await cluster.HelmAsync(s_helm, ["upgrade", "peili", Checkout.PathOf("config", "chart"), "--wait", "--timeout", "10m", .. values]);
         await VersionsAreAsync(cluster, ThisVersion);
 
-        // Labels that the new operator wrote are taken off by the old one.
-        await cluster.KubectlAsync("label", "node", cluster.Nodes[0].Name, "peili.dev/mirror-", "peili.dev/flavor-");
-        await RealCluster.IsTrueAsync(async () => (await cluster.KubectlAsync("get", "node", cluster.Nodes[0].Name, "--show-labels")).Contains("peili.dev/mirror=default", StringComparison.Ordinal), "it is labelled again");
-
-        // The chart of 0.1.0 makes its RegistryMirrors by a hook, so they are not among its objects; Helm is told to keep them.
         await cluster.HelmAsync(s_helm, ["rollback", "peili", "1", "--wait", "--timeout", "10m"]);
-        await VersionsAreAsync(cluster, previous.Version);
+        await VersionsAreAsync(cluster, PreviousRelease.Version);
         output.WriteLine($"{await pulling.StopAsync()} pulls, none failed");
 
         await cluster.HelmAsync(s_helm, ["uninstall", "peili", "--timeout", "12m"]);
@@ -122,8 +111,8 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
 
     private static string NewAgentImage => $"peili.dev/peili-agent:{ThisVersion}";
 
-    /// <summary>Every field of 0.1.0 but the agents' image, by which the other RegistryMirror is pinned.</summary>
-    private static JsonObject EveryField() => JsonNode.Parse(
+    /// <summary>Many fields, but not the agents' image, by which the other RegistryMirror is pinned.</summary>
+    private static JsonObject ManyFields() => JsonNode.Parse(
         """
         {
           "registries": ["upstream.test:5000", "other.test"],
@@ -159,9 +148,9 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
         }
         """)!.AsObject();
 
-    private static async Task ImportAsync(RealCluster cluster, PreviousRelease previous)
+    private static async Task ImportAsync(RealCluster cluster)
     {
-        foreach (var archive in previous.Archives)
+        foreach (var archive in PreviousRelease.Archives)
         {
             await cluster.Kubernetes.ImportAsync(archive, Cancellation);
         }

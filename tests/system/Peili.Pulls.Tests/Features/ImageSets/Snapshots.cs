@@ -44,7 +44,8 @@ internal static class Snapshots
     public static async Task<string[]> ListAsync(ClusterNode node) =>
         (await CtrAsync(node, "snapshots", "ls")).Split('\n', StringSplitOptions.RemoveEmptyEntries)[1..];
 
-    private static async Task<List<string>> ChainIdsAsync(BuiltImage image)
+    /// <summary>Returns the keys of the image's snapshots, lowest first.</summary>
+    public static async Task<List<string>> ChainIdsAsync(BuiltImage image)
     {
         var config = image.Platforms.Single(built => built.Platform == ImageRecipe.OwnPlatform).Config;
         List<string> ids = [];

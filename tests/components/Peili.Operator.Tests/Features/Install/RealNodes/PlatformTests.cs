@@ -15,8 +15,7 @@ public sealed class PlatformTests
     [Fact]
     public async Task Every_platform_mirrors_after_install_and_those_whose_settings_name_the_agent_survive_rollback_and_upgrade()
     {
-        var previous = new PreviousRelease(PreviousRelease.Last);
-        var whyNot = ImitatedPlatform.WhyNoTalos ?? previous.WhyNoImages;
+        var whyNot = ImitatedPlatform.WhyNoTalos ?? PreviousRelease.WhyNoImages;
         Assert.SkipWhen(whyNot is not null, whyNot ?? "");
         await using var cluster = await RealCluster.StartAsync(nodes: 0, importsImages: false);
         using var release = await UnpackedRelease.CreateAsync();
@@ -52,12 +51,13 @@ public sealed class PlatformTests
 
         await cluster.KubectlAsync("delete", "registrymirror", "default");
         await Task.WhenAll(cluster.Nodes.Select(NameAgentInSettingsAsync));
-        string[] rollback = [$"KUBECONFIG={cluster.Kubernetes.KubeConfig}", previous.Plugin, "install", "--images", previous.Images];
+        string[] rollback =
+            [$"KUBECONFIG={cluster.Kubernetes.KubeConfig}", PreviousRelease.Plugin, "install", "--images", PreviousRelease.Images];
         await ShouldSucceedAsync(cluster, Command.RunAsync("env", rollback, "", Cancellation));
-        (await AgentsAsync(cluster, "version")).ShouldBe([PreviousRelease.Last, PreviousRelease.Last]);
+        (await AgentsAsync(cluster, "version")).ShouldBe([PreviousRelease.Version, PreviousRelease.Version]);
 
         await ShouldSucceedAsync(cluster, release.RunAsync(cluster, "install"));
-        (await AgentsAsync(cluster, "version")).ShouldNotContain(PreviousRelease.Last);
+        (await AgentsAsync(cluster, "version")).ShouldNotContain(PreviousRelease.Version);
         (await AgentsAsync(cluster, "registryAuth")).ShouldBe(["none", "none"]);
         await ShouldShareInAnOutageAsync(cluster, seed: 2);
 

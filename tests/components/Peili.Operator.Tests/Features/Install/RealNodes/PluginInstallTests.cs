@@ -87,17 +87,16 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
     [Fact]
     public async Task Interrupted_upgrade_from_the_manifests_of_the_last_release_completes_when_it_is_repeated()
     {
-        var previous = new PreviousRelease(PreviousRelease.Last);
-        Assert.SkipWhen(previous.WhyNoImages is not null, previous.WhyNoImages ?? "");
+        Assert.SkipWhen(PreviousRelease.WhyNoImages is not null, PreviousRelease.WhyNoImages ?? "");
         await using var cluster = await RealCluster.StartAsync(nodes: TestScope.IsAll ? 3 : 1, importsImages: false);
         using var release = await UnpackedRelease.CreateAsync();
         await cluster.Machines.Upstream.StopAsync();
-        foreach (var archive in previous.Archives)
+        foreach (var archive in PreviousRelease.Archives)
         {
             await cluster.Kubernetes.ImportAsync(archive, Cancellation);
         }
 
-        await cluster.InstallAsync(previous.Manifests);
+        await cluster.InstallAsync(PreviousRelease.Manifests);
         await cluster.ApplyMirrorAsync("mine", new JsonObject { ["resolveTags"] = "Always" });
         await cluster.WaitUntilReadyAsync("mine");
 
@@ -122,7 +121,7 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         var forged = await cluster.KubectlAsync("get", "deployment", "-n", "peili-system", "-o", "jsonpath={..containers[0].image}");
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", previous.AgentImage, forged], Cancellation))
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", PreviousRelease.AgentImage, forged], Cancellation))
                 .OutputOrThrow("ctr");
         }
 

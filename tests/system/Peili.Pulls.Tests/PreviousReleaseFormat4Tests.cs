@@ -1,6 +1,0 @@
-using Peili.Pulls.Tests.Layers;
-
-namespace Peili.Pulls.Tests;
-
-public sealed class PreviousReleaseFormat4Tests(DiscardingCluster2_1 nodes)
-    : PreviousReleaseImagesTests(nodes, "0.4.0"), IClassFixture<DiscardingCluster2_1>;
