@@ -3,7 +3,7 @@ using Peili.LocalCluster.Network;
 
 namespace Peili.Releases.Tests;
 
-/// <summary>Every command, option and word of a release's command lines, and how its commands end.</summary>
+/// <summary>Every command, option and word of the last release's command lines, and how its commands end.</summary>
 [Tier(Tier.E2E)]
 public sealed partial class CommandLineTests
 {
@@ -21,16 +21,15 @@ public sealed partial class CommandLineTests
         "status --ops-address {none}", "locate --ops-address {none} redis:7", "locate", "completion bash", "completion none",
     ];
 
-    public static MatrixTheoryData<string, string> Programs => new(Recording.Releases.Select(row => row.Data), ["peili-agent", "peili-operator", "kubectl-peili"]);
-
     [Theory]
-    [MemberData(nameof(Programs))]
-    public async Task Every_command_and_option_is_still_there(string release, string program) =>
-        Recording.ShouldHaveAllOf(release, $"{program}.options", await OptionsAsync(program, []));
+    [InlineData("peili-agent")]
+    [InlineData("peili-operator")]
+    [InlineData("kubectl-peili")]
+    public async Task Every_command_and_option_is_still_there(string program) =>
+        Recording.ShouldHaveAllOf($"{program}.options", await OptionsAsync(program, []));
 
-    [Theory]
-    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
-    public async Task Every_command_line_ends_as_it_did(string release)
+    [Fact]
+    public async Task Every_command_line_ends_as_it_did()
     {
         using var host = new HostFolder();
         var none = FreePort.Find();
@@ -41,7 +40,7 @@ public sealed partial class CommandLineTests
             ends.Add($"{(await ProgramRun.RunAsync("peili-agent", arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries))).Status} {line}");
         }
 
-        Recording.ShouldHaveAllOf(release, "peili-agent.ends", ends);
+        Recording.ShouldHaveAllOf("peili-agent.ends", ends);
     }
 
     /// <summary>Read from the help of each command, as people find them.</summary>

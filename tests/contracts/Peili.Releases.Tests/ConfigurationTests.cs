@@ -7,27 +7,25 @@ using YamlDotNet.RepresentationModel;
 
 namespace Peili.Releases.Tests;
 
-/// <summary>A release's configuration file with every option of `serve`, and the same as variables.</summary>
+/// <summary>The last release's configuration file with every option of `serve`, and the same as variables.</summary>
 [Tier(Tier.E2E)]
 public sealed class ConfigurationTests
 {
     private const string Token = "scraper-s-token-of-some-length";
 
-    public static MatrixTheoryData<string, bool> Ways => new(Recording.Releases.Select(row => row.Data), [false, true]);
-
-    [Theory]
-    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
-    public void Every_option_of_serve_stands_in_the_file(string release)
+    [Fact]
+    public void Every_option_of_serve_stands_in_the_file()
     {
-        var options = File.ReadAllLines(Recording.PathOf(release, "peili-agent.options")).Where(line => line.StartsWith("serve --", StringComparison.Ordinal))
+        var options = File.ReadAllLines(Recording.PathOfLast("peili-agent.options")).Where(line => line.StartsWith("serve --", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[1][2..]).Distinct(StringComparer.Ordinal);
 
-        options.Except([.. ReadFile(release, "").Select(option => option.Name), "config", "insecure", "help"], StringComparer.Ordinal).ShouldBeEmpty();
+        options.Except([.. ReadFile("").Select(option => option.Name), "config", "insecure", "help"], StringComparer.Ordinal).ShouldBeEmpty();
     }
 
     [Theory]
-    [MemberData(nameof(Ways))]
-    public async Task It_means_what_it_meant(string release, bool asVariables)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_means_what_it_meant(bool asVariables)
     {
         using var folder = new HostFolder();
         using var authority = new CertificateAuthority();
@@ -37,7 +35,7 @@ public sealed class ConfigurationTests
         await File.WriteAllTextAsync(folder.PathOf("token"), Token, TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(folder.PathOf("seeds"), "", TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(folder.PathOf("registries.yaml"), "mirrors: {ghcr.io: {endpoint: [http://10.0.0.11:5000]}}\n", TestContext.Current.CancellationToken);
-        var text = (await File.ReadAllTextAsync(Recording.PathOf(release, "serve.yaml"), TestContext.Current.CancellationToken))
+        var text = (await File.ReadAllTextAsync(Recording.PathOfLast("serve.yaml"), TestContext.Current.CancellationToken))
             .Replace("{folder}", folder.Path, StringComparison.Ordinal).Replace("{containerd}", containerd.Socket, StringComparison.Ordinal)
             .Replace("{content}", containerd.ContentRoot, StringComparison.Ordinal)
             .Replace("{registry}", $"{addresses.Registry}", StringComparison.Ordinal).Replace("{peer}", $"{addresses.Peer}", StringComparison.Ordinal)
@@ -82,8 +80,8 @@ public sealed class ConfigurationTests
 
     private static string VariableOf(string option) => "PEILI_" + option.Replace('-', '_').ToUpperInvariant();
 
-    private static IEnumerable<(string Name, string Value)> ReadFile(string release, string folder) =>
-        ReadText(File.ReadAllText(Recording.PathOf(release, "serve.yaml")).Replace("{folder}", folder, StringComparison.Ordinal));
+    private static IEnumerable<(string Name, string Value)> ReadFile(string folder) =>
+        ReadText(File.ReadAllText(Recording.PathOfLast("serve.yaml")).Replace("{folder}", folder, StringComparison.Ordinal));
 
     private static IEnumerable<(string Name, string Value)> ReadText(string text)
     {

@@ -1,3 +1,4 @@
+using Peili.LocalCluster;
 using Peili.TestSupport.Containerd;
 
 namespace Peili.Releases.Tests;
@@ -14,7 +15,7 @@ public sealed class HostsTests
     private const string HostsDirectory = "/etc/containerd/certs.d";
 
     public static TheoryData<string, string> Hosts =>
-        [.. Recording.Releases.SelectMany(release => Directory.GetDirectories(Recording.PathOf(release.Data, "hosts")).Select(host => (release.Data, Path.GetFileName(host))))];
+        [.. Recording.Releases.SelectMany(release => Directory.GetDirectories(RecordedRelease.PathOf(release.Data, "hosts")).Select(host => (release.Data, Path.GetFileName(host))))];
 
     /// <summary>From 0.7.0 on, each backup has a record.json with the file's author and the settings of `configure`.</summary>
     public static TheoryData<string> Releases(bool withRecords) =>
@@ -25,7 +26,7 @@ public sealed class HostsTests
     public async Task What_it_wrote_is_taken_back(string release, string name)
     {
         await RecordIfAskedAsync(release, name);
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "after"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", name, "after"));
 
         (await ProgramRun.RunAsync("peili-agent", "cleanup", "--host-root", host.Path)).Status.ShouldBe(0);
 
@@ -37,7 +38,7 @@ public sealed class HostsTests
     public async Task What_it_wrote_is_taken_over_and_then_taken_back(string release, string name)
     {
         await RecordIfAskedAsync(release, name);
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "after"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", name, "after"));
         var secret = host.PathOf(State);
         var before = File.Exists(secret) ? await File.ReadAllTextAsync(secret, TestContext.Current.CancellationToken) : null;
 
@@ -62,7 +63,7 @@ public sealed class HostsTests
     public async Task Its_recorded_cache_stays_behind_todays_agent_where_todays_settings_omit_the_registry(string release)
     {
         await RecordIfAskedAsync(release, "kubeadm");
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", "kubeadm", "after"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", "kubeadm", "after"));
 
         await ServeAsync(host, "1.7", ["--registry", "docker.io"], folder: "_default");
 
@@ -77,7 +78,7 @@ public sealed class HostsTests
     [MemberData(nameof(Releases), false)]
     public async Task Its_cache_stays_without_the_agent_where_todays_settings_omit_the_registry(string release)
     {
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", "kubeadm", "after"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", "kubeadm", "after"));
         var file = $"{host.Path}{HostsDirectory}/_default/hosts.toml";
 
         await ServeAsync(host, "1.7", ["--registry", "docker.io"], folder: "docker.io");
@@ -96,7 +97,7 @@ public sealed class HostsTests
     {
         const string directory = "/etc/k0s/containerd.d/certs.d";
         await RecordIfAskedAsync(release, "k0s");
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", "k0s", "after"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", "k0s", "after"));
         var file = $"{host.Path}{directory}/quay.io/hosts.toml";
 
         await ServeAsync(host, "1.7", [], directory);
@@ -110,9 +111,9 @@ public sealed class HostsTests
 
     private static async Task<(int Status, string Errors)> ConfigureAsync(HostFolder host, string release, string name)
     {
-        var arguments = (await File.ReadAllTextAsync(Recording.PathOf(release, "hosts", name, "arguments"), TestContext.Current.CancellationToken))
+        var arguments = (await File.ReadAllTextAsync(RecordedRelease.PathOf(release, "hosts", name, "arguments"), TestContext.Current.CancellationToken))
             .Replace("{host}", host.Path, StringComparison.Ordinal).Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        if (Recording.PathOf(release, "hosts", name, "containerd") is var containerd && File.Exists(containerd))
+        if (RecordedRelease.PathOf(release, "hosts", name, "containerd") is var containerd && File.Exists(containerd))
         {
             await ServeAsync(host, File.ReadAllText(containerd).Trim(), arguments);
             return (0, "");
@@ -151,18 +152,18 @@ public sealed class HostsTests
     private static void ShouldBeAsBefore(HostFolder host, string release, string name)
     {
         File.Delete(host.PathOf(State));
-        HostFolder.Read(host.Path).ShouldBe(HostFolder.Read(Recording.PathOf(release, "hosts", name, "before")), ignoreOrder: true);
+        HostFolder.Read(host.Path).ShouldBe(HostFolder.Read(RecordedRelease.PathOf(release, "hosts", name, "before")), ignoreOrder: true);
     }
 
     private static async Task RecordIfAskedAsync(string release, string name)
     {
-        var after = Recording.PathOf(release, "hosts", name, "after");
-        if (Recording.Release != release || Directory.Exists(after))
+        var after = RecordedRelease.PathOf(release, "hosts", name, "after");
+        if (!Recording.IsUnderWay(release) || Directory.Exists(after))
         {
             return;
         }
 
-        using var host = new HostFolder(Recording.PathOf(release, "hosts", name, "before"));
+        using var host = new HostFolder(RecordedRelease.PathOf(release, "hosts", name, "before"));
         (await ConfigureAsync(host, release, name)).ShouldBe((0, ""));
         using var made = new HostFolder(host.Path);
         Directory.CreateDirectory(after);

@@ -23,8 +23,8 @@ internal sealed class ProgramRun : IAsyncDisposable
     /// <param name="environment">Variables to add.</param>
     public static ProgramRun Start(string program, IEnumerable<string> arguments, IEnumerable<KeyValuePair<string, string>>? environment = null)
     {
-        var folder = Recording.Release is null ? Checkout.Programs : Environment.GetEnvironmentVariable("PEILI_RELEASE").ShouldNotBeNull();
-        return new ProgramRun(Command.Start(Path.Combine(folder, program), arguments, new() { Environment = environment }));
+        var path = RecordedRelease.IsRecording ? PreviousRelease.PathOfProgram(program) : Path.Combine(Checkout.Programs, program);
+        return new ProgramRun(Command.Start(path, arguments, new() { Environment = environment }));
     }
 
     /// <summary>Runs it to its end.</summary>

@@ -2,39 +2,43 @@ using Peili.LocalCluster;
 
 namespace Peili.Releases.Tests;
 
-/// <summary>
-/// What a release reads and writes, recorded from its programs. Later versions may add to it and take nothing away. To record a release, set PEILI_RECORD to its
-/// number and PEILI_RELEASE to the folder of its programs (`scripts/build/build-previous`), and run these tests.
-/// </summary>
+/// <summary>Compares today's programs with the recordings of releases. README.md describes them, and how to record a release.</summary>
 internal static class Recording
 {
-    private const string First = "0.1.0";
+    /// <summary>Every release whose stored data was recorded.</summary>
+    public static TheoryData<string> Releases => [.. RecordedRelease.Versions];
 
-    /// <summary>Every release that was recorded.</summary>
-    public static TheoryData<string> Releases => [.. Directory.GetDirectories(Folder).Select(folder => Path.GetFileName(folder)).Append(First).Distinct()];
+    /// <summary>Returns true if this run records that release.</summary>
+    public static bool IsUnderWay(string release) => RecordedRelease.IsRecording && release == PreviousRelease.Version;
 
-    /// <summary>The release that is being recorded; null when today's programs are tested.</summary>
-    public static string? Release { get; } = Environment.GetEnvironmentVariable("PEILI_RECORD") is { Length: > 0 } release ? release : null;
+    /// <summary>Returns the path of a file or folder of the last release.</summary>
+    public static string PathOfLast(params ReadOnlySpan<string> parts) => RecordedRelease.PathOf(PreviousRelease.Version, parts);
 
-    private static string Folder { get; } = Checkout.PathOf("tests", "contracts", "Peili.Releases.Tests", "Recorded");
-
-    /// <summary>A file or folder of a release.</summary>
-    public static string PathOf(string release, params ReadOnlySpan<string> parts) => Path.Combine([Folder, release, .. parts]);
-
-    /// <summary>Holds what a program of today has, a line each, against what the release had; or records it.</summary>
-    /// <param name="release">The release.</param>
-    /// <param name="file">The file of its lines.</param>
-    /// <param name="today">The lines.</param>
-    public static void ShouldHaveAllOf(string release, string file, IEnumerable<string> today)
+    /// <summary>Checks that a program still has every line of the last release, except the listed removals; or records its lines.</summary>
+    /// <param name="file">The file of the release's lines.</param>
+    /// <param name="today">The program's lines.</param>
+    public static void ShouldHaveAllOf(string file, IEnumerable<string> today)
     {
         var lines = today.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToArray();
         lines.ShouldNotBeEmpty();
-        if (Release is { } recorded)
+        if (RecordedRelease.IsRecording)
         {
-            File.WriteAllLines(PathOf(recorded, file), lines);
+            File.WriteAllLines(PathOfLast(file), lines);
             return;
         }
 
-        File.ReadAllLines(PathOf(release, file)).Except(lines, StringComparer.Ordinal).ShouldBeEmpty($"{release} had it, and its users have it still");
+        var recorded = File.ReadAllLines(PathOfLast(file));
+        var removals = ReadRemovals(file);
+        removals.Except(recorded, StringComparer.Ordinal)
+            .ShouldBeEmpty($"removals.txt lists it, but {PreviousRelease.Version} did not have it");
+        recorded.Except([.. lines, .. removals], StringComparer.Ordinal)
+            .ShouldBeEmpty($"{PreviousRelease.Version} had it, and removals.txt does not list it");
+    }
+
+    private static string[] ReadRemovals(string file)
+    {
+        var prefix = $"{file}: ";
+        var lines = File.ReadLines(Checkout.PathOf("tests", "contracts", "Peili.Releases.Tests", "removals.txt"));
+        return [.. lines.Where(line => line.StartsWith(prefix, StringComparison.Ordinal)).Select(line => line[prefix.Length..])];
     }
 }

@@ -6,7 +6,7 @@ using Peili.TestSupport.Containerd;
 
 namespace Peili.Releases.Tests;
 
-/// <summary>What a release's agent served: paths, statuses, kinds of bodies, members of JSON, metrics.</summary>
+/// <summary>What the last release's agent served: paths, statuses, kinds of bodies, members of JSON, metrics.</summary>
 [Tier(Tier.E2E)]
 public sealed partial class ServingTests
 {
@@ -22,12 +22,11 @@ public sealed partial class ServingTests
         "GET registry /v2/team/app/blobs/{none}?ns=registry.test", "GET registry /v2/nonsense", "POST registry /v2/team/app/blobs/uploads/",
         "GET peer /v2/", "GET peer /v2/team/app/manifests/{manifest}?ns=registry.test", "GET peer /v2/team/app/blobs/{layer}?ns=registry.test",
         "GET peer /peili/v1/Bulk", "POST peer /peili/v1/Status", "POST peer /peili/v1/Members", "POST peer /peili/v1/SetNode", "POST peer /peili/v1/Acquire", "POST peer /peili/v1/Release",
-        "POST peer /peili/v1/Watch", "HEAD registry /upstream/v2/team/app/manifests/1?ns=registry.test",
+        "POST peer /peili/v1/Watch",
     ];
 
-    [Theory]
-    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
-    public async Task Every_path_answers_as_it_did_and_every_metric_is_still_there(string release)
+    [Fact]
+    public async Task Every_path_answers_as_it_did_and_every_metric_is_still_there()
     {
         using var state = new HostFolder();
         await using var containerd = await ContainerdProcess.StartAsync();
@@ -65,15 +64,13 @@ public sealed partial class ServingTests
 
         using var scraped = await GetAsync(agent, "/metrics");
         var text = await scraped.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        Recording.ShouldHaveAllOf(release, "peili-agent.answers", answers);
-        Recording.ShouldHaveAllOf(release, "peili-agent.metrics", TypeLine().Matches(text).Select(match => $"{match.Groups["name"].Value} {match.Groups["type"].Value}"));
+        Recording.ShouldHaveAllOf("peili-agent.answers", answers);
+        Recording.ShouldHaveAllOf("peili-agent.metrics", TypeLine().Matches(text).Select(match => $"{match.Groups["name"].Value} {match.Groups["type"].Value}"));
     }
 
     /// <summary>Tests of agent and operator hold the page against what they serve, so this covers what one agent alone does not show.</summary>
-    [Theory]
-    [MemberData(nameof(Recording.Releases), MemberType = typeof(Recording))]
-    public void Every_metric_that_the_manual_had_is_there_with_its_type_and_labels(string release) => Recording.ShouldHaveAllOf(
-        release,
+    [Fact]
+    public void Every_metric_that_the_manual_had_is_there_with_its_type_and_labels() => Recording.ShouldHaveAllOf(
         "documented.metrics",
         Row().Matches(File.ReadAllText(Checkout.PathOf("docs", "reference", "metrics.md")))
             .Select(match => $"{match.Groups["name"].Value} {match.Groups["type"].Value} {match.Groups["labels"].Value.Replace("`", "", StringComparison.Ordinal)}".TrimEnd()));

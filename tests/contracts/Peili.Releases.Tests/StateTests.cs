@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Peili.LocalCluster;
 using Peili.TestSupport;
 using Peili.TestSupport.Containerd;
 
@@ -19,7 +20,7 @@ public sealed class StateTests
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         await RecordIfAskedAsync(containerd, release);
-        using var state = new HostFolder(Recording.PathOf(release, "state"));
+        using var state = new HostFolder(RecordedRelease.PathOf(release, "state"));
         using var peer = new TcpListener(IPAddress.Loopback, 0);
         peer.Start();
         var overlay = await File.ReadAllTextAsync(state.PathOf(Overlay), TestContext.Current.CancellationToken);
@@ -40,7 +41,7 @@ public sealed class StateTests
 
     private static async Task RecordIfAskedAsync(ContainerdProcess containerd, string release)
     {
-        if (Recording.Release != release)
+        if (!Recording.IsUnderWay(release))
         {
             return;
         }
@@ -53,7 +54,7 @@ public sealed class StateTests
         var address = $"{peer.Addresses.Peer}";
         await Eventually.IsTrueAsync(
             () => File.Exists(state.PathOf(Overlay)) && File.ReadAllText(state.PathOf(Overlay)).Contains(address, StringComparison.Ordinal), "the peer is remembered");
-        var folder = Directory.CreateDirectory(Recording.PathOf(release, "state")).FullName;
+        var folder = Directory.CreateDirectory(RecordedRelease.PathOf(release, "state")).FullName;
         await File.WriteAllTextAsync(
             Path.Combine(folder, Overlay), File.ReadAllText(state.PathOf(Overlay)).Replace(address, Peer, StringComparison.Ordinal), TestContext.Current.CancellationToken);
         File.Copy(state.PathOf(Secret), Path.Combine(folder, Secret), overwrite: true);
