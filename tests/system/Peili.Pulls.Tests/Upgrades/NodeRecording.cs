@@ -75,7 +75,7 @@ internal sealed partial class NodeRecording(string release, ClusterNode node, Up
 
     private async Task<Dictionary<string, string>> ListPlaceholdersAsync()
     {
-        var placeholders = await images.ListDigestsAsync();
+        var placeholders = new Dictionary<string, string>(await images.ListDigestsAsync(), StringComparer.Ordinal);
         placeholders["{socket}"] = node.Containerd.SocketPath;
         placeholders[Expiry] = DateTime.UtcNow.AddHours(3).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         return placeholders;

@@ -36,7 +36,7 @@ public sealed record UpgradeImages(PushedImage Public, PushedImage Private, Push
     }
 
     /// <summary>Returns the hexadecimal digests of all blobs and snapshots, by placeholders such as <c>{team/staged.layer2}</c>.</summary>
-    public async Task<Dictionary<string, string>> ListDigestsAsync()
+    public async Task<IReadOnlyDictionary<string, string>> ListDigestsAsync()
     {
         Dictionary<string, string> digests = new(StringComparer.Ordinal);
         foreach (var (image, _, repository, _) in All)
