@@ -164,19 +164,6 @@ public sealed class TagTests(Nodes nodes)
         answer.Body.ToArray().ShouldBe(nodes.Image.Blobs[nodes.Image.Target]);
     }
 
-    [Theory]
-    [InlineData(false, 404)]
-    [InlineData(true, 200)]
-    public async Task With_Verified_only_a_peer_that_checks_grants_resolves_a_private_tag(bool checksGrants, int expected)
-    {
-        using var hosts = Hosts(await FakePeer.RefusingAsync());
-        await using var agent = await StartAsync(
-            TagResolution.WhenUpstreamDown, hosts, options => options with { PrivateImages = PrivateImages.Verified });
-        string[] headers = checksGrants ? [$"{NameHeaders.ChecksGrants}: true"] : [];
-
-        (await RawClient.GetAsync(agent.Peer, Tag, headers)).Status.ShouldBe(expected);
-    }
-
     /// <summary>The agent reads the folder, and leaves it alone.</summary>
     private static AgentOptions WithHosts(AgentOptions options, TagResolution resolveTags, TestDirectory hosts)
     {

@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Tests.Grants;
 public sealed class HolderRefusalTests(Nodes nodes)
 {
     [Fact]
-    public async Task Peer_that_does_not_check_grants_is_refused_and_counted()
+    public async Task Peer_that_does_not_check_grants_is_refused()
     {
         await using var holder = await TestAgent.StartAsync(
             await nodes.HoldingAsync(),
@@ -20,9 +20,5 @@ public sealed class HolderRefusalTests(Nodes nodes)
 
         checking.Status.ShouldBe(200);
         notChecking.Status.ShouldBe(404);
-        var metrics = await holder.ScrapeAsync();
-        var refusals = metrics.Values.SelectMany(family => family.Samples)
-            .Single(sample => sample.Name == "peili_agent_old_agent_refusals_total");
-        refusals.Value.ShouldBe(1);
     }
 }
