@@ -54,9 +54,6 @@ public static class AgentMethods
     /// <summary>The size limit of a <see cref="LoadRequest"/> in bytes: 2,000 of the longest names, each with an upload.</summary>
     public const int MaxLoadRequest = 6 * 1024 * 1024;
 
-    /// <summary>The same for agents of 0.4.0, which do not report their limit.</summary>
-    public const int MaxLegacyLoadRequest = 512 * 1024;
-
     /// <summary>Of a reply, in bytes: a table of 60,000 members.</summary>
     public const int MaxReply = 16 * 1024 * 1024;
 }

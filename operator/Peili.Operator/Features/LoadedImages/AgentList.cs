@@ -5,9 +5,6 @@ namespace Peili.Operator.Features.LoadedImages;
 /// <summary>The list of one or more agents. It is enumerated again to be sent, so that thousands of lists take no memory.</summary>
 internal sealed class AgentList(IEnumerable<ListEntry> entries)
 {
-    /// <summary>The bytes of a request beside its entries: the version and its tag.</summary>
-    public const int Overhead = 9;
-
     private const ulong FnvPrime = 1099511628211;
 
     /// <summary>A hash of the entries; 0 if there are none.</summary>

@@ -10,8 +10,5 @@ internal sealed class ListEntry(LoadEntry message)
 {
     public LoadEntry Message => message;
 
-    /// <summary>The bytes that it adds to a request, with the field's tag and length.</summary>
-    public int Size { get; } = 1 + CodedOutputStream.ComputeMessageSize(message);
-
     public ulong Hash { get; } = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(message.ToByteArray()));
 }

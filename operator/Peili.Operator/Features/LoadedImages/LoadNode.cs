@@ -25,9 +25,6 @@ internal sealed record LoadNode(Node Node, LoadedImagesSpec Limits, LoadingStatu
 
     public Platform Platform => Platform.Linux(Node.Architecture);
 
-    /// <summary>The size in bytes of the longest list that its agent accepts.</summary>
-    public int MaxListSize => Status.MaxRequest > 0 ? Status.MaxRequest : AgentMethods.MaxLegacyLoadRequest;
-
     public bool IsReachable => Silence is null;
 
     /// <summary>False if the agent responds, but cannot store images; see <see cref="CanStore"/>.</summary>

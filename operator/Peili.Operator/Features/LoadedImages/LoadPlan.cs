@@ -14,9 +14,7 @@ internal sealed class LoadPlan
     /// <summary>The first admitted name of each digest, with its content.</summary>
     private readonly Dictionary<string, (string Name, LoadedContent Content)> _admitted = new(StringComparer.Ordinal);
 
-    /// <summary>The nodes whose lists have room for new copies and uploads.</summary>
-    private readonly List<LoadNode> _candidates;
-    private readonly Dictionary<string, AgentList?> _lists;
+    private readonly Dictionary<string, AgentList> _lists;
 
     /// <param name="images">All LoadedImages.</param>
     /// <param name="nodes">All nodes that can load.</param>
@@ -35,12 +33,9 @@ internal sealed class LoadPlan
         ];
         _byObjectName = Images.ToDictionary(image => image.Image.Key.Name, StringComparer.Ordinal);
         Admit();
-
-        var lists = new AgentLists([.. Images.Where(image => image.IsListed)]);
-        _candidates = [.. nodes.Where(lists.Fit)];
         PlaceCopies(last);
         PlaceUploads(last);
-        _lists = lists.Build(nodes, Involved);
+        _lists = new AgentLists([.. Images.Where(image => image.IsListed)]).Build(nodes, Involved);
     }
 
     public IReadOnlyList<PlannedImage> Images { get; }
@@ -51,8 +46,8 @@ internal sealed class LoadPlan
     /// <summary>Returns the decisions about the object of this name, whatever its version.</summary>
     public PlannedImage? Find(LoadedImage image) => _byObjectName.GetValueOrDefault(image.Key.Name);
 
-    /// <summary>Returns what a node's agent is to know; null if it is to keep the list that it has.</summary>
-    public AgentList? ListFor(LoadNode node) => _lists[node.Name];
+    /// <summary>Returns the list for a node's agent.</summary>
+    public AgentList ListFor(LoadNode node) => _lists[node.Name];
 
     private void Admit()
     {
@@ -99,7 +94,7 @@ internal sealed class LoadPlan
             var involved = reporters[names.Key].Concat(chosen).Concat(uploaded).Distinct(StringComparer.Ordinal)
                 .Select(name => _nodes.GetValueOrDefault(name)).OfType<LoadNode>();
             var content = names.First().Parsed!.Content!;
-            var candidates = _candidates.Where(node => names.Any(image => image.Refusal is null && node.CanTake(image.Parsed!, content)));
+            var candidates = _nodes.Values.Where(node => names.Any(image => image.Refusal is null && node.CanTake(image.Parsed!, content)));
 
             // The nodes of a name's last version have its unchanged layers.
             var former = names.SelectMany(image => image.Image.Status?.Nodes ?? []);
@@ -197,7 +192,7 @@ internal sealed class LoadPlan
     private LoadNode? ChooseUploadNode(PlannedImage image, ParsedContent upload)
     {
         // A node with this image or its last version need not fetch the unchanged layers.
-        var candidates = _candidates.Where(node => node.CanTake(image.Parsed!, upload));
+        var candidates = _nodes.Values.Where(node => node.CanTake(image.Parsed!, upload));
         return CopyPlan.Spread(upload.Spec, [], candidates, PriorityOf).FirstOrDefault();
 
         int PriorityOf(LoadNode node)
@@ -209,15 +204,10 @@ internal sealed class LoadPlan
 
     private string ExplainNoNode(ParsedImage image, ParsedContent upload)
     {
-        if (_nodes.Values.Any(node => node.CanTake(image, upload)))
-        {
-            return "Agents of 0.4.0 accept no more names. Complete the rollout of newer agents, or unload images";
-        }
-
         var platforms = _nodes.Values.Where(node => node.Accepts(image))
             .Select(node => node.Node.Platform).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         return platforms.Count == 0
-            ? "No node has a ready agent of version 0.4.0 or newer that mirrors this name; see kubectl peili status"
+            ? "No node has a ready agent that mirrors this name; see kubectl peili status"
             : $"No node can run the image: it is built for {string.Join(", ", upload.Spec.Platforms)}, and the nodes are "
                 + $"{string.Join(", ", platforms)}. Build it with --platform {platforms[0]}";
     }

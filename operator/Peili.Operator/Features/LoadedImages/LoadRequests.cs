@@ -22,10 +22,8 @@ internal sealed class LoadRequests(AgentReports reports, AgentAddresses addresse
         var lists = new Dictionary<string, NodeList<AgentList>>(StringComparer.Ordinal);
         foreach (var node in nodes.Where(node => node.IsReachable))
         {
-            if (plan.ListFor(node) is { } list)
-            {
-                lists[node.Name] = new(node.Node, list, list.Version, node.Status.Version);
-            }
+            var list = plan.ListFor(node);
+            lists[node.Name] = new(node.Node, list, list.Version, node.Status.Version);
         }
 
         _sender.Retain(lists.ContainsKey);

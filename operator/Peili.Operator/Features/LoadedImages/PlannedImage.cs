@@ -59,9 +59,6 @@ internal sealed class PlannedImage
 
     public LoadNode? UploadNode { get; set; }
 
-    /// <summary>A node whose agent should resolve the name, but accepts no list of that length.</summary>
-    public LoadNode? OmittedOn { get; set; }
-
     /// <summary>True if no node has had the content for longer than a restart, whatever the nodes still try.</summary>
     public bool IsLost { get; private set; }
 

@@ -24,14 +24,6 @@ internal static class Shortfalls
             yield return shortfall;
         }
 
-        if (planned.OmittedOn is { } full)
-        {
-            yield return new Shortfall(
-                LoadedImageReasons.NameUnconfirmed,
-                $"Pods may not get the image on {full.Name} (its agent of 0.4.0 accepts no more names)",
-                "Complete the rollout of newer agents, or unload images");
-        }
-
         if (planned.Keepers.FirstOrDefault(node => node.Holds(content.Digest) && node.Status.CannotPin) is { } old)
         {
             yield return new Shortfall(

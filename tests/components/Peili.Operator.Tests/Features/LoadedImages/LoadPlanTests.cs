@@ -325,7 +325,7 @@ public sealed class LoadPlanTests
     private static string Ready(LoadNode[] nodes) =>
         LoadStatusReport.Of(Plan([Image(App, 1)], nodes).Images[0], null, [], null, DateTimeOffset.UnixEpoch).Conditions[0].Reason;
 
-    private static LoadEntry[] EntriesFor(LoadPlan plan, LoadNode node) => [.. plan.ListFor(node)!.ToRequest().Images];
+    private static LoadEntry[] EntriesFor(LoadPlan plan, LoadNode node) => [.. plan.ListFor(node).ToRequest().Images];
 
     private static string[] Keepers(params LoadNode[] nodes) => Keepers(Plan([Image(App, 1)], nodes));
 
