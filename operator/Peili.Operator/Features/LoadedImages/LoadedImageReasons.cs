@@ -17,10 +17,10 @@ internal static class LoadedImageReasons
     public const string SingleNode = nameof(SingleNode);
 
     /// <summary>
-    /// <c>Degraded</c> is true: a node's agent is too old, does not respond, or does not mirror. A node that joins or restarts after the
-    /// image was loaded has five minutes.
+    /// <c>Degraded</c> is true: a node's agent does not respond, or does not mirror. A node that joins or restarts after the image was
+    /// loaded has five minutes.
     /// </summary>
-    /// <remarks>Upgrade or repair that agent. Until then its pods get no image, or an earlier one.</remarks>
+    /// <remarks>Repair that agent. Until then its pods get no image, or an earlier one.</remarks>
     public const string NameUnconfirmed = nameof(NameUnconfirmed);
 
     /// <summary><c>Degraded</c> is true: a RegistryMirror allows the name, but does not mirror it.</summary>

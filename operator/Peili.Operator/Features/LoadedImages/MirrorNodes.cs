@@ -31,8 +31,8 @@ internal sealed class MirrorNodes(RegistryMirror mirror)
         {
             _obstacles[node.Name] = new Obstacle(
                 node,
-                $"its agent {report.Reply.Version} has no loaded names",
-                $"Complete the rollout of agents of 0.4.0 or newer; check spec.agent.image of the RegistryMirror {mirror.Key.Name}");
+                "its agent still runs in Inspect mode",
+                $"Wait for the rollout of the RegistryMirror {mirror.Key.Name}; if that lasts, run kubectl peili status");
             return;
         }
 

@@ -246,12 +246,12 @@ public sealed class LoadPlanTests
     [Fact]
     public void Node_that_cannot_pull_the_name_is_named_if_its_RegistryMirror_allows_the_name()
     {
-        var old = new AgentReport { Reply = new StatusReply { Version = "0.3.0" } };
+        var inspecting = new AgentReport { Reply = new StatusReply { Loading = null } };
 
-        Describe(old, s_limits).ShouldMatch(@"on c \(its agent 0\.3\.0 .*spec\.agent\.image");
+        Describe(inspecting, s_limits).ShouldMatch(@"on c \(its agent still runs in Inspect mode\).*Wait for the rollout");
         Describe(null, s_limits).ShouldContain("on c (its agent does not respond)");
         Describe(ReportOf(NodeOf("c"), "Pending"), s_limits).ShouldContain("on c (it does not mirror)");
-        Describe(old, new LoadedImagesSpec { Prefixes = ["other.invalid"] }).ShouldBe("2 of 2 copies");
+        Describe(inspecting, new LoadedImagesSpec { Prefixes = ["other.invalid"] }).ShouldBe("2 of 2 copies");
 
         static string Describe(AgentReport? report, LoadedImagesSpec limits) =>
             DegradedWithThirdNode(new RegistryMirrorSpec { LoadedImages = limits }, report).Message;
