@@ -80,22 +80,22 @@ public sealed class AgentClient : IDisposable
     }
 
     /// <summary>Has the agent report in its status whether images are on its node.</summary>
-    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
     public Task WatchAsync(AgentEndpoint agent, WatchRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
     /// <summary>The same with a <see cref="WatchRequest"/> that was serialized once for thousands of agents.</summary>
-    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
     public Task WatchAsync(AgentEndpoint agent, byte[] request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Watch, request, WatchReply.Parser, cancellationToken);
 
     /// <summary>Replaces the images that the agent is to stage. Its status tells how far they are.</summary>
-    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
     public Task StageAsync(AgentEndpoint agent, StageRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Stage, request, StageReply.Parser, cancellationToken);
 
     /// <summary>Replaces the loaded images that the agent knows. Its status reports its copies.</summary>
-    /// <exception cref="AgentUnreachableException">It does not answer, or is of a release that does not know this.</exception>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
     public Task LoadAsync(AgentEndpoint agent, LoadRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Load, request, LoadReply.Parser, cancellationToken);
 
@@ -197,10 +197,7 @@ public sealed class AgentClient : IDisposable
             return DescribeOtherNode(agent, Uri.UnescapeDataString(names.First()));
         }
 
-        return new AgentUnreachableException($"{agent.Address} answers {method} with {(int)answer.StatusCode}")
-        {
-            IsUnknownMethod = answer.StatusCode is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound,
-        };
+        return new AgentUnreachableException($"{agent.Address} answers {method} with {(int)answer.StatusCode}");
     }
 
     private static AgentUnreachableException DescribeOtherNode(AgentEndpoint agent, string other) =>

@@ -8,7 +8,4 @@ public sealed class AgentUnreachableException : Exception
         : base(message, inner)
     {
     }
-
-    /// <summary>Whether the agent answers, and is of a release without the method that was called: to such an agent it is a request for an image.</summary>
-    public bool IsUnknownMethod { get; init; }
 }

@@ -21,7 +21,7 @@ public sealed record ImageSetNodes
     [Range(0, int.MaxValue)]
     public int Failed { get; init; }
 
-    /// <summary>Number of selected nodes that cannot have images: no agent can run there, it does not respond, or its release is too old. The other numbers leave them out.</summary>
+    /// <summary>Number of selected nodes that cannot have images: no agent can run there, or it does not respond. The other numbers leave them out.</summary>
     [Range(0, int.MaxValue)]
     public int Unavailable { get; init; }
 }

@@ -143,8 +143,8 @@ public sealed class AgentCallTests(SharedControlPlane shared)
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         var agents = await AddNodesAsync(scene, 4);
-        agents[0].HasInventory = false;
-        agents[1].HasInventory = false;
+        agents[0].HasTooManyImages = true;
+        agents[1].HasTooManyImages = true;
         agents[0].Change(agent => agent.Images[Listed] = '1');
         agents[2].Change(agent => agent.Images[Listed] = '1');
 
@@ -154,10 +154,10 @@ public sealed class AgentCallTests(SharedControlPlane shared)
         agents[..2].ShouldAllBe(agent => !agent.Watched.Partial && agent.Watched.Images.Contains(Listed));
         agents[3].Watched.Images.ShouldBeEmpty();
 
-        // An upgrade.
+        // kubelet has removed unused images.
         agents[1].Change(agent =>
         {
-            agent.HasInventory = true;
+            agent.HasTooManyImages = false;
             agent.Images[Listed] = '1';
         });
         await StatusAsync(scene, status => status.Images is [{ Nodes: 3 }]);

@@ -58,11 +58,8 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>What it answers differently from the agents of this version; null for nothing.</summary>
     public Action<StatusReply>? Differs { get; set; }
 
-    /// <summary>Whether it is of a release that knows ImageSets.</summary>
-    public bool KnowsImages { get; set; } = true;
-
-    /// <summary>False as in agents before 0.5.0.</summary>
-    public bool HasInventory { get; set; } = true;
+    /// <summary>True if its node has too many images for an inventory.</summary>
+    public bool HasTooManyImages { get; set; }
 
     /// <summary>The state of the layers of every image that its node has.</summary>
     public LayerState Layers { get; set; }
@@ -184,9 +181,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         }
 
         ReportImages(reply);
-        if (request.WantsInventory && KnowsImages && HasInventory)
+        if (request.WantsInventory)
         {
-            reply.Inventory = ReadInventory(request.KnownInventory);
+            reply.Inventory = HasTooManyImages ? new Inventory { TooLarge = true } : ReadInventory(request.KnownInventory);
         }
 
         reply.Registries.Add(new RegistryState { Host = "_default", State = IsReleased ? "Released" : "Mirrored" });

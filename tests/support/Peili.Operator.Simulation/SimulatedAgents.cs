@@ -172,13 +172,6 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
-        if (http.Request.Path == AgentMethods.Watch && !agent.KnowsImages)
-        {
-            // As 0.1.0, which takes it for a request for an image.
-            http.Response.StatusCode = 405;
-            return;
-        }
-
         var body = new byte[http.Request.ContentLength ?? 0];
         await http.Request.Body.ReadExactlyAsync(body);
         if (http.Request.Path == AgentMethods.Watch && agent.RefusesLists)

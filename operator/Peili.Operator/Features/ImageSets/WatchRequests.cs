@@ -16,7 +16,6 @@ internal sealed class WatchRequests(
     /// <summary>The number of whole lists on which reports are accepted.</summary>
     private const int MaxRecentLists = 8;
 
-    /// <summary>It is long, because an agent of 0.1.0 never accepts a list.</summary>
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMinutes(1);
 
     private readonly ListSender<Func<byte[]>> _sender = new(
@@ -35,9 +34,6 @@ internal sealed class WatchRequests(
 
     /// <summary>The shortest time between two lists for all agents. Each can cost two calls a node: 50 s for 5,000 nodes.</summary>
     public static TimeSpan PauseFor(int nodes) => TimeSpan.FromSeconds(nodes / 100);
-
-    /// <summary>Returns true if a node's agent is of a release without ImageSets.</summary>
-    public bool IsOutdated(string node) => _sender.FailureOf(node) is { IsUnknownMethod: true };
 
     /// <summary>Returns true if a node's agent has yet to accept its partial list. It could not keep the layers of a new image.</summary>
     public bool IsBehind(Node node) => reports.Of(node.Name) is { Inventory.Version: not 0 }
@@ -81,7 +77,7 @@ internal sealed class WatchRequests(
             {
                 yield return PartialListFor(node, published, reply.Watched);
             }
-            else if (report.Inventory is null && NeedsWholeList(node, report, published))
+            else if (report.Inventory is null && NeedsWholeList(report, published))
             {
                 yield return new(node, () => serialized.Value, published.Version, reply.Watched);
             }
@@ -89,8 +85,7 @@ internal sealed class WatchRequests(
     }
 
     /// <summary>An agent that was not asked for its inventory yet may have one.</summary>
-    private bool NeedsWholeList(Node node, AgentReport report, WatchList published) =>
-        published.Version == 0 ? !IsOutdated(node.Name) : report.WasAskedForInventory;
+    private static bool NeedsWholeList(AgentReport report, WatchList published) => published.Version == 0 || report.WasAskedForInventory;
 
     private NodeList<Func<byte[]>> PartialListFor(Node node, WatchList published, ulong reportedVersion)
     {

@@ -7,7 +7,7 @@ namespace Peili.Operator.Features.ImageSets;
 
 /// <summary>
 /// Tracks which nodes have the images of ImageSets. Agents announce each change, so none is polled for it. An agent reports either an
-/// inventory of all its images or, before 0.5.0, its part of a list that <see cref="WatchRequests"/> has sent.
+/// inventory of all its images or, if they are too many, its part of a list that <see cref="WatchRequests"/> has sent.
 /// </summary>
 internal sealed class WatchedImages(
     ClusterCache cache,
@@ -74,11 +74,6 @@ internal sealed class WatchedImages(
         if (addresses.Of(node) is null)
         {
             return "no agent can run there";
-        }
-
-        if (requests.IsOutdated(node.Name))
-        {
-            return "the agent is of a release without ImageSets";
         }
 
         return time.GetUtcNow() - reports.Of(node.Name)?.UnreachableSince > NodeHoldings.Memory ? "the agent does not respond" : null;
@@ -184,6 +179,6 @@ internal sealed class WatchedImages(
     }
 
     private bool CanReport(Node node) => reports.Of(node.Name) is { } report
-        ? report is { IsReachable: true, Inventory: not { Version: 0 } } && !requests.IsOutdated(node.Name)
+        ? report is { IsReachable: true, Inventory: not { Version: 0 } }
         : addresses.Of(node) is not null;
 }

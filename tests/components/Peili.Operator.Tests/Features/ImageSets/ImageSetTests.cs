@@ -67,7 +67,6 @@ public sealed class ImageSetTests(SharedControlPlane shared)
             await scene.AddNodeAsync(name);
         }
 
-        (await scene.AddNodeAsync("old")).KnowsImages = false;
         (await scene.AddNodeAsync("dead")).IsUp = false;
         await scene.AddNodeAsync("unsupported", runtime: "cri-o://1.30.0");
 
@@ -77,7 +76,7 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         scene.Time.Stop();
         const string Missing = "registry.test/team/app:missing";
         await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray(Image, Missing), ["imagePullSecrets"] = new JsonArray(new JsonObject { ["name"] = "absent" }) });
-        var failing = await StatusAsync(scene, status => status.Images is [{ Nodes: 2, Reason.Length: > 0 }, { Reason.Length: > 0 }] && status.Nodes is { Wanted: 4, Ready: 0, Failed: 3, Unavailable: 2 });
+        var failing = await StatusAsync(scene, status => status.Images is [{ Nodes: 2, Reason.Length: > 0 }, { Reason.Length: > 0 }] && status.Nodes is { Wanted: 4, Ready: 0, Failed: 3, Unavailable: 1 });
         kubelets.AllPods.ShouldBe(3);
         scene.Time.Resume();
         failing.Images[0].ShouldSatisfyAllConditions(image => image.Reason.ShouldBe("Evicted"), image => image.Message.ShouldStartWith("full: The node had condition: [DiskPressure]."));
@@ -171,12 +170,6 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         (await scene.NodeAsync("late"))!.HasStartupTaint().ShouldBeTrue();
         scene.Time.Leap(TimeSpan.FromMinutes(10));
         await Eventually.IsTrueAsync(async () => !(await scene.NodeAsync("late"))!.HasStartupTaint(), "it waits for 10 minutes at most");
-
-        // An agent that will never report images.
-        scene.Time.Stop();
-        (await scene.AddNodeAsync("old", isTainted: true)).KnowsImages = false;
-        await Eventually.IsTrueAsync(async () => !(await scene.NodeAsync("old"))!.HasStartupTaint(), "it does not wait");
-        scene.Time.Resume();
     }
 
     [Fact]
@@ -188,18 +181,16 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         await scene.ApplyAsync("default");
         await scene.AddNodeAsync("a");
         await scene.AddNodeAsync("b");
-        (await scene.AddNodeAsync("old")).KnowsImages = false;
         (await scene.AddNodeAsync("dead")).IsUp = false;
         await scene.AddNodeAsync("unsupported", runtime: "cri-o://1.30.0");
         await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray(Image) });
-        await StatusAsync(scene, status => status.Nodes is { Wanted: 3, Ready: 2, Unavailable: 2 } && !IsReady(status));
+        await StatusAsync(scene, status => status.Nodes is { Wanted: 3, Ready: 2, Unavailable: 1 } && !IsReady(status));
 
         // Its agent may have been about to start.
         scene.Time.Leap(TimeSpan.FromMinutes(6));
-        var ready = await StatusAsync(scene, status => status.Nodes is { Wanted: 2, Ready: 2, Unavailable: 3 } && IsReady(status));
+        var ready = await StatusAsync(scene, status => status.Nodes is { Wanted: 2, Ready: 2, Unavailable: 2 } && IsReady(status));
         ready.Conditions.Single(condition => condition.Type == "Ready").Message.ShouldSatisfyAllConditions(
             message => message.ShouldStartWith("2 of 2 nodes have every image."),
-            message => message.ShouldContain("Not on old: the agent is of a release without ImageSets."),
             message => message.ShouldContain("Not on dead: the agent does not respond."),
             message => message.ShouldContain("Not on unsupported: no agent can run there."));
 
