@@ -73,8 +73,8 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 
-    /// <summary>The state of every image that it is asked to stage; null for a release that cannot stage.</summary>
-    public StagingState? Staging { get; set; }
+    /// <summary>The state of every image that it is asked to stage.</summary>
+    public StagingState Staging { get; set; } = StagingState.Unsupported;
 
     /// <summary>The images that it was asked to stage.</summary>
     public StageRequest Staged { get; set; } = new();
@@ -231,8 +231,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         }
 
         (reply.Watched, reply.WatchedDigests) = (watched.Version, UnsafeByteOperations.UnsafeWrap(digests));
-        reply.Staging = Staging is { } state
-            ? new StagingStatus { Version = staged.Version, States = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)state)]) }
-            : null;
+        var states = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)Staging)]);
+        reply.Staging = new StagingStatus { Version = staged.Version, States = states };
     }
 }

@@ -182,16 +182,14 @@ internal sealed class PullOutcomes
             _history.ForgetOtherDigests(before.Name);
         }
 
-        // An older agent cannot leave a pull to the registry. Its node's success permits further pulls, but does not undo a deletion.
         var isVerified = IsVerified(node, before.Name);
-        var isRestored = isMoved || (isVerified && Seen.Staging?.SupportsRegistryOnly(node.Name) == true);
         _history.Succeed(node, before.Name, Seen);
         _images[image] = before with
         {
             Digest = digest,
             CheckedAt = Seen.MayMove(image) || before.DeletedAt is not null ? Now : null,
             PulledAt = before.PulledAt ?? (isVerified ? Now : null),
-            DeletedAt = isRestored ? null : before.DeletedAt,
+            DeletedAt = isMoved || isVerified ? null : before.DeletedAt,
             Reason = "",
             Message = "",
         };

@@ -20,9 +20,6 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
 
     private readonly List<IGrouping<string, Node>> _platforms = [.. seen.Nodes.GroupBy(node => node.Platform, StringComparer.Ordinal)];
 
-    private readonly HashSet<string> _platformsWithNewAgent =
-        [.. seen.Nodes.Where(node => seen.Staging?.SupportsRegistryOnly(node.Name) == true).Select(node => node.Platform)];
-
     private readonly ILookup<string, Node> _pulling = seen.Pods.Where(pod => pod.Metadata.DeletionTimestamp is null)
         .SelectMany(pod => seen.ResultsOf(pod).Select(result => (Node: PullPod.NodeOf(pod), result.Image)))
         .Concat(history.Pods.Where(pod => pod.Value.Uid is null)
@@ -118,15 +115,9 @@ internal sealed class PullPlan(SetObservation seen, PullHistory history, StagePl
         var name = seen.Images[image].Name;
         var hasFailedCanary = _failed[name].Concat(seen.NodesWithName(image))
             .Any(node => node.Platform == platform.Key && IsFailedCanary(node, image));
-
-        // During an upgrade, nodes with an older agent wait until another node has the registry's permission.
-        var needsNewAgent = !seen.IsPermitted(image) && _platformsWithNewAgent.Contains(platform.Key);
         return (among ?? platform).Where(node => IsFree(node, image) && history.IsDue(node, name, seen.Now))
-            .Where(node => !needsNewAgent || SupportsRegistryOnly(node))
             .Where(node => !hasFailedCanary || IsFailedCanary(node, image) || !seen.HasUsable(node, image));
     }
-
-    private bool SupportsRegistryOnly(Node node) => seen.Staging?.SupportsRegistryOnly(node.Name) == true;
 
     /// <summary>Takes one node of a platform while pulls keep failing there, or while the set's digest is untried there.</summary>
     private IEnumerable<Node> Limit(int image, string platform, IEnumerable<Node> able)

@@ -68,11 +68,6 @@ internal sealed class PullPodCreator(
         var agent = cache.Mirrors.Items.GetValueOrDefault(new NamespacedName(null, node.Mirror!))?.Spec.Agent ?? new AgentSpec();
         var rendered = PullPod.Render(set, node, pulls, options.Namespace, agent);
         var (pod, admitted) = await admission.ChooseAsync(rendered, set.Spec.Resources, agent, cancellationToken);
-        if (!staging.SupportsRegistryOnly(node.Name))
-        {
-            return pod;
-        }
-
         var before = registryOnly.On(node.Name);
         string[] references = [.. pulls.Verifies.Select(image => PullPod.AdmittedAs(admitted, image) is [_, ..] other ? other : image)];
         registryOnly.Set(set.Key.Name, node.Name, references);

@@ -65,7 +65,7 @@ internal sealed class StagePlan
         _history.Staged.GetValueOrDefault(node.Name)?.Any(staged => staged.Image == _seen.Images[image].Name) == true;
 
     /// <summary>A node with the startup taint has no pods that a pull could delay, and staging would only prolong its wait.</summary>
-    public bool CanStage(Node node) => _seen.Staging?.CanStage(node.Name) == true && !node.HasStartupTaint(_seen.StartupTaint);
+    public bool CanStage(Node node) => !node.HasStartupTaint(_seen.StartupTaint);
 
     /// <summary>Whether any node of the cluster has the image's layers for a platform.</summary>
     public bool HasSource(int image, string platform) => _sources.TryGetValue((image, platform), out var has) ? has

@@ -43,10 +43,6 @@ internal sealed partial class StageRequests(
 
     public void Remove(string set) => _sets.Remove(set);
 
-    public bool CanStage(string node) => reports.Of(node)?.Reply?.Staging is not null;
-
-    public bool SupportsRegistryOnly(string node) => reports.Of(node)?.Reply?.Staging?.SupportsRegistryOnly == true;
-
     public uint ProgressOf(string node) => reports.Of(node)?.Reply?.Staging?.Progress ?? 0;
 
     /// <summary>Whether the agent of a node has accepted its current request.</summary>

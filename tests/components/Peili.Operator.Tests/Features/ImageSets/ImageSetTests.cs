@@ -76,9 +76,13 @@ public sealed class ImageSetTests(SharedControlPlane shared)
         scene.Time.Stop();
         const string Missing = "registry.test/team/app:missing";
         await ApplyAsync(scene, new JsonObject { ["images"] = new JsonArray(Image, Missing), ["imagePullSecrets"] = new JsonArray(new JsonObject { ["name"] = "absent" }) });
-        var failing = await StatusAsync(scene, status => status.Images is [{ Nodes: 2, Reason.Length: > 0 }, { Reason.Length: > 0 }] && status.Nodes is { Wanted: 4, Ready: 0, Failed: 3, Unavailable: 1 });
+        await StatusAsync(scene, status => status is { Images: [_, { Reason.Length: > 0 }], Nodes.Failed: 3 });
         kubelets.AllPods.ShouldBe(3);
         scene.Time.Resume();
+
+        // The other nodes wait for the first copy of the image that exists.
+        var failing = await StatusAsync(scene, status => status.Images is [{ Nodes: 2, Reason.Length: > 0 }, { Reason.Length: > 0 }]
+            && status.Nodes is { Wanted: 4, Ready: 0, Failed: 3, Unavailable: 1 });
         failing.Images[0].ShouldSatisfyAllConditions(image => image.Reason.ShouldBe("Evicted"), image => image.Message.ShouldStartWith("full: The node had condition: [DiskPressure]."));
         failing.Images[1].Message.ShouldContain("there is no Secret absent in namespace peili-system");
         failing.Conditions.ShouldContain(condition => condition.Type == "Degraded" && condition.Status == "True");

@@ -179,10 +179,6 @@ internal sealed class ModelCluster : INodeImages, INodeStaging
     IReadOnlyList<string> INodeImages.HoldersOf(string image) =>
         [.. Nodes.Where(node => node.Images.GetValueOrDefault(image) is not null).Select(node => node.Node.Name)];
 
-    bool INodeStaging.CanStage(string node) => Find(node).Staging != ModelStaging.OldAgent;
-
-    bool INodeStaging.SupportsRegistryOnly(string node) => true;
-
     uint INodeStaging.ProgressOf(string node) => Find(node).StagingProgress;
 
     StagingState? INodeStaging.StateOf(string node, string reference) =>

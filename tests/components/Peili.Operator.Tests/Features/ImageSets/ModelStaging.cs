@@ -4,7 +4,6 @@ namespace Peili.Operator.Tests.Features.ImageSets;
 internal enum ModelStaging
 {
     Works,
-    OldAgent,
     DiskFull,
     Hangs,
     NeverConfirms,

@@ -240,7 +240,7 @@ public sealed class SetPlannerTests
             Action[] changes =
             [
                 () => node.Fault = (NodeFault)random.Next(4),
-                () => node.Staging = (ModelStaging)random.Next(5),
+                () => node.Staging = (ModelStaging)random.Next(4),
                 node.Images.Clear,
                 () => cluster.Deploy(workload, templates[workload] = next, isRolling: random.Next(2) == 0),
                 () => templates.Values.ToList().ForEach(image => cluster.StartPod(node, image)),

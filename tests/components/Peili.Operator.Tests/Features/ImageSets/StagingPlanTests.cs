@@ -46,11 +46,10 @@ public sealed class StagingPlanTests
     }
 
     [Theory]
-    [InlineData((int)ModelStaging.OldAgent, 1, false)]
-    [InlineData((int)ModelStaging.DiskFull, 2, true)]
-    [InlineData((int)ModelStaging.NeverConfirms, 4, true)]
-    [InlineData((int)ModelStaging.Hangs, 17, true)]
-    public void A_node_that_cannot_stage_pulls_without(int staging, int minutes, bool isReported)
+    [InlineData((int)ModelStaging.DiskFull, 2)]
+    [InlineData((int)ModelStaging.NeverConfirms, 4)]
+    [InlineData((int)ModelStaging.Hangs, 17)]
+    public void A_node_that_cannot_stage_pulls_without(int staging, int minutes)
     {
         var cluster = new ModelCluster(SetPlannerTests.Nodes(4));
         cluster.Nodes.ForEach(node => node.Staging = (ModelStaging)staging);
@@ -58,7 +57,7 @@ public sealed class StagingPlanTests
         cluster.Run(TimeSpan.FromMinutes(minutes));
 
         (cluster.Condition("Ready").Reason, cluster.Condition("Degraded").Status, cluster.SlowPulls).ShouldBe(("Complete", "False", 4));
-        cluster.Events.Contains("StagingSkipped").ShouldBe(isReported);
+        cluster.Events.ShouldContain("StagingSkipped");
     }
 
     [Theory]
