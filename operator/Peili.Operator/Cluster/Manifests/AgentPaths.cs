@@ -4,7 +4,7 @@ using Peili.Flavors;
 namespace Peili.Operator.Cluster.Manifests;
 
 /// <summary>Where a node's containerd has what the agent needs: what the spec says, else what the flavor says.</summary>
-internal sealed record AgentPaths(string Socket, string Content, string Hosts, string Config, string? Units, string? MoreHosts)
+internal sealed record AgentPaths(string Socket, string Content, string Hosts, string Config)
 {
     private const string ContentStore = "io.containerd.content.v1.content";
     private const string Snapshotter = "io.containerd.snapshotter.v1.overlayfs";
@@ -22,9 +22,7 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
         Said(spec.SocketPath) ?? flavor.Paths.Socket ?? unknown.Paths.Socket!,
         Said(spec.ContentPath) ?? $"{flavor.Paths.Root ?? unknown.Paths.Root}/{ContentStore}",
         Said(spec.HostsPath) ?? flavor.Paths.Hosts ?? unknown.Paths.Hosts!,
-        Said(spec.ConfigPath) ?? flavor.Paths.Config ?? unknown.Paths.Config!,
-        flavor.Paths.Units,
-        flavor.Paths.MoreHosts)
+        Said(spec.ConfigPath) ?? flavor.Paths.Config ?? unknown.Paths.Config!)
     {
         MountsHostsItself = flavor.HostsAreReadOnly,
         AlternateContent = spec.ContentPath.Length == 0 && flavor.Paths.AlternateRoot is { } root ? $"{root}/{ContentStore}" : null,
@@ -42,7 +40,7 @@ internal sealed record AgentPaths(string Socket, string Content, string Hosts, s
             return
             [
                 .. writable.Select(path => (path, false)),
-                .. new[] { Content, AlternateContent, Parent(Config), Units, MoreHosts }.OfType<string>()
+                .. new[] { Content, AlternateContent, Parent(Config) }.OfType<string>()
                     .Where(path => !writable.Any(above => IsWithin(path, above))).Distinct(StringComparer.Ordinal)
                     .Select(path => (path, true)),
             ];

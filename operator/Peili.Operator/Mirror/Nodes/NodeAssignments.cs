@@ -68,7 +68,8 @@ internal sealed class NodeAssignments(ClusterCache cache, FlavorCatalog flavors)
         var (has, wants) = (AgentPaths.Of(s_nothingSaid, standing, flavors.Unknown), AgentPaths.Of(s_nothingSaid, detected, flavors.Unknown));
         return standing.Verdict != FlavorVerdict.Unsupported && detected.Verdict != FlavorVerdict.Unsupported
             && standing.RegistryAuth == detected.RegistryAuth && standing.Remediation.Edits == detected.Remediation.Edits
-            && has == wants with { Units = wants.Units ?? has.Units };
+            && has == wants && standing.Paths.MoreHosts == detected.Paths.MoreHosts
+            && (detected.Paths.Units is null || standing.Paths.Units == detected.Paths.Units);
     }
 
     private IReadOnlyList<(RegistryMirror Mirror, bool MayChange)> InOrder() =>

@@ -45,17 +45,6 @@ internal static class AgentDaemonSet
         var spec = mirror.Spec;
         var name = mirror.Metadata.Name!;
         var paths = AgentPaths.Of(spec.Containerd, flavor, unknown);
-
-        // From 0.5.0 on, agents read these two below /host.
-        if (!MayBeOlderAgent(image, spec.Agent))
-        {
-            paths = paths with { MoreHosts = null, Units = null };
-        }
-        else if (spec.Mode == MirrorMode.Inspect)
-        {
-            paths = paths with { MoreHosts = null };
-        }
-
         var pool = new AgentPool(flavor, lacksResolvConf).Name;
         (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, pool)];
         var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, pool), labels);
@@ -112,12 +101,6 @@ internal static class AgentDaemonSet
     /// <summary>Takes out what servers before 1.21 refuse: there the pod's grace period counts for a hung agent, too.</summary>
     public static void LeaveOutProbeGrace(JsonObject rendered) =>
         rendered["spec"]!["template"]!["spec"]!["containers"]![0]!["livenessProbe"]!.AsObject().Remove(ProbeGrace);
-
-    /// <summary>Returns true for an image of an agent before 0.5.0, and for one that the spec names without a version of Peili.</summary>
-    private static bool MayBeOlderAgent(string image, AgentSpec agent) =>
-        Version.TryParse(Oci.ImageReference.ParseOrNull(image)?.Tag?.Split('-')[0], out var version) && version.Major == 0
-            ? version.Minor < 5
-            : agent.Image.Length > 0;
 
     /// <summary>A new node cannot resolve a tag without the registry, so the pod gets the digest too.</summary>
     private static void ServeNewNodes(JsonNode container, RegistryMirrorSpec spec, string image, BootstrapStatus? found)

@@ -79,25 +79,13 @@ public sealed class AgentDaemonSetTests
         (paths.MoreHosts is null or "/etc/docker/certs.d").ShouldBeTrue("the agent reads only that one in /host/etc");
     }
 
-    [Theory]
-    [InlineData("peili.dev/peili-agent:0.5.0", false, false)]
-    [InlineData("install.peili.invalid/peili-agent:3fa9c1", false, false)]
-    [InlineData("reg.test/agent:0.5.0", true, false)]
-    [InlineData("reg.test/agent:0.4.0", false, true)]
-    [InlineData("reg.test/agent:0.4.0", true, true)]
-    [InlineData("reg.test/agent:2026.1", true, true)]
-    public void Folders_that_a_node_may_lack_are_mounted_only_for_agents_that_may_be_older(string image, bool isInSpec, bool areMounted)
+    [Fact]
+    public void An_agent_image_from_the_spec_mounts_no_folder_that_a_node_may_lack()
     {
-        var mirror = new RegistryMirror
-        {
-            Metadata = new() { Name = "default" },
-            Spec = new RegistryMirrorSpec { Agent = new AgentSpec { Image = isInSpec ? image : "" } },
-        };
-
-        var pod = Pod(AgentDaemonSet.Render(mirror, s_flavors.Get("kubeadm"), s_flavors.Unknown, image, "peili-system", null));
+        var pod = Pod(Render("kubeadm", new RegistryMirrorSpec { Agent = new AgentSpec { Image = "reg.test/agent:latest" } }));
 
         var mounts = Container(pod)["volumeMounts"]!.AsArray().Select(mount => (string)mount!["mountPath"]!);
-        mounts.Count(path => path is "/etc/docker/certs.d" or "/etc/systemd/system").ShouldBe(areMounted ? 2 : 0);
+        mounts.ShouldNotContain(path => path == "/etc/docker/certs.d" || path == "/etc/systemd/system");
     }
 
     [Theory]

@@ -147,14 +147,6 @@ public sealed class BootstrapTests
         (found.Complete, found.Message).ShouldBe((false, ""));
     }
 
-    [Fact]
-    public void An_older_agent_that_inspects_mounts_no_folder_that_most_nodes_lack()
-    {
-        const string older = "registry.test/peili-agent:0.4.0";
-        Container(new RegistryMirrorSpec(), older).ToJsonString().ShouldContain("/etc/docker");
-        Container(new RegistryMirrorSpec { Mode = MirrorMode.Inspect }, older).ToJsonString().ShouldNotContain("/etc/docker");
-    }
-
     private static RegistryMirror MirrorOf(RegistryMirrorSpec spec) =>
         new() { Metadata = new ObjectMeta { Name = "default" }, Spec = spec };
 
