@@ -40,8 +40,6 @@ public sealed class AgentClient : IDisposable
     public async Task<StatusReply> StatusAsync(AgentEndpoint agent, StatusRequest request, CancellationToken cancellationToken)
     {
         var reply = await CallAsync(agent, AgentMethods.Status, request, StatusReply.Parser, cancellationToken);
-
-        // Agents before 0.8.0 answer a call for any node.
         return reply.NodeName == agent.Node ? reply : throw DescribeOtherNode(agent, reply.NodeName);
     }
 
@@ -73,8 +71,6 @@ public sealed class AgentClient : IDisposable
     /// <exception cref="AgentUnreachableException">It does not answer, or not with that.</exception>
     public async Task<IReadOnlyList<string>> ReleaseAsync(AgentEndpoint agent, ReleaseRequest request, CancellationToken cancellationToken)
     {
-        // An agent before 0.8.0 would release another node than the one meant. Only its status names its node.
-        await StatusAsync(agent, cancellationToken);
         var reply = await CallAsync(agent, AgentMethods.Release, request, ReleaseReply.Parser, cancellationToken);
         return reply.Left;
     }

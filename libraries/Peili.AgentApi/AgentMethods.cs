@@ -29,7 +29,7 @@ public static class AgentMethods
 
     /// <summary>
     /// The header that names the node which a call is for. The agent of another node answers 409, with its own name in this header.
-    /// Operators before 0.8.0 do not send it, and agents before 0.8.0 ignore it. The name is percent-encoded.
+    /// The name is percent-encoded.
     /// </summary>
     public const string NodeHeader = "Peili-Node";
 

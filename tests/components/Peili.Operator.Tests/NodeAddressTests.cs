@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Peili.AgentApi;
+using Peili.Kubernetes.Models;
 using Peili.Operator.Simulation;
 using Peili.Operator.Tests.Support;
 using Peili.TestSupport;
@@ -66,14 +67,25 @@ public sealed class NodeAddressTests(SharedControlPlane shared)
         other.Seeds.ShouldBeEmpty();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_removal_of_a_node_does_not_release_another_that_has_its_address(bool checksNode)
+    [Fact]
+    public async Task A_status_that_names_another_node_is_rejected()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        (await scene.AddNodeAsync("a")).Differs = reply => reply.NodeName = "b";
+
+        await scene.ApplyAsync("default");
+
+        await Eventually.IsTrueAsync(
+            async () => (await scene.StatusAsync("a"))?.Status?.Conditions.Any(NamesOtherNode) == true, "the other node is named");
+
+        static bool NamesOtherNode(Condition condition) => condition.Message.Contains("another node, b", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_removal_of_a_node_does_not_release_another_that_has_its_address()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         var other = await scene.AddNodeAsync("a", labels: ("pool", "one"));
-        other.ChecksNode = checksNode;
         await scene.AddNodeAsync("twin", labels: ("pool", "one"));
         await scene.ApplyAsync("default", new JsonObject { ["nodeSelector"] = new JsonObject { ["pool"] = "one" } });
         await scene.NodeIsReadyAsync("twin");

@@ -44,9 +44,6 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The address that it was given or told; null as in agents before 0.8.0, which ignore it.</summary>
     public string? NodeAddress { get; set; } = $"{address}";
 
-    /// <summary>False as in agents before 0.8.0, which take a call for any node.</summary>
-    public bool ChecksNode { get; set; } = true;
-
     public ConcurrentQueue<SetNodeRequest> Moves { get; } = [];
 
     /// <summary>Those of the last query.</summary>

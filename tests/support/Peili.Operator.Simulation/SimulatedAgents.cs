@@ -165,7 +165,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
-        if (agent.ChecksNode && http.Request.Headers[AgentMethods.NodeHeader] is [var meant] && meant != agent.Node)
+        if (http.Request.Headers[AgentMethods.NodeHeader] is [var meant] && meant != agent.Node)
         {
             http.Response.StatusCode = 409;
             http.Response.Headers[AgentMethods.NodeHeader] = agent.Node;
