@@ -43,7 +43,7 @@ internal static class SyncCommand
         CustomParser = result => ParseMaps(result, "--metadata must be a JSON object, such as {\"labels\":{}}"),
     };
 
-    private static readonly Option<bool> s_create = new("--create", "--rollback")
+    private static readonly Option<bool> s_create = new("--create")
     {
         Description = "Also create missing RegistryMirrors. For the revision that installs the CRDs, and for a rollback to it.",
     };
