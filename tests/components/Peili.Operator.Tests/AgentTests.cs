@@ -144,10 +144,10 @@ public sealed class AgentTests(SharedControlPlane shared)
     }
 
     [Fact]
-    public async Task Agents_of_the_version_before_and_of_the_next_are_understood()
+    public async Task Replies_with_missing_and_with_unknown_fields_are_understood()
     {
         await using var scene = await OperatorScene.StartAsync(shared);
-        (await scene.AddNodeAsync("before")).Differs = reply => (reply.Overlay, reply.Bytes, reply.Loaded, reply.Zone, reply.RegistryAuth) = (null, null, null, "", "");
+        (await scene.AddNodeAsync("sparse")).Differs = reply => (reply.Overlay, reply.Bytes, reply.Loaded, reply.Zone, reply.RegistryAuth) = (null, null, null, "", "");
         (await scene.AddNodeAsync("next")).Differs = reply =>
         {
             reply.MergeFrom(Unknown);
@@ -159,9 +159,9 @@ public sealed class AgentTests(SharedControlPlane shared)
         await scene.AddNodeAsync("now");
         await scene.ApplyAsync("default");
         await scene.NodeIsReadyAsync("now");
-        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("before"))?.Status?.Agent?.Version == "0.1.0", "that of before has a row");
-        (await scene.StatusAsync("before"))!.Status!.Verdict.ShouldBe(Verdict.Compatible);
-        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("next"))?.Status?.Agent?.Version == "0.1.0", "the next one has a row");
+        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("sparse"))?.Status?.Agent is not null, "the sparse one has a row");
+        (await scene.StatusAsync("sparse"))!.Status!.Verdict.ShouldBe(Verdict.Compatible);
+        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("next"))?.Status?.Agent is not null, "the next one has a row");
         var next = (await scene.StatusAsync("next"))!.Status!;
         (next.Verdict, next.Agent!.RegistryAuth, next.Findings.Single().Severity).ShouldBe((Verdict.Unknown, null, FindingSeverity.Warning));
         next.Registries.Single(registry => registry.Host == "docker.io").State.ShouldBe(Crds.RegistryState.NotMirrored);

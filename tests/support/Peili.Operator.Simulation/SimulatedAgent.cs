@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Oci;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Simulation;
 
@@ -157,7 +158,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         Seeds = request.Seeds;
         var reply = new StatusReply
         {
-            Version = "0.1.0",
+            Version = OperatorVersion.Current,
             NodeName = node,
             NotReady = NotReady,
             Since = 1_700_000_000_000,

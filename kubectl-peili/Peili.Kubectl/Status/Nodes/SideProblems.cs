@@ -10,8 +10,6 @@ namespace Peili.Kubectl.Status.Nodes;
 /// </summary>
 internal static class SideProblems
 {
-    private const int MaxNames = 5;
-
     public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<NodeMirrorStatus> nodes) =>
     [
         .. OffSwitchProblems.Find(mirrors, nodes),
@@ -20,7 +18,7 @@ internal static class SideProblems
         .. SideFindings.OfFailingJobs(nodes),
         .. SideFindings.OfLeftoverHosts(nodes),
         .. SideFindings.OfPlatformHosts(nodes),
-        .. OfAgentsBeforeGrants(mirrors, nodes),
+        .. UnsupportedAgents.Find(nodes),
     ];
 
     /// <summary>Returns those that make <c>status</c> fail.</summary>
@@ -43,25 +41,4 @@ internal static class SideProblems
             };
         }
     }
-
-    private static IEnumerable<Problem> OfAgentsBeforeGrants(IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<NodeMirrorStatus> nodes)
-    {
-        var old = nodes.Where(node => IsBeforeGrants(node.Status?.Agent?.Version))
-            .ToLookup(node => node.Status!.Mirror, node => node.Key.Name, StringComparer.Ordinal);
-        return
-            from mirror in mirrors
-            where mirror.Spec.PrivateImages == PrivateImages.Verified && old.Contains(mirror.Key.Name)
-            let names = NameList.Join([.. old[mirror.Key.Name].Order(StringComparer.Ordinal)], MaxNames)
-            select new Problem(
-                true,
-                $"RegistryMirror {mirror.Key.Name} has privateImages: Verified, but agents before 0.4.0 cannot check grants: {names}. "
-                + "In an outage they serve their own and other old agents' private images to every pod.",
-                "Finish the rollout, or set spec.agent.image to 0.4.0 or newer.")
-            {
-                Reason = "AgentTooOld",
-            };
-    }
-
-    private static bool IsBeforeGrants(string? version) =>
-        Version.TryParse(version?.Split('-', '+')[0], out var release) && release < new Version(0, 4);
 }

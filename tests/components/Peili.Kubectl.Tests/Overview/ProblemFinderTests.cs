@@ -21,22 +21,51 @@ public sealed class ProblemFinderTests
     public void Where_everything_is_as_it_should_be_there_is_none() => Find(s_operator, [s_mirror], Node("a", Verdict.Compatible, "True", "Mirroring")).ShouldBeEmpty();
 
     [Theory]
-    [InlineData(PrivateImages.Serve, "0.4.0", "Verified would refuse repositories without a grant: reg.test/app", false)]
-    [InlineData(PrivateImages.Serve, "0.4.0", "served without a grant: 3", false)]
-    [InlineData(PrivateImages.Verified, "0.4.0", "the nodes refuse repositories without a grant: reg.test/app", false)]
-    [InlineData(PrivateImages.Verified, "0.3.0", "agents before 0.4.0 cannot check grants: a", true)]
-    public void What_Verified_refuses_is_named_and_an_old_agent_is_wrong(PrivateImages value, string version, string text, bool isWrong)
+    [InlineData(PrivateImages.Serve, "Verified would refuse repositories without a grant: reg.test/app")]
+    [InlineData(PrivateImages.Serve, "served without a grant: 3")]
+    [InlineData(PrivateImages.Verified, "the nodes refuse repositories without a grant: reg.test/app")]
+    public void What_Verified_refuses_is_named(PrivateImages value, string text)
     {
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
         string[] repositories = ["peili.dev/peili-agent", "install.peili.invalid/peili-agent", "reg.test/app"];
         var grants = new GrantsStatus { None = 3, WithoutGrant = [.. repositories], UnverifiedPulls = 3 };
-        var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants, Agent = new AgentStatus { Version = version } };
+        var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants };
         var mirror = s_mirror with { Spec = new RegistryMirrorSpec { PrivateImages = value } };
 
         var problems = Find(s_operator, [mirror], node with { Status = status });
 
         problems.ShouldContain(problem => problem.What.Contains(text, StringComparison.Ordinal));
-        problems.Any(problem => problem.IsWrong).ShouldBe(isWrong);
+        problems.ShouldNotContain(problem => problem.IsWrong);
+    }
+
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.8.3-rc.1+5f3a")]
+    public void An_agent_below_the_oldest_supported_release_is_wrong(string version)
+    {
+        var problem = Find(s_operator, [s_mirror], NodeWithAgent(version)).ShouldHaveSingleItem();
+
+        problem.IsWrong.ShouldBeTrue();
+        problem.What.ShouldEndWith("has agents older than 0.9.0, which are not supported: a.");
+        problem.Next.ShouldContain("spec.agent.image");
+    }
+
+    [Theory]
+    [InlineData("0.9.0")]
+    [InlineData("0.9.0+5f3a")]
+    [InlineData("0.10.0")]
+    [InlineData("")]
+    public void An_agent_of_a_supported_or_unknown_release_is_no_problem(string version) =>
+        Find(s_operator, [s_mirror], NodeWithAgent(version)).ShouldBeEmpty();
+
+    [Fact]
+    public void The_last_agent_of_a_node_without_a_RegistryMirror_is_no_problem()
+    {
+        var node = NodeWithAgent("0.1.0");
+
+        var problems = Find(s_operator, [s_mirror], node with { Status = node.Status! with { Mirror = "" } });
+
+        problems.ShouldNotContain(problem => problem.Reason == "AgentTooOld");
     }
 
     [Fact]
@@ -309,6 +338,12 @@ public sealed class ProblemFinderTests
         Metadata = new ObjectMeta { Name = "default" },
         Status = new RegistryMirrorStatus { Conditions = [.. conditions.Select(each => new Condition { Type = each.Type, Status = each.Status, Reason = each.Reason, Message = $"said of {each.Type}" })] },
     };
+
+    private static NodeMirrorStatus NodeWithAgent(string version)
+    {
+        var node = Node("a", Verdict.Compatible, "True", "Mirroring");
+        return node with { Status = node.Status! with { Mirror = s_mirror.Key.Name, Agent = new AgentStatus { Version = version } } };
+    }
 
     private static NodeMirrorStatus Node(string name, Verdict verdict, string ready, string reason) => new()
     {

@@ -61,15 +61,10 @@ public sealed class SideProblemsTests
         var status = node.Status!;
         var condition = new Condition { Type = "LayersKept", Status = "False", Reason = reason, Message = "Its cause." };
         var finding = new NodeFinding { Reason = reason, Severity = FindingSeverity.Warning, Message = "its cause", Remedy = "Repair it." };
-        var spec = reason switch
-        {
-            "AgentTooOld" => new RegistryMirrorSpec { PrivateImages = PrivateImages.Verified },
-            "NotSwitchedOff" => new RegistryMirrorSpec { Mode = MirrorMode.Inspect },
-            _ => new RegistryMirrorSpec(),
-        };
+        var spec = new RegistryMirrorSpec { Mode = reason == "NotSwitchedOff" ? MirrorMode.Inspect : MirrorMode.Mirror };
         status = reason switch
         {
-            "AgentTooOld" => status with { Agent = new() { Version = "0.3.0" } },
+            "AgentTooOld" => status with { Agent = new() { Version = "0.8.0" } },
             "NotSwitchedOff" => status with { Registries = [new() { Host = "docker.io", State = RegistryState.Mirrored }] },
             "DiskFull" => status with { Conditions = [.. status.Conditions, condition] },
             "SomePeersUnreachable" => status with { Conditions = [.. status.Conditions, condition with { Type = "PeersReachable" }] },

@@ -86,7 +86,6 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
         all.Output.ShouldMatch(@"shop +deployment/web +single:1 +linux/amd64 +1 +eu-1 +OneCopy");
         all.Output.ShouldContain("Incomplete\n  absent:1: no node has it\n  What to do: List the image in an ImageSet");
         all.Output.ShouldContain("1 of 2 workloads could start");
-        all.Output.ShouldContain("1 nodes run agents before 0.3.0");
         agent.Questions.ShouldContain(question => question.Contains("without-zone=eu-2&ref=", StringComparison.Ordinal));
         JsonNode.Parse(web.Output)!["workloads"]!.AsArray().Select(workload => $"{workload!["kind"]} {workload["verdict"]}")
             .ShouldBe(["Sandbox Safe", "Deployment OneCopy"]);
