@@ -1,5 +1,4 @@
 using Peili.AgentApi.Reports.Coverage;
-using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
@@ -12,7 +11,6 @@ internal sealed class CopiesClient(
     Installation installation,
     IReadOnlyList<Agent> agents,
     IReadOnlyList<Node> nodes,
-    IReadOnlyList<NodeMirrorStatus> statuses,
     Exclusions exclusions,
     Progress progress)
 {
@@ -21,31 +19,19 @@ internal sealed class CopiesClient(
 
     /// <summary>Longer than an agent's own deadline.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
-    private static readonly Version s_firstRelease = new(0, 3, 0);
-
-    /// <summary>Returns true if a node's agent is of a release without <c>/copies</c>.</summary>
-    public static bool IsOlder(NodeMirrorStatus node) =>
-        Version.TryParse(node.Status?.Agent?.Version.Split('-', '+')[0], out var version) && version < s_firstRelease;
 
     /// <summary>Asks for the images of each architecture, and for the sandbox image on each.</summary>
     public async Task<PoolAnswer> AskAsync(
         AgentPool pool, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
     {
-        var older = statuses.Where(IsOlder).Select(status => status.Metadata.Name).ToHashSet(StringComparer.Ordinal);
         var excluded = nodes.Where(exclusions.Contains).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         var members = agents.Where(agent => agent.Pod.Metadata.Labels is { } labels
             && labels.GetValueOrDefault(Node.MirrorLabel) == pool.Mirror
             && labels.GetValueOrDefault(Node.FlavorLabel) == pool.Flavor).ToList();
         try
         {
-            if (members.Count > 0 && members.TrueForAll(agent => older.Contains(agent.Node)))
-            {
-                throw new AgentException(
-                    $"all agents of RegistryMirror {pool.Mirror} are older than {s_firstRelease}: upgrade one of them");
-            }
-
             // The directory lists the holders in the zone of the asking agent first.
-            var candidates = members.Where(agent => !older.Contains(agent.Node)).OrderBy(agent => excluded.Contains(agent.Node));
+            var candidates = members.OrderBy(agent => excluded.Contains(agent.Node));
             return await AgentDirectory.AskAnyAsync(
                 installation, candidates, progress, connection => AskAsync(connection, images, cancellationToken), cancellationToken,
                 s_timeout);

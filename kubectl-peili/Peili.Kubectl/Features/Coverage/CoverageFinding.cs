@@ -72,7 +72,7 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         {
             PullObstacle.None when copies.OnlyOn is not null => finding with { Remedy = "Load it again: kubectl peili load --copies 2." },
             PullObstacle.MissingBlobs or PullObstacle.PlatformNotHeld => finding with { Remedy = LoadIt },
-            PullObstacle.NoHolder or PullObstacle.TagNotResolved or PullObstacle.NotPublic or PullObstacle.RegistryNotProbed =>
+            PullObstacle.NoHolder or PullObstacle.TagNotResolved or PullObstacle.NotPublic =>
                 new(CoverageVerdict.Incomplete, "no node has it as a loaded image", LoadIt),
             _ => finding,
         };
@@ -176,9 +176,6 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         PullObstacle.NotPublic => new(
             CoverageVerdict.RefusedByPolicy, "privateImages is Refuse, and it is not listed as public",
             $"If every pod may use the image, add it to spec.publicImages of RegistryMirror {mirror}."),
-        PullObstacle.RegistryNotProbed => new(
-            CoverageVerdict.Unknown, "on this platform, a pull by digest needs another image of its registry on the node",
-            "Name the image by tag, or bring an image of that registry to every node with an ImageSet."),
         PullObstacle.NoHolder => new(CoverageVerdict.Incomplete, "no node has it", KeepCopies),
         PullObstacle.PlatformNotBuilt => new(
             CoverageVerdict.Incomplete, $"it is not built for {nodes.Platform}",

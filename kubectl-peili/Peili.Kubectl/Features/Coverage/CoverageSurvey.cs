@@ -70,7 +70,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
             })
             .ToList();
         var questions = plan.ListQuestions().Concat(newNodes.SelectMany(node => node.ListQuestions(), (node, one) => (node.Pool, one)));
-        var client = new CopiesClient(installation, agents, nodes, statuses, exclusions, progress);
+        var client = new CopiesClient(installation, agents, nodes, exclusions, progress);
         var answers = await AskAsync(client, questions, cancellationToken);
 
         var report = plan.Evaluate(answers);
@@ -89,7 +89,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
                 .. ChecksSandbox ? outdatedSandboxes : [],
                 .. webhooks.Warnings,
             ],
-            Notes = [.. report.Notes, .. NotesOf(listing, statuses.Count(CopiesClient.IsOlder)), .. webhooks.Notes, .. skipped],
+            Notes = [.. report.Notes, .. NotesOf(listing), .. webhooks.Notes, .. skipped],
         };
     }
 
@@ -98,17 +98,11 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         ? ["no workload was found: check the namespace and the selector"]
         : listing.Unread;
 
-    private static IEnumerable<string> NotesOf(WorkloadListing listing, int olderAgents)
-    {
-        string[] older = olderAgents == 0 ? [] :
-            [$"{olderAgents} nodes run agents before 0.3.0. Their copies count, but pulls on these nodes may differ from the prediction."];
-        return
-        [
-            .. NameList.Note("These objects may start pods, but have neither a pod nor a template, so they are left out", listing.Opaque),
-            .. NameList.Note("These kinds could not be listed, so their objects are left out unless they have pods", listing.UnreadKinds),
-            .. older,
-        ];
-    }
+    private static IEnumerable<string> NotesOf(WorkloadListing listing) =>
+    [
+        .. NameList.Note("These objects may start pods, but have neither a pod nor a template, so they are left out", listing.Opaque),
+        .. NameList.Note("These kinds could not be listed, so their objects are left out unless they have pods", listing.UnreadKinds),
+    ];
 
     private static async Task<Dictionary<AgentPool, PoolAnswer>> AskAsync(
         CopiesClient client, IEnumerable<(AgentPool Pool, ImageQuestion Question)> questions, CancellationToken cancellationToken)

@@ -101,7 +101,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
     /// <summary>The bootstrap listener serves its images whatever the policies for pods say, so only their parts count.</summary>
     private static PullObstacle WithoutPolicies(ImageCopies copies) => copies switch
     {
-        { Obstacle: PullObstacle.None or PullObstacle.RegistryNotProbed } or { Copies.Count: > 0 } => PullObstacle.None,
+        { Obstacle: PullObstacle.None } or { Copies.Count: > 0 } => PullObstacle.None,
         { MissingBlobs: > 0 } => PullObstacle.MissingBlobs,
         { Obstacle: PullObstacle.NotPublic, Digest: null, Silent.Count: 0 } => PullObstacle.NoHolder,
         { Obstacle: PullObstacle.NotPublic } => PullObstacle.Unsure,

@@ -21,9 +21,6 @@ internal enum PullObstacle
     /// <summary><c>--private-images</c> is <c>Refuse</c>, and it is not listed as public.</summary>
     NotPublic,
 
-    /// <summary>It has a digest, and an agent before 0.4.0 probes its registry only if the node has another image of it.</summary>
-    RegistryNotProbed,
-
     /// <summary>No node has the tag or the digest from this registry and repository.</summary>
     NoHolder,
 

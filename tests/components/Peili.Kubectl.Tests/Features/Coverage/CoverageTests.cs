@@ -111,12 +111,12 @@ public sealed class CoverageTests : IClassFixture<Scene>, IAsyncLifetime
     [Fact]
     public async Task Without_an_answering_agent_the_verdicts_are_unknown()
     {
-        using var agent = new AgentStandIn(copies: s_report).Forwarding(broken: "agent-b");
+        using var agent = new AgentStandIn(copies: s_report).Forwarding(broken: ["agent-a", "agent-b"]);
 
         var result = await RunAsync(agent, "-n", "shop");
 
         result.Output.ShouldMatch(@"deployment/web +web:1 +linux/amd64 +- +- +Unknown");
-        result.Output.ShouldContain("kubectl port-forward to pod agent-b ended");
+        result.Output.ShouldMatch("kubectl port-forward to pod agent-[ab] ended");
         result.ExitCode.ShouldBe(3);
     }
 
