@@ -32,7 +32,7 @@ public sealed record ByteCounters
     [JsonNumberHandling(AsString)]
     public long FromLocal { get; init; }
 
-    /// <summary>Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.</summary>
+    /// <summary>Bytes that containerd pulled from upstream or another mirror.</summary>
     [Length(20)]
     [Pattern(Patterns.DecimalNumber, Patterns.DecimalNumberMessage)]
     [JsonNumberHandling(AsString)]

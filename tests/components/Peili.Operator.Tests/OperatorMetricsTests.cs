@@ -63,7 +63,8 @@ public sealed class OperatorMetricsTests(SharedControlPlane shared)
 
         agent.Change(each => each.FromPeers += 5_000_000);
         await Eventually.IsTrueAsync(
-            async () => FindValue(scraped = await ScrapeAsync(scene), "peili_operator_pulled_bytes_total", ("source", "peer")) == 5_000_000, "what its agent got is counted at once");
+            async () => FindValue(scraped = await ScrapeAsync(scene), "peili_operator_pulled_bytes_total", ("source", "peer")) == agent.FromPeers,
+            "what its agent got is counted at once");
         Value(scraped, "peili_operator_leader").ShouldBe(1);
         Value(scraped, "peili_operator_synced").ShouldBe(1);
         Value(scraped, "peili_operator_mirrors", ("ready", "true")).ShouldBe(1);

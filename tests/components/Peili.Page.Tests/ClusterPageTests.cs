@@ -108,13 +108,12 @@ public sealed class ClusterPageTests(Browser browser)
         visit.Faults.ShouldBeEmpty();
     }
 
-    [Theory]
-    [InlineData(700L, "20 % of all pulled bytes", "800 B")]
-    [InlineData(null, "", "unknown")]
-    public async Task Share_from_other_nodes_counts_the_bytes_from_upstream(long? secondFromUpstream, string share, string upstream)
+    [Fact]
+    public async Task Share_from_other_nodes_counts_the_bytes_from_upstream()
     {
+        const string Share = "20 % of all pulled bytes";
         var view = ClusterScene.Cluster(2);
-        long?[] fromUpstream = [100, secondFromUpstream];
+        long[] fromUpstream = [100, 700];
         view = view with
         {
             Statuses = [.. view.Statuses.Zip(fromUpstream, (node, bytes) => node with
@@ -127,9 +126,9 @@ public sealed class ClusterPageTests(Browser browser)
         await using var cluster = await ClusterScene.StartAsync(() => view, savings);
         await using var visit = await browser.OpenAsync(cluster.Page, shows: Shows);
 
-        await Assertions.Expect(visit["#facts div:has(dt:text('From other nodes')) dd"]).ToHaveTextAsync($"200 B{share}");
-        await Assertions.Expect(visit["#savings-body .facts dd"].First).ToHaveTextAsync($"200 B{share}");
-        await Assertions.Expect(visit["#savings-body .facts dd"].Last).ToContainTextAsync(upstream);
+        await Assertions.Expect(visit["#facts div:has(dt:text('From other nodes')) dd"]).ToHaveTextAsync($"200 B{Share}");
+        await Assertions.Expect(visit["#savings-body .facts dd"].First).ToHaveTextAsync($"200 B{Share}");
+        await Assertions.Expect(visit["#savings-body .facts dd"].Last).ToContainTextAsync("800 B");
         visit.Faults.ShouldBeEmpty();
     }
 

@@ -171,8 +171,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
-            Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
+            Bytes = new Bytes { Start = 1, FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
+        reply.Bytes.Registries.Add(new RegistryBytes { Host = "docker.io", Peer = FromPeers, Upstream = reply.Bytes.FromUpstream });
         if (NodeAddress is { } nodeAddress)
         {
             reply.NodeAddress = nodeAddress;

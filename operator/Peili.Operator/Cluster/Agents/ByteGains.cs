@@ -5,18 +5,10 @@ namespace Peili.Operator.Cluster.Agents;
 /// <summary>Computes what containerd has pulled on a node since the bytes of its agent were counted last.</summary>
 internal static class ByteGains
 {
-    /// <summary>Stands for all registries of an agent before 0.8.0.</summary>
-    private const string UnknownRegistry = "unknown";
-
     /// <param name="before">The agent's last reply to this leader; null for none.</param>
     /// <param name="now">Its new reply.</param>
     public static IReadOnlyList<RegistryBytes> Between(Bytes? before, Bytes now)
     {
-        if (now.Start == 0)
-        {
-            return [Subtract(TotalOf(now), TotalOf(FindBaseline(before, now)))];
-        }
-
         // The leader's own record comes first, because the agent cannot know whether its last reply has arrived.
         var counted = before?.Start == now.Start ? before.Registries : now.Counted;
         return [.. now.Registries.Select(registry => Subtract(registry, counted.FirstOrDefault(other => other.Host == registry.Host)))];
@@ -30,23 +22,11 @@ internal static class ByteGains
     {
         if (before is null)
         {
-            return now.Start != 0 && now.Counted.Count == 0 ? new Bytes() : now;
+            return now.Counted.Count == 0 ? new Bytes() : now;
         }
 
-        var hasFallen = before.FromPeers > now.FromPeers || before.FromLocal > now.FromLocal || before.ToPeers > now.ToPeers
-            || before.FromUpstream > now.FromUpstream;
-        var isNewStart = before.Start != now.Start || (now.Start == 0 && hasFallen);
-        return isNewStart ? new Bytes() : before;
+        return before.Start == now.Start ? before : new Bytes();
     }
-
-    private static RegistryBytes TotalOf(Bytes bytes) => new()
-    {
-        Host = UnknownRegistry,
-        Local = bytes.FromLocal,
-        Peer = bytes.FromPeers - bytes.FromRelay,
-        Relay = bytes.FromRelay,
-        Upstream = bytes.FromUpstream,
-    };
 
     private static RegistryBytes Subtract(RegistryBytes now, RegistryBytes? before) => before is null ? now : new RegistryBytes
     {

@@ -42,6 +42,6 @@ internal sealed record ClusterView(
         FromRelay = bytes.FromRelay,
         ToPeers = bytes.ToPeers,
         FromLocal = bytes.FromLocal,
-        FromUpstream = bytes.HasFromUpstream ? bytes.FromUpstream : null,
+        FromUpstream = bytes.FromUpstream,
     };
 }

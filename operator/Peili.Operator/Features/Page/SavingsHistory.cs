@@ -21,11 +21,10 @@ internal sealed class SavingsHistory(ReadCluster read, TimeProvider time)
         var nodes = Counters().Values;
         lock (_lock)
         {
-            // A partial sum of upstream's bytes would overstate the savings.
             return new SavingsReport(
                 nodes.Sum(node => node.FromPeers),
                 nodes.Sum(node => node.FromLocal),
-                nodes.All(node => node.FromUpstream is not null) ? nodes.Sum(node => node.FromUpstream) : null,
+                nodes.Sum(node => node.FromUpstream ?? 0),
                 [.. Buckets()]);
         }
     }

@@ -43,7 +43,7 @@ internal static class NodeStatusReport
                     FromRelay = Rounded(bytes.FromRelay),
                     ToPeers = Rounded(bytes.ToPeers),
                     FromLocal = Rounded(bytes.FromLocal),
-                    FromUpstream = bytes.HasFromUpstream ? Rounded(bytes.FromUpstream) : null,
+                    FromUpstream = Rounded(bytes.FromUpstream),
                 }
                 : before?.Bytes,
             LastMirroredAt = reply is { LastMirrored: > 0 } ? ToMinute(reply.LastMirrored) : before?.LastMirroredAt,

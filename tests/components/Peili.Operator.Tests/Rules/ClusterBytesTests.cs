@@ -28,13 +28,6 @@ public sealed class ClusterBytesTests
     public void A_restarted_agent_counts_from_zero_although_it_has_overtaken_its_last_start() =>
         Gain(Report(start: 1, peer: 50), Report(start: 2, peer: 70)).ShouldBe(70);
 
-    [Theory]
-    [InlineData(null, 0)]
-    [InlineData(50, 20)]
-    [InlineData(90, 70)]
-    public void An_older_agent_counts_by_its_totals(int? before, long expected) =>
-        Gain(before is null ? null : new Bytes { FromPeers = before.Value }, new Bytes { FromPeers = 70 }).ShouldBe(expected);
-
     [Fact]
     public void A_new_series_shows_zero_twice()
     {

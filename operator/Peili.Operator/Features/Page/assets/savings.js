@@ -15,9 +15,7 @@ function draw(savings) {
   const facts = drawFacts([
     [key('from-peers', 'From other nodes'), bytes(fromPeers), shareOfPulled(fromPeers, savings)],
     [key('from-local', 'From the node’s own store'), bytes(fromLocal), shareOfPulled(fromLocal, savings)],
-    fromUpstream == null
-      ? ['From upstream', 'unknown', 'not reported by every agent']
-      : ['From upstream', bytes(fromUpstream), shareOfPulled(fromUpstream, savings)],
+    ['From upstream', bytes(fromUpstream), shareOfPulled(fromUpstream, savings)],
   ], 'four');
   const highest = Math.max(...buckets.map(sum), 1);
   const total = buckets.reduce((all, bucket) => all + sum(bucket), 0);
