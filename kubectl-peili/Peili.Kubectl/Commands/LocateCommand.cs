@@ -76,7 +76,7 @@ internal static class LocateCommand
             return ExitStatus.Success;
         }
 
-        var isIncomplete = unasked.Count > 0 || report.IsSample == true || report.Holders.Any(holder => holder.Holds is null);
+        var isIncomplete = unasked.Count > 0 || report.IsSample || report.Holders.Any(holder => holder.Holds is null);
         return isIncomplete ? ExitStatus.CouldNotTell : ExitStatus.Wrong;
     }
 

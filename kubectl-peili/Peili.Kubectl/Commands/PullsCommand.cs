@@ -110,8 +110,8 @@ internal static class PullsCommand
         {
             await using var connection = await AgentConnection.OpenAsync(installation, agent, cancellationToken);
             var (_, status) = await connection.GetAsync("/status", AgentStatusJson.Default.AgentStatus, cancellationToken);
-            IReadOnlyList<PullReport> pulls = [.. (status.Pulls ?? []).Where(pull => pod?.Contains(pull.Image) != false)];
-            return new NodePulls(agent.Node, pulls, status.Pulls is null ? $"agent {status.Version} records no pulls: upgrade it" : null);
+            IReadOnlyList<PullReport> pulls = [.. status.Pulls.Where(pull => pod?.Contains(pull.Image) != false)];
+            return new NodePulls(agent.Node, pulls, null);
         }
         catch (AgentException exception)
         {

@@ -21,7 +21,7 @@ internal static class StatusTable
             page.Paragraph(new Cell($"What to do: {advice}", Tint.Yellow));
         }
 
-        WriteProblems(status.Problems ?? [], page);
+        WriteProblems(status.Problems, page);
         WriteMembers(status.Overlay.Members, page);
         WriteTransfers(status.Active, page);
     }
@@ -32,7 +32,7 @@ internal static class StatusTable
         return
         [
             ("node", status.NodeName),
-            ("agent", status.NotReady is { } reason ? new Cell($"{status.Version}, NOT READY: {reason}", Tint.Red) : $"{status.Version}, ready{Since(status.Started)}"),
+            ("agent", status.NotReady is { } reason ? new Cell($"{status.Version}, NOT READY: {reason}", Tint.Red) : $"{status.Version}, ready since {Time(status.Started)}"),
             ("containerd", containerd.Connected
                 ? $"{containerd.Version}, {containerd.Images} images, {containerd.Digests} blobs in {containerd.ContentRoot}"
                 : new Cell($"NOT CONNECTED: {containerd.LastError}", Tint.Red)),
@@ -42,7 +42,7 @@ internal static class StatusTable
             ("overlay", $"{overlay.Address}{(overlay.Zone.Length > 0 ? $", zone {overlay.Zone}" : string.Empty)}, {(overlay.Sealed ? "encrypted" : "INSECURE")}, {overlay.Announced} blobs and tags announced"),
             .. overlay.NameTakenBy is { } twin ? One("", new Cell($"NAME TAKEN: the agent at {twin} has the same name; change the --node-name of one of them", Tint.Red)) : [],
             ("members", Members(overlay.Members)),
-            .. (status.Upstreams ?? []).Where(registry => isWide || !registry.IsUp).Select(registry => ("upstream", Upstream(registry))),
+            .. status.Upstreams.Where(registry => isWide || !registry.IsUp).Select(registry => ("upstream", Upstream(registry))),
             ("bytes", $"{ByteCount.Format(transfers.LocalBytes)} to containerd from this node, {ByteCount.Format(transfers.PeerBytes)} from others; {ByteCount.Format(transfers.UploadedBytes)} to others"),
             ("transfers", $"{status.Active.Count} active, {transfers.Resumptions} resumed from another source, {transfers.WrongDigests} with corrupt data, {transfers.Misses} misses"),
             .. overlay.Dropped.Count > 0 ? One("dropped", Counts(overlay.Dropped) + " datagrams") : [],
@@ -69,8 +69,9 @@ internal static class StatusTable
     }
 
     private static Cell Upstream(UpstreamReport registry) => registry.IsUp
-        ? new Cell($"{registry.Registry} is up{Since(registry.Since)}", Tint.None)
-        : new Cell($"{registry.Registry} is DOWN{Since(registry.Since)}, {registry.Reason}: {registry.Message.ReplaceLineEndings(" ")}",
+        ? new Cell($"{registry.Registry} is up since {Time(registry.Since)}", Tint.None)
+        : new Cell(
+            $"{registry.Registry} is DOWN since {Time(registry.Since)}, {registry.Reason}: {registry.Message.ReplaceLineEndings(" ")}",
             Tint.Red);
 
     private static (string Label, Cell Value)[] One(string label, Cell value) => [(label, value)];
@@ -127,8 +128,6 @@ internal static class StatusTable
         "dead" => Tint.Red,
         _ => Tint.None,
     };
-
-    private static string Since(DateTimeOffset? started) => started is { } time ? $" since {Time(time)}" : string.Empty;
 
     private static string Time(DateTimeOffset time) => time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 

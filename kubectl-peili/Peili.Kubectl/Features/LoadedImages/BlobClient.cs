@@ -111,17 +111,14 @@ internal sealed class BlobClient : IAsyncDisposable
         using var deadline = new CancellationTokenSource(s_reportTimeout);
         using var request = new HttpRequestMessage(HttpMethod.Get, route);
         var json = "";
+        await CallAsync(request, async (body, either) => json = await ReadTextAsync(body, either), deadline, cancellationToken);
         try
         {
-            await CallAsync(request, async (body, either) => json = await ReadTextAsync(body, either), deadline, cancellationToken);
             return JsonSerializer.Deserialize(json, type) ?? throw new JsonException("null");
         }
-        catch (Exception failure) when (failure is JsonException or AgentException { StatusCode: HttpStatusCode.NotFound })
+        catch (JsonException failure)
         {
-            throw new AgentException($"the agent of node {_node} does not report that; upgrade it to this plugin's version", failure)
-            {
-                StatusCode = HttpStatusCode.NotFound,
-            };
+            throw new AgentException($"the agent of node {_node} sent an invalid response to {route}: {failure.Message}", failure);
         }
     }
 

@@ -11,9 +11,9 @@ namespace Peili.AgentApi.Reports.Status;
 /// <param name="Active">Transfers going on.</param>
 /// <param name="Started">When the agent was started.</param>
 /// <param name="LastMirrored">When the last transfer between this node and another ended; null for never.</param>
-/// <param name="Upstreams">Upstream registries that the agent has tested; null from agents before 0.3.0.</param>
-/// <param name="Pulls">The recent pulls, the newest first; null from agents before 0.3.0.</param>
-/// <param name="Problems">Findings and failing jobs that need a person; null from agents before 0.7.0.</param>
+/// <param name="Upstreams">Upstream registries that the agent has tested.</param>
+/// <param name="Pulls">The recent pulls, the newest first.</param>
+/// <param name="Problems">Findings and failing jobs that need a person.</param>
 internal sealed record AgentStatus(
     string Version,
     string NodeName,
@@ -23,8 +23,8 @@ internal sealed record AgentStatus(
     TransferTotals Transfers,
     RelayStatus Relay,
     IReadOnlyList<TransferStatus> Active,
-    DateTimeOffset? Started = null,
-    DateTimeOffset? LastMirrored = null,
-    IReadOnlyList<UpstreamReport>? Upstreams = null,
-    IReadOnlyList<PullReport>? Pulls = null,
-    IReadOnlyList<ProblemReport>? Problems = null);
+    DateTimeOffset Started,
+    DateTimeOffset? LastMirrored,
+    IReadOnlyList<UpstreamReport> Upstreams,
+    IReadOnlyList<PullReport> Pulls,
+    IReadOnlyList<ProblemReport> Problems);

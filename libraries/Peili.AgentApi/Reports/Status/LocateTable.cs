@@ -72,7 +72,7 @@ internal static class LocateTable
             page.Paragraph(withheldWarning);
         }
 
-        if (report.IsSample ?? !report.Complete)
+        if (report.IsSample)
         {
             page.Paragraph("(the holders are only sampled, so there may be more)");
         }

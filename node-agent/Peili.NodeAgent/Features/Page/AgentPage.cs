@@ -77,7 +77,7 @@ internal sealed class AgentPage : IOperationsRoutes
             new PagePart("summary", JsonSerializer.SerializeToUtf8Bytes(Summarize(status), PageJson.Default.PageSummary)),
             new PagePart("members", JsonSerializer.SerializeToUtf8Bytes(status.Overlay.Members, PageJson.Default.IReadOnlyListMemberReport)),
             new PagePart("transfers", JsonSerializer.SerializeToUtf8Bytes(Transfers(status), PageJson.Default.PageTransfers)),
-            new PagePart("pulls", JsonSerializer.SerializeToUtf8Bytes([.. status.Pulls!.Take(MaxPulls)], PageJson.Default.PullReportArray)),
+            new PagePart("pulls", JsonSerializer.SerializeToUtf8Bytes([.. status.Pulls.Take(MaxPulls)], PageJson.Default.PullReportArray)),
             new PagePart("check", ReadCheck()),
             new PagePart("problems", JsonSerializer.SerializeToUtf8Bytes(_problems.Read(), PageJson.Default.IReadOnlyListProblem)),
         ];
@@ -101,7 +101,7 @@ internal sealed class AgentPage : IOperationsRoutes
                 Overlay = status.Overlay with { Members = [], BytesSent = 0, Lookups = 0, LookupsHedged = 0 },
                 Relay = new RelayStatus(0, 0),
                 Active = [],
-                Pulls = null,
+                Pulls = [],
             },
             _hosts?.State.Step.ToString(),
             _hosts?.State.Reason,

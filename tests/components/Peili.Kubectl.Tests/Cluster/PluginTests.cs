@@ -14,7 +14,11 @@ namespace Peili.Kubectl.Tests.Cluster;
 [Collection(nameof(Scene))]
 public sealed class PluginTests : IClassFixture<Scene>
 {
-    private static readonly LocateReport s_located = new("docker.io/library/redis:7", true, [new HolderReport("node-a", "10.0.0.1:29951", "", true, true), new HolderReport("node-b", "10.0.0.2:29951", "a", true, null)]);
+    private static readonly LocateReport s_located = new(
+        "docker.io/library/redis:7",
+        true,
+        [new HolderReport("node-a", "10.0.0.1:29951", "", true, true), new HolderReport("node-b", "10.0.0.2:29951", "a", true, null)],
+        Trackers: []);
 
     private static readonly CheckReport s_checked = new()
     {

@@ -16,9 +16,10 @@ public sealed class PullsTests : IClassFixture<Scene>
     private static readonly Dictionary<string, long> s_none = [];
 
     private static readonly AgentStatus s_status = new(
-        "0.2.0", "node-a", null, new ContainerdStatus(true, default, null, null, null, 0, 0),
+        "1.2.3", "node-a", null, new ContainerdStatus(true, default, null, null, null, 0, 0),
         new OverlayStatus(null, "", true, null, 0, 0, 0, 0, 0, s_none, s_none, []), new TransferTotals(0, 0, 0, 0, 0, 0),
-        new RelayStatus(0, 0), [], Pulls: [PullOf("docker.io/library/redis:7"), PullOf("docker.io/library/redis:6"), PullOf(Pinned)]);
+        new RelayStatus(0, 0), [], DateTimeOffset.UnixEpoch, LastMirrored: null, Upstreams: [],
+        Pulls: [PullOf("docker.io/library/redis:7"), PullOf("docker.io/library/redis:6"), PullOf(Pinned)], Problems: []);
 
     private readonly Scene _scene;
 
@@ -101,16 +102,6 @@ public sealed class PullsTests : IClassFixture<Scene>
 
         bare.OutputOrThrow("pulls").ShouldMatch("pod default/db-0, on node node-a.\n.*use --pod twin/db-0\n$");
         qualified.OutputOrThrow("pulls").ShouldEndWith("pod twin/db-0, on node node-a.\n");
-    }
-
-    [Fact]
-    public async Task An_older_agent_is_reported_as_such()
-    {
-        using var agent = new AgentStandIn(status: s_status with { Pulls = null }).Forwarding();
-
-        var pulls = await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--node", "node-a");
-
-        (pulls.ExitCode, pulls.Output).ShouldBe((3, "node node-a: agent 0.2.0 records no pulls: upgrade it\n"));
     }
 
     private static PullReport PullOf(string image) => new(

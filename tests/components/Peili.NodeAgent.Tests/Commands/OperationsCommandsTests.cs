@@ -24,7 +24,12 @@ public sealed class OperationsCommandsTests
             ]),
         new TransferTotals(1024, 2048, 0, 1, 2, 3),
         new RelayStatus(1, 2),
-        []);
+        [],
+        DateTimeOffset.UnixEpoch,
+        LastMirrored: null,
+        Upstreams: [],
+        Pulls: [],
+        Problems: []);
 
     [Fact]
     public async Task Status_says_what_is_wrong_and_ends_with_1()
@@ -79,7 +84,10 @@ public sealed class OperationsCommandsTests
             new HolderReport("node-2", "10.0.0.2:1", "", Announced: false, Holds: true),
             new HolderReport("node-3", "10.0.0.3:1", "", Announced: true, Holds: false),
             new HolderReport("node-4", "10.0.0.4:1", "", Announced: true, Holds: null),
-        ]);
+        ], Trackers: [])
+        {
+            IsSample = true,
+        };
 
         var (status, output, _) = await RunAsync(JsonSerializer.Serialize(report, AgentStatusJson.Default.LocateReport), "locate", "redis:7");
 

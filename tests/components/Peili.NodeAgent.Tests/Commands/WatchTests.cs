@@ -24,12 +24,16 @@ public sealed class WatchTests
         new TransferTotals(0, 0, 0, 0, 0, 0),
         new RelayStatus(0, 0),
         [],
-        new DateTimeOffset(2026, 1, 1, 12, 0, 0, TimeSpan.Zero));
+        new DateTimeOffset(2026, 1, 1, 12, 0, 0, TimeSpan.Zero),
+        LastMirrored: null,
+        Upstreams: [],
+        Pulls: [],
+        Problems: []);
 
     private static readonly AgentStatus s_restarted = s_status with
     {
         Overlay = s_status.Overlay with { Members = [s_status.Overlay.Members[0] with { State = "alive" }] },
-        Started = s_status.Started!.Value.AddHours(1),
+        Started = s_status.Started.AddHours(1),
     };
 
     private int _asked;
