@@ -62,18 +62,15 @@ internal sealed class Installation(ApiClient client, ClusterConfiguration config
     public async Task<IReadOnlyList<RegistryMirror>> ReadMirrorsAsync(CancellationToken cancellationToken) =>
         ByName(await ReadOwnAsync(CrdKinds.RegistryMirror, cancellationToken));
 
-    /// <summary>The ImageSets, by name; none where the definitions are of a release without them.</summary>
-    public async Task<IReadOnlyList<ImageSet>> ReadImageSetsAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return ByName((await client.ListAsync(CrdKinds.ImageSet, new ListOptions(), cancellationToken)).Items);
-        }
-        catch (ApiException exception) when (exception.IsNotFound)
-        {
-            return [];
-        }
-    }
+    /// <summary>The ImageSets, by name.</summary>
+    /// <exception cref="IOException">The cluster does not know the kind.</exception>
+    public async Task<IReadOnlyList<ImageSet>> ReadImageSetsAsync(CancellationToken cancellationToken) =>
+        ByName(await ReadOwnAsync(CrdKinds.ImageSet, cancellationToken));
+
+    /// <summary>The LoadedImages, in the API server's order.</summary>
+    /// <exception cref="IOException">The cluster does not know the kind.</exception>
+    public Task<IReadOnlyList<LoadedImage>> ReadLoadedImagesAsync(CancellationToken cancellationToken) =>
+        ReadOwnAsync(CrdKinds.LoadedImage, cancellationToken);
 
     /// <summary>What is known of each node, by name.</summary>
     /// <exception cref="IOException">The cluster does not know the kind.</exception>

@@ -2,7 +2,6 @@ using Peili.Crds;
 using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
 using Peili.Kubectl.Status.Overview;
-using Peili.Kubernetes.Rest;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.LoadedImages;
@@ -14,7 +13,8 @@ internal static class LoadedImageProblems
 
     public static async Task<FeatureStatus> ReadStatusAsync(StatusInputs inputs, CancellationToken cancellationToken)
     {
-        var loaded = await Allowed.OrNullAsync(ListAsync(inputs.Installation, cancellationToken), "the LoadedImages", inputs.Unread);
+        var reading = inputs.Installation.ReadLoadedImagesAsync(cancellationToken);
+        var loaded = await Allowed.OrNullAsync(reading, "the LoadedImages", inputs.Unread);
         if (loaded is null)
         {
             return new FeatureStatus([]);
@@ -80,18 +80,5 @@ internal static class LoadedImageProblems
         var parts = degraded.Message.Split(LoadedImageStatus.RemedySeparator, 2);
         var remedy = parts.ElementAtOrDefault(1) ?? "";
         return new Problem(ImagesTable.HasProblem(image), $"Loaded image {image.Spec.Image}, {degraded.Reason}: {parts[0]}", remedy);
-    }
-
-    private static async Task<IReadOnlyList<LoadedImage>> ListAsync(Installation installation, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken)).Items;
-        }
-        catch (ApiException unknown) when (unknown.IsNotFound)
-        {
-            // The definitions are older than 0.4.0.
-            return [];
-        }
     }
 }

@@ -21,15 +21,8 @@ internal static class LoadedImages
     /// <exception cref="IOException">The cluster does not know the kind.</exception>
     public static async Task<IReadOnlyList<LoadedImage>> ListAsync(Installation installation, CancellationToken cancellationToken)
     {
-        try
-        {
-            var list = await installation.Client.ListAsync(CrdKinds.LoadedImage, new ListOptions(), cancellationToken);
-            return [.. list.Items.OrderBy(image => image.Spec.Image, StringComparer.Ordinal)];
-        }
-        catch (ApiException unknown) when (unknown.IsNotFound)
-        {
-            throw new IOException($"{installation.Server} has no loadedimages.peili.dev: install Peili 0.4.0 or newer", unknown);
-        }
+        var images = await installation.ReadLoadedImagesAsync(cancellationToken);
+        return [.. images.OrderBy(image => image.Spec.Image, StringComparer.Ordinal)];
     }
 
     /// <summary>Finds an image by the name that pods use.</summary>
