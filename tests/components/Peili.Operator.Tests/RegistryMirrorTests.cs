@@ -529,9 +529,7 @@ public sealed class RegistryMirrorTests(SharedControlPlane shared)
 
         await scene.PodIsAsync("peili-cleanup-a", exists: true);
         (await scene.KubectlAsync("get", "pod", "peili-cleanup-a", "-n", OperatorScene.Namespace, "-o", "jsonpath={.spec.nodeName} {.spec.containers[0].args}"))
-            .ShouldBe("""a ["cleanup","--host-root=/host","--state-path=/var/lib/peili"]""");
-        (await scene.KubectlAsync("get", "pod", "peili-cleanup-a", "-n", OperatorScene.Namespace, "-o", "jsonpath={..env}"))
-            .ShouldBe("""[{"name":"PEILI_KEEP_CONFIGURED","value":"true"}]""");
+            .ShouldBe("""a ["cleanup","--host-root=/host","--state-path=/var/lib/peili","--keep-configured"]""");
         (await scene.MirrorAsync()).ShouldNotBeNull("it waits for that");
         await scene.EndPodAsync("peili-cleanup-a", "Succeeded", 0);
         await Eventually.IsTrueAsync(async () => await scene.MirrorAsync() is null, "it goes");

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Flavors;
@@ -46,11 +45,8 @@ internal sealed class NodeCleanup(ClusterCache cache, ClusterWriter writer, Even
             // An agent that still runs would write its hosts files again.
             if (pod is null && cache.AgentPodOn(node.Name) is null)
             {
-                var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, "--state-path=/var/lib/peili");
-
-                // As a variable, because the image may be of a release that would refuse the option.
-                var keepConfigured = new JsonObject { ["name"] = "PEILI_KEEP_CONFIGURED", ["value"] = "true" };
-                rendered["spec"]!["containers"]![0]!["env"] = new JsonArray(keepConfigured);
+                string[] arguments = ["--state-path=/var/lib/peili", "--keep-configured"];
+                var rendered = HostPod.Render("cleanup", options.Namespace, mirror, node.Name, owner, image, arguments);
                 await writer.ApplyFirstAdmittedAsync(HostPod.Kind, PodResources.Variants(rendered, owner), cancellationToken);
             }
             else if (pod?.LacksImage == true && image != options.AgentImage)

@@ -135,7 +135,7 @@ internal sealed class Remediation(ClusterCache cache, ClusterWriter writer, Even
 
     private JsonObject Render(RegistryMirror mirror, Node node, Flavor flavor, string image, bool defersRestart)
     {
-        // An agent of 0.1.0 takes the state path as its own, not as the host's.
+        // The command writes its backups to the state path as given, so the path must lead into the host's mount.
         var containerd = mirror.Spec.Containerd;
         string[] said =
         [
