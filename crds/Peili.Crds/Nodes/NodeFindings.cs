@@ -8,7 +8,7 @@ public static class NodeFindings
     /// <summary>Returns the node's plan.</summary>
     public static NodePlan ToPlan(this IEnumerable<NodeFinding> findings) => new(findings.Select(ToStep));
 
-    /// <summary>Sorts the findings as the plan has them. Agents before 0.7.0 sort by severity alone.</summary>
+    /// <summary>Sorts the findings as the plan has them. Agents append some findings after they have sorted the others.</summary>
     public static IReadOnlyList<NodeFinding> InPlanOrder(this IEnumerable<NodeFinding> findings) => [.. NodePlan.Order(findings, ToStep)];
 
     private static PlanStep ToStep(NodeFinding finding) =>

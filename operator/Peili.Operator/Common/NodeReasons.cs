@@ -63,9 +63,9 @@ internal static class NodeReasons
 
     /// <summary>
     /// <c>PeersReachable</c> is false: UDP to some nodes is blocked and TCP cannot replace it, so this node shares nothing with them.
-    /// Their agents are older than 0.6.0 or have another key, or most of its peers are beyond the limit of 128.
+    /// Their agents have another key, or most of its peers are beyond the limit of 128.
     /// </summary>
-    /// <remarks>Open UDP 29951 between all nodes, or finish the rollout.</remarks>
+    /// <remarks>Open UDP 29951 between all nodes.</remarks>
     public const string UdpBlocked = nameof(UdpBlocked);
 
     /// <summary><c>PeersReachable</c> is unknown, because the agent does not respond.</summary>

@@ -44,12 +44,12 @@ public sealed class JoiningNodeTests(SharedControlPlane shared)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_taint_waits_until_the_agent_has_reached_a_peer(bool isOldAgent)
+    public async Task The_taint_waits_until_the_agent_has_reached_a_peer(bool isAlone)
     {
         await using var scene = await StartMirroringAsync();
         var agent = await scene.AddNodeAsync("new", isTainted: true, notReady: Starting);
         scene.Time.Stop();
-        agent.Differs = isOldAgent ? reply => reply.Overlay.Alive = 1 : reply => reply.Overlay.AwaitsPeer = true;
+        agent.Differs = isAlone ? reply => reply.Overlay.Alive = 1 : reply => reply.Overlay.AwaitsPeer = true;
         await BecomeReadyAsync(scene, agent);
         await scene.AdvanceAsync(seconds: 4);
         (await scene.NodeAsync("new"))!.HasStartupTaint().ShouldBeTrue();

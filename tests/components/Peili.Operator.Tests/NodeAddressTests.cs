@@ -32,10 +32,10 @@ public sealed class NodeAddressTests(SharedControlPlane shared)
     }
 
     [Theory]
-    [InlineData(null, """ "args": [] """)] // an agent before 0.8.0
+    [InlineData(null, """ "args": [] """)]
     [InlineData(Former, """ "env": [{"name": "PEILI_ADVERTISE_ADDRESS", "value": "192.0.2.7"}] """)]
     [InlineData(Former, """ "args": ["--advertise-address=192.0.2.7"] """)]
-    public async Task No_address_goes_to_an_old_agent_or_to_a_pod_that_sets_its_own(string? nodeAddress, string fields)
+    public async Task No_address_goes_to_an_agent_without_an_overlay_or_to_a_pod_that_sets_its_own(string? nodeAddress, string fields)
     {
         await using var scene = await OperatorScene.StartAsync(shared);
         var agent = await scene.AddNodeAsync("a", zone: "north-1");

@@ -83,7 +83,7 @@ public sealed class OutageTests(SharedControlPlane shared)
             reply.Upstreams.Add(new UpstreamRegistry { Host = "Reg.test", Down = true, Reason = "Unreachable" });
         });
 
-        // An older agent does not tell what it has.
+        // The other agent has not listed its images yet.
         await scene.ConditionAsync("UpstreamAvailable", "False");
 
         other.Change(each => each.Differs = reply => reply.ImageRegistries = new ImageRegistries { Hosts = { "docker.io" } });

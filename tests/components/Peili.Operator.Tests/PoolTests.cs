@@ -44,18 +44,6 @@ public sealed class PoolTests(SharedControlPlane shared)
     }
 
     [Fact]
-    public async Task Older_agent_releases_its_node_in_place_of_a_handover_and_the_next_one_acquires_it()
-    {
-        await using var scene = await OperatorScene.StartAsync(shared);
-        var b = await MirrorAsync(scene, NoFallback);
-        b.KnowsHandover = false;
-
-        await AddGpuAsync(scene);
-
-        await Eventually.IsTrueAsync(() => b.Orders is ["Release", "Acquire"], "the node mirrors again");
-    }
-
-    [Fact]
     public async Task Handover_is_cancelled_if_the_node_stays()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

@@ -37,12 +37,9 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public bool HandsOver { get; set; }
 
-    /// <summary>False as in agents before 0.9.0, which release their node instead.</summary>
-    public bool KnowsHandover { get; set; } = true;
-
     public string Zone { get; set; } = "";
 
-    /// <summary>The address that it was given or told; null as in agents before 0.8.0, which ignore it.</summary>
+    /// <summary>The address that it was given or told; null until its overlay has started.</summary>
     public string? NodeAddress { get; set; } = $"{address}";
 
     public ConcurrentQueue<SetNodeRequest> Moves { get; } = [];
@@ -85,7 +82,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public List<string> Orders { get; } = [];
 
-    /// <summary>Its loaded images; null as in agents before 0.4.0.</summary>
+    /// <summary>Its loaded images; null as in an agent that only inspects.</summary>
     public LoadingStatus? Loading { get; set; }
 
     /// <summary>Its last list of loaded images. It holds each copy that it is to keep at once.</summary>

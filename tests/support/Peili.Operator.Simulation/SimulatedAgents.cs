@@ -218,7 +218,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 agent.HandsOver = false;
                 agent.Change(each => each.IsReleased = false);
                 return new AcquireReply();
-            case AgentMethods.Release when agent.KnowsHandover && ReleaseRequest.Parser.ParseFrom(body).HandOver:
+            case AgentMethods.Release when ReleaseRequest.Parser.ParseFrom(body).HandOver:
                 agent.Orders.Add("HandOver");
                 agent.Change(each => each.HandsOver = true);
                 return new ReleaseReply();

@@ -24,7 +24,7 @@ internal sealed record CopiesQuery(
     /// <summary>Agents accept request lines of 8 KiB.</summary>
     private const int MaxLength = 8000;
 
-    /// <summary>True if pods mount the images as volumes. Agents before 0.4.0 ignore it.</summary>
+    /// <summary>True if pods mount the images as volumes.</summary>
     public bool AreVolumes { get; init; }
 
     /// <summary>Path and query without the images.</summary>

@@ -12,7 +12,7 @@ internal static class LoadRoutes
     /// <summary>Followed by a digest. PUT, with the token, stores a blob of that list. GET returns a blob of a pinned image.</summary>
     public const string Blobs = "/loaded/blobs/";
 
-    /// <summary>GET returns a <see cref="DiskRoom"/>. Agents up to 0.6.0 lack this route and the next.</summary>
+    /// <summary>GET returns a <see cref="DiskRoom"/>.</summary>
     public const string Room = "/loaded/room";
 
     /// <summary>GET returns a JSON array with the digests of the loaded images that the node's containers use.</summary>
@@ -20,7 +20,6 @@ internal static class LoadRoutes
 
     /// <summary>
     /// A query of <see cref="Missing"/>. The line of a blob that has partly arrived then ends with a space and the number of those bytes.
-    /// Agents of 0.4.0 ignore it.
     /// </summary>
     public const string WithOffsets = "offsets";
 

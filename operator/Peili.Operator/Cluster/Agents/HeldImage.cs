@@ -7,7 +7,7 @@ namespace Peili.Operator.Cluster.Agents;
 /// <param name="Name">containerd's name for it. Empty in a <see cref="ListedImage"/>.</param>
 /// <param name="Digest">The digest that the name stands for on the node.</param>
 /// <param name="Size">Its compressed size in bytes.</param>
-/// <param name="Layers">The state of its layers. Agents before 0.3.0 report none, and count as complete.</param>
+/// <param name="Layers">The state of its layers.</param>
 internal sealed record HeldImage(string Name, string Digest, long Size, LayerState Layers)
 {
     /// <summary>What it lacks of the other entries for its platform. Only an inventory reports that.</summary>

@@ -68,7 +68,6 @@ internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
             IsReady = reply is not null && LoadNode.CanStore(reply),
             IsMirroring = reply is not null && MirrorNodes.IsMirroring(reply),
             IsReleased = reply?.Released == true,
-            AgentVersion = reply?.Version,
             SandboxImage = reply?.SandboxImage,
             ListVersion = reply?.Loading?.Version,
             CannotPin = reply?.Loading?.CannotPin == true,
@@ -95,8 +94,6 @@ internal sealed class LoadInputs(ClusterCache cache, AgentReports reports)
         public required bool IsMirroring { get; init; }
 
         public required bool IsReleased { get; init; }
-
-        public required string? AgentVersion { get; init; }
 
         public required string? SandboxImage { get; init; }
 

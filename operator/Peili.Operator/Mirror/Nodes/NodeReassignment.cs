@@ -146,7 +146,8 @@ internal sealed partial class NodeReassignment(
         // An empty zone would remove the one that the agent has.
         var request = new SetNodeRequest { Zone = node.Zone.Length > 0 ? node.Zone : reply.Zone };
 
-        // The pod has status.hostIP from its start, which a cloud controller may have updated since. Old agents report none, and take none.
+        // The pod has status.hostIP from its start, which a cloud controller may have updated since.
+        // An agent reports no address until its overlay has started.
         var address = node.Address!.ToString();
         var hasOwnAddress = cache.AgentPodOn(node.Name) is { } pod && AgentFlags.HasOwnAddress(pod);
         if (reply.HasNodeAddress && reply.NodeAddress != address && !hasOwnAddress)

@@ -139,7 +139,7 @@ internal static class AgentArguments
         }
     }
 
-    /// <summary>The options for new nodes; none without images, because older agents do not know them.</summary>
+    /// <summary>The options for new nodes; none without images.</summary>
     public static IEnumerable<string> Of(BootstrapSpec spec, IReadOnlyList<ImageReference> images) => images.Count == 0 ? [] :
     [
         .. images.Select(image => $"--bootstrap-image={image}"),

@@ -72,7 +72,7 @@ internal static class BootstrapDiscovery
         .Select(used => BootstrapImages.ParsePinned(used.Key))
         .FirstOrDefault(found => found is not null && BootstrapImages.FindExclusion(spec, found) is null);
 
-    /// <summary>Agents before 0.4.0, and those that have not restarted with the image yet, do not report it.</summary>
+    /// <summary>Agents that have not restarted with the image yet do not report it.</summary>
     private static (bool IsComplete, string? Message) Check(string image, IGrouping<string, (Node Node, StatusReply Reply)> platform)
     {
         var states = platform.OrderBy(entry => entry.Node.Name, StringComparer.Ordinal)

@@ -8,7 +8,7 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// <param name="What">The lost containers, as a sentence without its full stop.</param>
 internal sealed record RemediationLoss(string Node, string What)
 {
-    /// <summary>The exit status of <c>peili-agent remediate</c> after a loss. Agents before 0.5.0 do not compare containers.</summary>
+    /// <summary>The exit status of <c>peili-agent remediate</c> after a loss.</summary>
     private const int LossExitCode = 3;
     private const int SigkillExitCode = 137;
 

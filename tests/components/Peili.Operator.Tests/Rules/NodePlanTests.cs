@@ -9,7 +9,7 @@ using Peili.Operator.Mirror.RegistryMirrors;
 
 namespace Peili.Operator.Tests.Rules;
 
-/// <summary>The plan in the resources' status, from findings in the order of an agent of 0.6.0.</summary>
+/// <summary>The plan in the resources' status, from findings in another order.</summary>
 public sealed class NodePlanTests
 {
     private const string Steps = "1. Mend LegacyMirrors.\n    paste\n2. Mend ConfigPathUnset.\n    paste";

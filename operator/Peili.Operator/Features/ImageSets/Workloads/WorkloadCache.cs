@@ -21,7 +21,7 @@ internal sealed class WorkloadCache(ApiClient client, ClusterCache cache, PodCac
         "Give it the ClusterRole peili-workload-reader: kubectl apply -k config/workloads, or the Helm value workloads.enabled=true.";
 
     private const string PodsUnseen = "The operator may not read pods, so the set misses the images that admission adds or renames, "
-        + "and the new images of changed CronJobs. The role of 0.3.0 lacks that right. ";
+        + "and the new images of changed CronJobs. ";
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(5);

@@ -10,7 +10,7 @@ namespace Peili.Operator.Tests.Features.ImageSets;
 
 /// <summary>
 /// A registry with one moving tag, workloads, kubelets and agents around <see cref="SetPlanner"/>, on virtual time. The nodes behave like
-/// the worst real ones: containerd 2 stores a tag before it finds that the platform is missing, and in an outage an agent of 0.2.0 answers
+/// the worst real ones: containerd 2 stores a tag before it finds that the platform is missing, and in an outage an agent answers
 /// with the node's own image, or with that of any peer.
 /// </summary>
 internal sealed class ModelCluster : INodeImages, INodeStaging
