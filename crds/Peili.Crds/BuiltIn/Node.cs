@@ -15,7 +15,7 @@ internal sealed record Node : ApiObject
     public const string MirrorLabel = "peili.dev/mirror";
     public const string FlavorLabel = "peili.dev/flavor";
 
-    /// <summary>The end of <see cref="Pool"/> on nodes whose agent cannot mount /etc/resolv.conf.</summary>
+    /// <summary>The end of <see cref="FlavorVariant"/> on nodes whose agent cannot mount /etc/resolv.conf.</summary>
     public const string NoResolvConfSuffix = "-no-resolv-conf";
 
     public const string StartupTaint = "peili.dev/agent-not-ready";
@@ -37,14 +37,14 @@ internal sealed record Node : ApiObject
     public string? Mirror => Metadata.Labels?.GetValueOrDefault(MirrorLabel);
 
     /// <summary>The flavor that its agent was made for; null for none.</summary>
-    public string? Flavor => FlavorOfPool(Pool);
+    public string? Flavor => FlavorOfVariant(FlavorVariant);
 
     /// <summary>The value of <see cref="FlavorLabel"/>, which selects its DaemonSet; null for none.</summary>
     [JsonIgnore]
-    public string? Pool => Metadata.Labels?.GetValueOrDefault(FlavorLabel);
+    public string? FlavorVariant => Metadata.Labels?.GetValueOrDefault(FlavorLabel);
 
     [JsonIgnore]
-    public bool LacksResolvConf => Pool?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true;
+    public bool LacksResolvConf => FlavorVariant?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true;
 
     /// <summary>The zone that it stands in; empty where it is not known.</summary>
     public string Architecture => Status?.NodeInfo?.Architecture is { Length: > 0 } architecture ? architecture : "amd64";
@@ -148,6 +148,6 @@ internal sealed record Node : ApiObject
             .FirstOrDefault(address => address is not null);
 
     /// <summary>Returns the flavor in a value of <see cref="FlavorLabel"/>.</summary>
-    public static string? FlavorOfPool(string? pool) =>
-        pool?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true ? pool[..^NoResolvConfSuffix.Length] : pool;
+    public static string? FlavorOfVariant(string? variant) =>
+        variant?.EndsWith(NoResolvConfSuffix, StringComparison.Ordinal) == true ? variant[..^NoResolvConfSuffix.Length] : variant;
 }

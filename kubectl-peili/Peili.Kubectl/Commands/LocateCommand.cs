@@ -65,7 +65,7 @@ internal static class LocateCommand
     private static FlavorTools ToolsOf(IReadOnlyList<Agent> agents, LocateReport report)
     {
         var concerned = agents.Where(agent => report.Holders.Count == 0 || report.Holders.Any(holder => holder.Node == agent.Node));
-        var flavors = concerned.Select(agent => Node.FlavorOfPool(agent.Pod.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel)));
+        var flavors = concerned.Select(agent => Node.FlavorOfVariant(agent.Pod.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel)));
         return flavors.Distinct().ToList() is [var only] ? FlavorCatalog.BuiltIn.GetOrUnknown(only).Tools : FlavorTools.Shell;
     }
 

@@ -25,13 +25,13 @@ internal sealed class AgentPods
     public IEnumerable<Pod> On(string node) =>
         _byNode.GetValueOrDefault(node, []).Select(key => _pods.Items.GetValueOrDefault(key)).OfType<Pod>();
 
-    /// <summary>Returns the pool of the agent that can answer on a node: the former one until its pod has ended, then the node's.</summary>
-    public PoolLabels FindServingPool(Node node)
+    /// <summary>Returns the labels of the agent that can answer: those of the former pod until it has ended, then the node's.</summary>
+    public AgentLabels FindServingLabels(Node node)
     {
-        var current = PoolLabels.Of(node.Metadata);
+        var current = AgentLabels.Of(node.Metadata);
         return On(node.Name).Where(pod => pod is { Spec.NodeName: not null, Status.Phase: not ("Succeeded" or "Failed") })
-            .Select(pod => PoolLabels.Of(pod.Metadata))
-            .FirstOrDefault(pool => pool != current, current);
+            .Select(pod => AgentLabels.Of(pod.Metadata))
+            .FirstOrDefault(labels => labels != current, current);
     }
 
     private void Update(NamespacedName key)

@@ -26,8 +26,8 @@ public sealed class MissingResolvConfTests(SharedControlPlane shared)
         await FailMountAsync(scene, "b", "hostPath type check failed: /etc/resolv.conf is not a file");
 
         await Eventually.IsTrueAsync(async () => await scene.DaemonSetAsync(Separate) is not null, "b has a DaemonSet");
-        (await scene.NodeAsync("a"))!.Pool.ShouldBe("kubeadm");
-        (await scene.NodeAsync("b"))!.Pool.ShouldBe("kubeadm-no-resolv-conf");
+        (await scene.NodeAsync("a"))!.FlavorVariant.ShouldBe("kubeadm");
+        (await scene.NodeAsync("b"))!.FlavorVariant.ShouldBe("kubeadm-no-resolv-conf");
         (await scene.StatusAsync("b"))!.Status!.Flavor.ShouldBe("kubeadm");
         (await ReadAsync(Separate)).ShouldNotContain("/etc/resolv.conf");
         (await ReadAsync(Usual)).ShouldContain("/etc/resolv.conf");

@@ -16,16 +16,16 @@ internal sealed class AgentPods(Installation installation, IReadOnlyList<Agent> 
     public bool Contains(PodSource source) =>
         source.Kind == "DaemonSet" && source.Namespace == installation.Namespace && _daemonSets.Contains(source.Name);
 
-    /// <summary>Returns the images of a new agent pod of each pool: by a dry run, or else those of the newest pod.</summary>
-    public async Task<Dictionary<AgentPool, IReadOnlyList<ImageUse>>> AdmitAsync(
+    /// <summary>Returns the images of a new agent pod of each DaemonSet: by a dry run, or else those of the newest pod.</summary>
+    public async Task<Dictionary<AgentSet, IReadOnlyList<ImageUse>>> AdmitAsync(
         PodAdmission admission, CancellationToken cancellationToken)
     {
         var sets = await ListDaemonSetsAsync(cancellationToken);
         var admitted = (await admission.AdmitAsync([.. new WorkloadTree(sets, sets).ListSources().Where(Contains)], cancellationToken))
             .Where(workload => workload.Evidence == PodEvidence.DryRun).ToDictionary(workload => workload.Name, StringComparer.Ordinal);
-        return agents.GroupBy(PoolOf).ToDictionary(pool => pool.Key, pool =>
+        return agents.GroupBy(AgentSetOf).ToDictionary(agentSet => agentSet.Key, agentSet =>
         {
-            var newest = pool.MaxBy(agent => agent.Pod.Metadata.CreationTimestamp)!;
+            var newest = agentSet.MaxBy(agent => agent.Pod.Metadata.CreationTimestamp)!;
             return admitted.GetValueOrDefault(DaemonSetOf(newest) ?? "")?.Images ??
             [
                 .. (newest.Pod.Spec?.Containers ?? []).Select(one => new ImageUse(one.Name ?? "", one.Image ?? "", one.ImagePullPolicy)),
@@ -36,7 +36,7 @@ internal sealed class AgentPods(Installation installation, IReadOnlyList<Agent> 
     private static string? DaemonSetOf(Agent agent) =>
         agent.Pod.Metadata.OwnerReferences?.FirstOrDefault(owner => owner.Kind == "DaemonSet")?.Name;
 
-    private static AgentPool PoolOf(Agent agent) => new(
+    private static AgentSet AgentSetOf(Agent agent) => new(
         agent.Pod.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) ?? "",
         agent.Pod.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel) ?? "");
 

@@ -6,7 +6,7 @@ using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.Coverage;
 
-/// <summary>Has one agent of a pool rehearse the pulls of images.</summary>
+/// <summary>Has one agent of a DaemonSet rehearse the pulls of images.</summary>
 internal sealed class CopiesClient(
     Installation installation,
     IReadOnlyList<Agent> agents,
@@ -21,13 +21,13 @@ internal sealed class CopiesClient(
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Asks for the images of each architecture, and for the sandbox image on each.</summary>
-    public async Task<PoolAnswer> AskAsync(
-        AgentPool pool, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
+    public async Task<AgentSetAnswer> AskAsync(
+        AgentSet agentSet, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
     {
         var excluded = nodes.Where(exclusions.Contains).Select(node => node.Name).ToHashSet(StringComparer.Ordinal);
         var members = agents.Where(agent => agent.Pod.Metadata.Labels is { } labels
-            && labels.GetValueOrDefault(Node.MirrorLabel) == pool.Mirror
-            && labels.GetValueOrDefault(Node.FlavorLabel) == pool.Flavor).ToList();
+            && labels.GetValueOrDefault(Node.MirrorLabel) == agentSet.Mirror
+            && labels.GetValueOrDefault(Node.FlavorLabel) == agentSet.Flavor).ToList();
         try
         {
             // The directory lists the holders in the zone of the asking agent first.
@@ -38,11 +38,11 @@ internal sealed class CopiesClient(
         }
         catch (AgentException exception)
         {
-            return new PoolAnswer(new Dictionary<ImageQuestion, ImageCopies>(), null, exception.Message);
+            return new AgentSetAnswer(new Dictionary<ImageQuestion, ImageCopies>(), null, exception.Message);
         }
     }
 
-    private async Task<PoolAnswer> AskAsync(
+    private async Task<AgentSetAnswer> AskAsync(
         AgentConnection connection, IReadOnlyList<ImageQuestion> images, CancellationToken cancellationToken)
     {
         var sandbox = (await connection.GetAsync(CopiesQuery.Path, CopiesJson.Default.CopiesReport, cancellationToken)).Answer.SandboxImage;
@@ -73,6 +73,6 @@ internal sealed class CopiesClient(
             });
         }
 
-        return new PoolAnswer(results, sandbox);
+        return new AgentSetAnswer(results, sandbox);
     }
 }

@@ -44,8 +44,8 @@ internal sealed record CoverageFinding(CoverageVerdict Verdict, string? Reason =
         "Give such nodes another sandbox image: sandbox_image or pinned_images.sandbox in containerd's configuration.");
 
     /// <summary>For nodes whose agents gave no answer.</summary>
-    public static CoverageFinding OfSilentPool(AgentPool pool) =>
-        new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {pool.Mirror} answered", "See the errors below.");
+    public static CoverageFinding OfSilentAgents(AgentSet agentSet) =>
+        new(CoverageVerdict.Unknown, $"no agent of RegistryMirror {agentSet.Mirror} answered", "See the errors below.");
 
     /// <summary>For an agent's result.</summary>
     public static CoverageFinding Of(ImageCopies copies, string mirror, NodeGroup nodes)

@@ -38,33 +38,33 @@ internal sealed class CoveragePlan
 
         _sandboxGroups = !hasSandbox ? [] :
         [
-            .. _placed.SelectMany(entry => entry.Groups).Where(group => group.Pool is not null)
-                .DistinctBy(group => (group.Pool, group.Architecture)).Select(group => group with { Health = AgentHealth.Serving }),
+            .. _placed.SelectMany(entry => entry.Groups).Where(group => group.AgentSet is not null)
+                .DistinctBy(group => (group.AgentSet, group.Architecture)).Select(group => group with { Health = AgentHealth.Serving }),
         ];
     }
 
-    /// <summary>Returns the pulls that each pool is to rehearse.</summary>
-    public IEnumerable<(AgentPool Pool, ImageQuestion Question)> ListQuestions() =>
+    /// <summary>Returns the pulls that an agent of each DaemonSet is to rehearse.</summary>
+    public IEnumerable<(AgentSet AgentSet, ImageQuestion Question)> ListQuestions() =>
         from entry in _placed
         from nodes in entry.Groups
-        where nodes.Pool is not null
+        where nodes.AgentSet is not null
         from use in entry.Workload.Images
-        select (nodes.Pool!, new ImageQuestion(nodes.Architecture, use.Image, use.IsVolume));
+        select (nodes.AgentSet!, new ImageQuestion(nodes.Architecture, use.Image, use.IsVolume));
 
     /// <summary>Returns the report for the answers to <see cref="ListQuestions"/>.</summary>
-    public CoverageReport Evaluate(IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
+    public CoverageReport Evaluate(IReadOnlyDictionary<AgentSet, AgentSetAnswer> answers)
     {
-        var sandboxes = _sandboxGroups.ToLookup(group => answers[group.Pool!].SandboxImage, StringComparer.Ordinal);
+        var sandboxes = _sandboxGroups.ToLookup(group => answers[group.AgentSet!].SandboxImage, StringComparer.Ordinal);
         var sandboxWorkloads =
             from sandbox in sandboxes
             where sandbox.Key is not null
-            let pools = sandbox.Select(nodes => nodes.Pool!).Distinct()
-            let name = string.Join('+', pools.Select(pool => $"{pool.Mirror}.{pool.Flavor}"))
+            let agentSets = sandbox.Select(nodes => nodes.AgentSet!).Distinct()
+            let name = string.Join('+', agentSets.Select(agentSet => $"{agentSet.Mirror}.{agentSet.Flavor}"))
             select (Workload: new Workload("", SandboxKind, name, Placement.Anywhere, [new ImageUse("sandbox", sandbox.Key!)]),
                 Groups: (IReadOnlyList<NodeGroup>)[.. sandbox]);
-        var withoutSandbox = sandboxes[null].Select(group => group.Pool!).Distinct().Where(pool => answers[pool].Error is null);
+        var withoutSandbox = sandboxes[null].Select(group => group.AgentSet!).Distinct().Where(agentSet => answers[agentSet].Error is null);
         var byPod = _placed.Select(entry => entry.Workload).Where(workload => workload is { Evidence: PodEvidence.Pod, Refusal: not null });
-        var inspected = _placed.SelectMany(entry => entry.Groups).Where(group => group.IsInspected).Select(group => group.Pool!.Mirror);
+        var inspected = _placed.SelectMany(entry => entry.Groups).Where(group => group.IsInspected).Select(group => group.AgentSet!.Mirror);
         return new CoverageReport(
             [
                 .. sandboxWorkloads.Concat(_placed).GroupBy(entry => (entry.Workload.Namespace, entry.Workload.Kind, entry.Workload.Name))
@@ -72,8 +72,8 @@ internal sealed class CoveragePlan
             ],
             [
                 .. answers.Values.Select(answer => answer.Error).OfType<string>().Distinct(StringComparer.Ordinal),
-                .. withoutSandbox.Select(pool => $"the agent of RegistryMirror {pool.Mirror} cannot determine the sandbox image of "
-                    + $"{pool.Flavor} nodes: check it with kubectl peili locate, and use --skip-sandbox"),
+                .. withoutSandbox.Select(agentSet => $"the agent of RegistryMirror {agentSet.Mirror} cannot determine the sandbox image of "
+                    + $"{agentSet.Flavor} nodes: check it with kubectl peili locate, and use --skip-sandbox"),
             ],
             [
                 .. Note("No node fits these workloads, so a node like the others is assumed", _assumed),
@@ -89,14 +89,14 @@ internal sealed class CoveragePlan
     }
 
     private static WorkloadCoverage Evaluate(
-        IReadOnlyList<(Workload Workload, IReadOnlyList<NodeGroup> Groups)> parts, IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
+        IReadOnlyList<(Workload Workload, IReadOnlyList<NodeGroup> Groups)> parts, IReadOnlyDictionary<AgentSet, AgentSetAnswer> answers)
     {
         var results =
             from part in parts
             from use in part.Workload.Images
             from nodes in part.Groups.OrderBy(nodes => nodes.Platform, StringComparer.Ordinal)
             let question = new ImageQuestion(nodes.Architecture, use.Image, use.IsVolume)
-            let copies = nodes.Pool is { } pool ? answers[pool].Images.GetValueOrDefault(question) : null
+            let copies = nodes.AgentSet is { } agentSet ? answers[agentSet].Images.GetValueOrDefault(question) : null
             select new Result(use, nodes.Platform, copies, PullJudge.Judge(part.Workload, use, nodes, copies));
         ImageCoverage[] images = [.. results.GroupBy(result => (result.Use.Image, result.Platform)).Select(alike => Merge([.. alike]))];
         var first = parts[0].Workload;

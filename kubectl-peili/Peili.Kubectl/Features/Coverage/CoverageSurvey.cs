@@ -10,8 +10,8 @@ namespace Peili.Kubectl.Features.Coverage;
 /// <summary>One run of <c>kubectl peili coverage</c>: reads the cluster, asks the agents, and makes the report.</summary>
 internal sealed class CoverageSurvey(Installation installation, Progress progress)
 {
-    /// <summary>Each pool needs a kubectl process of its own.</summary>
-    private const int ConcurrentPools = 4;
+    /// <summary>Each DaemonSet needs a kubectl process of its own.</summary>
+    private const int ConcurrentAgentSets = 4;
 
     private const string OperatorDown =
         "The operator has no leader. The nodes' states may be outdated, and lost copies are not replaced. See kubectl peili status.";
@@ -57,10 +57,10 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         var displacedOperator = DisplacedOperator.Find(operators, remaining);
         var groups = new NodeGroups(remaining, mirrors, statuses, agents.Select(agent => agent.Pod));
         var plan = new CoveragePlan(workloads, groups, ChecksSandbox);
-        var newNodes = groups.All.Where(group => group.Pool is not null).DistinctBy(group => (group.Pool, group.Architecture))
+        var newNodes = groups.All.Where(group => group.AgentSet is not null).DistinctBy(group => (group.AgentSet, group.Architecture))
             .Select(group => new NewNodePlan(
-                group, mirrors.First(mirror => mirror.Metadata.Name == group.Pool!.Mirror),
-                agentImages.GetValueOrDefault(group.Pool!, []), ChecksSandbox)
+                group, mirrors.First(mirror => mirror.Metadata.Name == group.AgentSet!.Mirror),
+                agentImages.GetValueOrDefault(group.AgentSet!, []), ChecksSandbox)
             {
                 Nodes = remaining,
                 Agents = [.. agents.Select(agent => agent.Pod)],
@@ -69,7 +69,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
                 DisplacedOperator = displacedOperator,
             })
             .ToList();
-        var questions = plan.ListQuestions().Concat(newNodes.SelectMany(node => node.ListQuestions(), (node, one) => (node.Pool, one)));
+        var questions = plan.ListQuestions().Concat(newNodes.SelectMany(node => node.ListQuestions(), (node, one) => (node.AgentSet, one)));
         var client = new CopiesClient(installation, agents, nodes, exclusions, progress);
         var answers = await AskAsync(client, questions, cancellationToken);
 
@@ -78,7 +78,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         var outdatedSandboxes = mirrors.Select(mirror => OutdatedSandbox.FindWarning(mirror, answers)).OfType<string>();
         return report with
         {
-            NewNodes = [.. newNodes.Select(node => node.Evaluate(answers.GetValueOrDefault(node.Pool)))],
+            NewNodes = [.. newNodes.Select(node => node.Evaluate(answers.GetValueOrDefault(node.AgentSet)))],
             Unread = [.. UnreadOf(listing), .. report.Unread],
             Warnings =
             [
@@ -104,16 +104,16 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         .. NameList.Note("These kinds could not be listed, so their objects are left out unless they have pods", listing.UnreadKinds),
     ];
 
-    private static async Task<Dictionary<AgentPool, PoolAnswer>> AskAsync(
-        CopiesClient client, IEnumerable<(AgentPool Pool, ImageQuestion Question)> questions, CancellationToken cancellationToken)
+    private static async Task<Dictionary<AgentSet, AgentSetAnswer>> AskAsync(
+        CopiesClient client, IEnumerable<(AgentSet AgentSet, ImageQuestion Question)> questions, CancellationToken cancellationToken)
     {
-        var answers = new Dictionary<AgentPool, PoolAnswer>();
-        foreach (var batch in questions.Distinct().GroupBy(entry => entry.Pool, entry => entry.Question).Chunk(ConcurrentPools))
+        var answers = new Dictionary<AgentSet, AgentSetAnswer>();
+        foreach (var batch in questions.Distinct().GroupBy(entry => entry.AgentSet, entry => entry.Question).Chunk(ConcurrentAgentSets))
         {
-            var results = await Task.WhenAll(batch.Select(pool => client.AskAsync(pool.Key, [.. pool], cancellationToken)));
-            foreach (var (pool, answer) in batch.Zip(results))
+            var results = await Task.WhenAll(batch.Select(agentSet => client.AskAsync(agentSet.Key, [.. agentSet], cancellationToken)));
+            foreach (var (agentSet, answer) in batch.Zip(results))
             {
-                answers[pool.Key] = answer;
+                answers[agentSet.Key] = answer;
             }
         }
 

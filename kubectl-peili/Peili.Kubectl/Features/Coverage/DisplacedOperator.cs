@@ -28,7 +28,7 @@ internal sealed class DisplacedOperator(Pod pod, string image)
     public ImageQuestion QuestionFor(NodeGroup group) => new(group.Architecture, image);
 
     /// <summary>Judges the pull of its image on a remaining node of the group.</summary>
-    public CoverageFinding Judge(NodeGroup group, PoolAnswer? answer)
+    public CoverageFinding Judge(NodeGroup group, AgentSetAnswer? answer)
     {
         var use = new ImageUse(Container, image);
 

@@ -18,8 +18,9 @@ internal sealed class NewNodeDaemonSets
     /// <param name="sets">All node-critical DaemonSets.</param>
     public NewNodeDaemonSets(NodeGroup group, IEnumerable<Node> nodes, IEnumerable<CriticalDaemonSet> sets)
     {
-        var pool = group.Pool!;
-        var alike = nodes.Where(node => node.Mirror == pool.Mirror && node.Pool == pool.Flavor && node.Architecture == group.Architecture)
+        var agentSet = group.AgentSet!;
+        var alike = nodes
+            .Where(node => node.Mirror == agentSet.Mirror && node.FlavorVariant == agentSet.Flavor && node.Architecture == group.Architecture)
             .ToList();
         if (alike.Exists(node => !node.IsControlPlane))
         {
@@ -37,8 +38,8 @@ internal sealed class NewNodeDaemonSets
     public IEnumerable<ImageQuestion> ListQuestions() => _sets.SelectMany(set => set.Workload.Images).Select(QuestionOf);
 
     /// <summary>Returns the finding of the worst image, and names the other images that fail.</summary>
-    /// <param name="answer">The pool's answer; null if it was not asked.</param>
-    public CoverageFinding Judge(PoolAnswer? answer)
+    /// <param name="answer">The agents' answer; null if it was not asked.</param>
+    public CoverageFinding Judge(AgentSetAnswer? answer)
     {
         var problems = (
             from set in _sets

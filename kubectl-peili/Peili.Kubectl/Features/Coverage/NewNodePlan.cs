@@ -25,7 +25,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
     private readonly (RegistryMirrorSpec Spec, string AgentImage) _resolved =
         BootstrapImages.Resolve(mirror.Spec, mirror.Status?.AgentImage ?? "", mirror.Status?.Bootstrap);
 
-    public AgentPool Pool => group.Pool!;
+    public AgentSet AgentSet => group.AgentSet!;
 
     /// <summary>All nodes that remain.</summary>
     public IReadOnlyList<Node> Nodes { get; init; } = [];
@@ -78,8 +78,8 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         return questions.Union(DaemonSets.ListQuestions());
     }
 
-    /// <param name="answer">The pool's answer; null if it was not asked.</param>
-    public NewNodeCoverage Evaluate(PoolAnswer? answer)
+    /// <param name="answer">The agents' answer; null if it was not asked.</param>
+    public NewNodeCoverage Evaluate(AgentSetAnswer? answer)
     {
         CoverageFinding?[] findings = [JudgeAgent(answer), DisplacedOperator?.Judge(group, answer), DaemonSets.Judge(answer)];
         var finding = findings.OfType<CoverageFinding>().MaxBy(found => found.Verdict)!;
@@ -95,7 +95,8 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
             finding = new CoverageFinding(CoverageVerdict.Unknown, reason, remedy);
         }
 
-        return new NewNodeCoverage(Pool.Mirror, Pool.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
+        return new NewNodeCoverage(
+            AgentSet.Mirror, AgentSet.Flavor, group.Platform, HasBootstrap, finding.Verdict, finding.Reason, finding.Remedy);
     }
 
     /// <summary>The bootstrap listener serves its images whatever the policies for pods say, so only their parts count.</summary>
@@ -114,7 +115,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         Served.Where((_, index) => index == 0 || needsSandbox).Select(image => new ImageQuestion(group.Architecture, image.ToString()));
 
     /// <summary>If a node has two ways to get its agent, the better one counts.</summary>
-    private CoverageFinding JudgeAgent(PoolAnswer? answer)
+    private CoverageFinding JudgeAgent(AgentSetAnswer? answer)
     {
         var ofBootstrap = FindObstacle(answer)
             ?? ListBootstrapQuestions().Select(question => Judge(question, answer)).MaxBy(found => found.Verdict)!;
@@ -127,7 +128,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
         return HasBootstrap && ofBootstrap.Verdict <= ofDelivery.Verdict ? ofBootstrap : ofDelivery;
     }
 
-    private CoverageFinding? FindObstacle(PoolAnswer? answer)
+    private CoverageFinding? FindObstacle(AgentSetAnswer? answer)
     {
         if (!HasBootstrap)
         {
@@ -167,7 +168,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     private bool IsCopied(string image) => IsOwn ? OwnImages.IsOwn(image) : image == AdmittedImage;
 
-    private CoverageFinding JudgeDelivery(PoolAnswer? answer)
+    private CoverageFinding JudgeDelivery(AgentSetAnswer? answer)
     {
         if (needsSandbox && answer?.SandboxImage?.StartsWith("localhost/", StringComparison.Ordinal) != true)
         {
@@ -184,7 +185,7 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
         if (answer?.Images.GetValueOrDefault(DeliveryQuestion) is not { } copies)
         {
-            return CoverageFinding.OfSilentPool(Pool);
+            return CoverageFinding.OfSilentAgents(AgentSet);
         }
 
         return IsOwn ? JudgeOwnImage(copies) : new PullFailureDelivery(group, Nodes, Agents).Judge(copies);
@@ -210,14 +211,14 @@ internal sealed class NewNodePlan(NodeGroup group, RegistryMirror mirror, IReadO
 
     private bool IsServed(string image) => ImageReference.TryParse(image, out var reference) && Served.Contains(reference);
 
-    private CoverageFinding Judge(ImageQuestion question, PoolAnswer? answer)
+    private CoverageFinding Judge(ImageQuestion question, AgentSetAnswer? answer)
     {
         if (answer?.Images.GetValueOrDefault(question) is not { } copies)
         {
-            return CoverageFinding.OfSilentPool(Pool);
+            return CoverageFinding.OfSilentAgents(AgentSet);
         }
 
-        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, Pool.Mirror, group);
+        var finding = CoverageFinding.Of(copies with { Obstacle = WithoutPolicies(copies) }, AgentSet.Mirror, group);
         return finding.Verdict switch
         {
             CoverageVerdict.Safe => finding,

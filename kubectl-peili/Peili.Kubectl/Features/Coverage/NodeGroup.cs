@@ -9,10 +9,10 @@ namespace Peili.Kubectl.Features.Coverage;
 /// <summary>Nodes on which a pull in an outage has the same result.</summary>
 /// <param name="OperatingSystem">Their operating system.</param>
 /// <param name="Architecture">Their architecture.</param>
-/// <param name="Pool">Their agents; null if they do not pull from peers.</param>
+/// <param name="AgentSet">Their agents; null if they do not pull from peers.</param>
 /// <param name="WhyNot">The reason why they do not; otherwise null.</param>
 /// <param name="Nodes">The nodes; none if the group is only assumed.</param>
-internal sealed record NodeGroup(string OperatingSystem, string Architecture, AgentPool? Pool, string? WhyNot, IReadOnlyList<Node> Nodes)
+internal sealed record NodeGroup(string OperatingSystem, string Architecture, AgentSet? AgentSet, string? WhyNot, IReadOnlyList<Node> Nodes)
 {
     public AgentHealth Health { get; init; }
 
@@ -26,7 +26,7 @@ internal sealed record NodeGroup(string OperatingSystem, string Architecture, Ag
     public IReadOnlySet<string> LeavingNodes { get; init; } = ReadOnlySet<string>.Empty;
 
     /// <summary>The flavor of their agents.</summary>
-    public Flavor Flavor => FlavorCatalog.BuiltIn.GetOrUnknown(Node.FlavorOfPool(Pool?.Flavor));
+    public Flavor Flavor => FlavorCatalog.BuiltIn.GetOrUnknown(Node.FlavorOfVariant(AgentSet?.Flavor));
 
     public string Platform => $"{OperatingSystem}/{Architecture}";
 

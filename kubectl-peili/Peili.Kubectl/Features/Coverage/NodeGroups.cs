@@ -28,11 +28,11 @@ internal sealed class NodeGroups
                let status = states.GetValueOrDefault(node.Name)
                let health = spec is null ? AgentHealth.Serving : HealthOf(node, pods[node.Name], status)
                let whyNot = FindObstacle(spec, status, health)
-               let pool = whyNot is null ? new AgentPool(node.Mirror!, node.Pool ?? "") : null
+               let agentSet = whyNot is null ? new AgentSet(node.Mirror!, node.FlavorVariant ?? "") : null
                let system = node.Status?.NodeInfo?.OperatingSystem is { Length: > 0 } named ? named : "linux"
-               let isInspected = pool is not null && spec!.Mode == MirrorMode.Inspect
-               group node by (system, node.Architecture, pool, whyNot, health, isInspected) into alike
-               select new NodeGroup(alike.Key.system, alike.Key.Architecture, alike.Key.pool, alike.Key.whyNot, [.. alike])
+               let isInspected = agentSet is not null && spec!.Mode == MirrorMode.Inspect
+               group node by (system, node.Architecture, agentSet, whyNot, health, isInspected) into alike
+               select new NodeGroup(alike.Key.system, alike.Key.Architecture, alike.Key.agentSet, alike.Key.whyNot, [.. alike])
                {
                    Health = alike.Key.health,
                    IsInspected = alike.Key.isInspected,
@@ -62,7 +62,7 @@ internal sealed class NodeGroups
     /// <summary>Returns groups for a workload that no node fits now, as in a pool at size zero: like the others, on its platform.</summary>
     public IReadOnlyList<NodeGroup> Assume(Placement placement)
     {
-        var mirroring = All.Where(group => group.Pool is not null).ToList();
+        var mirroring = All.Where(group => group.AgentSet is not null).ToList();
         var fitting = mirroring.FindAll(group => placement.FitsLinux(group.Architecture));
         var groups = fitting.Count > 0 ? fitting
             : s_architectures.FirstOrDefault(placement.FitsLinux) is not { } architecture ? []

@@ -10,7 +10,7 @@ namespace Peili.Kubectl.Features.Coverage;
 internal static class OutdatedSandbox
 {
     /// <summary>Returns the warning; null if one of the RegistryMirror's flavors uses the served image, or may use it.</summary>
-    public static string? FindWarning(RegistryMirror mirror, IReadOnlyDictionary<AgentPool, PoolAnswer> answers)
+    public static string? FindWarning(RegistryMirror mirror, IReadOnlyDictionary<AgentSet, AgentSetAnswer> answers)
     {
         var served = BootstrapImages.ParsePinned(mirror.Status?.Bootstrap?.SandboxImage ?? mirror.Spec.Bootstrap.SandboxImage);
         if (mirror.Spec.Bootstrap.Address.Length == 0 || served is null)
@@ -37,7 +37,7 @@ internal static class OutdatedSandbox
         image is { Tag: not null, Digest: not null } ? $"{image.QualifiedRepository}:{image.Tag} ({image})" : image.ToString();
 
     /// <summary>Returns the sandbox image of the agent that answered, with its digest if that is known.</summary>
-    private static ImageReference? FindUsed(PoolAnswer answer)
+    private static ImageReference? FindUsed(AgentSetAnswer answer)
     {
         var image = ImageReference.ParseOrNull(answer.SandboxImage);
         var copies = answer.Images.Values.FirstOrDefault(found => found.Image == answer.SandboxImage && found.Digest is not null);

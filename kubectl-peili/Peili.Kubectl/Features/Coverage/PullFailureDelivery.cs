@@ -35,7 +35,7 @@ internal sealed class PullFailureDelivery(NodeGroup group, IReadOnlyList<Node> n
     {
         if (copies.Obstacle is PullObstacle.RegistryNotMirrored or PullObstacle.Filtered)
         {
-            var exclusion = CoverageFinding.Of(copies, group.Pool!.Mirror, group);
+            var exclusion = CoverageFinding.Of(copies, group.AgentSet!.Mirror, group);
             return new(CoverageVerdict.Unknown, $"the layers of {copies.Image} are not counted: {exclusion.Reason}", exclusion.Remedy);
         }
 

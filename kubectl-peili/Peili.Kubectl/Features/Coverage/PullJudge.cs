@@ -13,12 +13,12 @@ internal static class PullJudge
     /// <param name="copies">The result of their agents; null if none answered.</param>
     public static CoverageFinding Judge(Workload workload, ImageUse use, NodeGroup nodes, ImageCopies? copies)
     {
-        if (nodes.Pool is not { } pool)
+        if (nodes.AgentSet is not { } agentSet)
         {
             return CoverageFinding.OfNodes(nodes);
         }
 
-        var ofImage = OfImage(workload, use, pool, nodes, copies);
+        var ofImage = OfImage(workload, use, agentSet, nodes, copies);
         if (workload.Evidence == PodEvidence.Template)
         {
             ofImage = new CoverageFinding(
@@ -40,7 +40,7 @@ internal static class PullJudge
         };
     }
 
-    private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentPool pool, NodeGroup nodes, ImageCopies? copies)
+    private static CoverageFinding OfImage(Workload workload, ImageUse use, AgentSet agentSet, NodeGroup nodes, ImageCopies? copies)
     {
         if (use.PullPolicy == "Never")
         {
@@ -50,7 +50,7 @@ internal static class PullJudge
 
         if (copies is null)
         {
-            return CoverageFinding.OfSilentPool(pool);
+            return CoverageFinding.OfSilentAgents(agentSet);
         }
 
         if (workload.Kind == CoveragePlan.SandboxKind && copies.Obstacle == PullObstacle.PlatformNotBuilt)
@@ -58,17 +58,17 @@ internal static class PullJudge
             return CoverageFinding.OfForeignSandbox(nodes.Platform);
         }
 
-        var ofCopies = CoverageFinding.Of(copies, pool.Mirror, nodes);
-        return OfGrant(workload, copies.Grant, pool) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
+        var ofCopies = CoverageFinding.Of(copies, agentSet.Mirror, nodes);
+        return OfGrant(workload, copies.Grant, agentSet) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
     }
 
     /// <summary>The plugin reads no Secrets. A pod that has started is the evidence that the registry accepted the pull secret.</summary>
-    private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentPool pool) => grant switch
+    private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentSet agentSet) => grant switch
     {
         ImageGrant.None => new(
             CoverageVerdict.RefusedByPolicy, "privateImages is Verified, and its repository has no grant",
             "Pull it once while the registry is up. "
-            + $"If every pod may use it, add it to spec.publicImages of RegistryMirror {pool.Mirror}."),
+            + $"If every pod may use it, add it to spec.publicImages of RegistryMirror {agentSet.Mirror}."),
         ImageGrant.Credentials when !workload.HasPullSecrets => new(
             CoverageVerdict.RefusedByPolicy, "its grant is for certain credentials, and the pod has no pull secret",
             "Give the pod or its service account the pull secret."),

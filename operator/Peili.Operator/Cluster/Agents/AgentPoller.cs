@@ -136,7 +136,7 @@ internal sealed partial class AgentPoller(
         {
             Sequence = Interlocked.Increment(ref _queries),
             Address = agent.Address.Address,
-            Pool = node is null ? default : cache.AgentPods.FindServingPool(node),
+            Labels = node is null ? default : cache.AgentPods.FindServingLabels(node),
             AskedAt = time.GetUtcNow(),
             Version = (member?.Epoch ?? 0, member?.StatusVersion ?? 0),
             WasLive = IsLive(member),
@@ -236,7 +236,7 @@ internal sealed partial class AgentPoller(
     private bool IsDue(Node node, int nodes, bool wantsInventory)
     {
         if (reports.Of(node.Name) is not { } report || !Equals(report.Address, node.Address)
-            || (report.IsFromFormerAgent(node) && report.Pool != cache.AgentPods.FindServingPool(node)))
+            || (report.IsFromFormerAgent(node) && report.Labels != cache.AgentPods.FindServingLabels(node)))
         {
             return true;
         }

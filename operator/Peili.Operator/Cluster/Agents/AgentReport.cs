@@ -25,8 +25,8 @@ internal sealed record AgentReport
     /// <summary>Where it was asked last. The report says nothing about who answers at a new address of the Node.</summary>
     public IPAddress? Address { get; init; }
 
-    /// <summary>The pool of the agent that was asked. After a node has moved, that is the former one until its agent has ended.</summary>
-    public PoolLabels Pool { get; init; }
+    /// <summary>The labels of the agent that was asked. After a move, they differ from the node's until that agent has ended.</summary>
+    public AgentLabels Labels { get; init; }
 
     /// <summary>When it was asked last.</summary>
     public DateTimeOffset AskedAt { get; init; }
@@ -70,5 +70,5 @@ internal sealed record AgentReport
     public IEnumerable<UpstreamRegistry> Outages => IsReachable ? Reply!.Upstreams.Where(registry => registry.Down) : [];
 
     /// <summary>Returns true if the answer came from an agent with other settings than the node's labels ask for.</summary>
-    public bool IsFromFormerAgent(Node node) => IsReachable && Pool != PoolLabels.Of(node.Metadata);
+    public bool IsFromFormerAgent(Node node) => IsReachable && Labels != AgentLabels.Of(node.Metadata);
 }

@@ -84,7 +84,7 @@ internal sealed class StartupReadiness(
 
         // A closed peer port keeps the operator out too, but not kubelet's probe. An older pod is of a former node with this name.
         return cache.AgentPodOn(node.Name) is { IsReady: true } pod && pod.Metadata.CreationTimestamp >= node.Metadata.CreationTimestamp
-            && PoolLabels.Of(pod.Metadata) == PoolLabels.Of(node.Metadata);
+            && AgentLabels.Of(pod.Metadata) == AgentLabels.Of(node.Metadata);
     }
 
     /// <summary>Returns the end of the wait for a peer, counted from the taint's start.</summary>

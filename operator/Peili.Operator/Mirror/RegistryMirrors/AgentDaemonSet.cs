@@ -45,9 +45,9 @@ internal static class AgentDaemonSet
         var spec = mirror.Spec;
         var name = mirror.Metadata.Name!;
         var paths = AgentPaths.Of(spec.Containerd, flavor, unknown);
-        var pool = new AgentPool(flavor, lacksResolvConf).Name;
-        (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, pool)];
-        var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, pool), labels);
+        var variant = new FlavorVariant(flavor, lacksResolvConf).Name;
+        (string, string)[] labels = [(Node.MirrorLabel, name), (Node.FlavorLabel, variant)];
+        var rendered = Manifest.Read("daemonset.yaml").Named(inNamespace, NameOf(name, variant), labels);
         rendered["metadata"]!["annotations"] =
             new JsonObject { [DaemonSet.PeerPort] = spec.Ports.Peer.ToString(CultureInfo.InvariantCulture) };
         var set = rendered["spec"]!;
@@ -62,7 +62,7 @@ internal static class AgentDaemonSet
 
         AgentPod.Fill(template.AsObject(), spec.Agent);
         template["spec"]!["nodeSelector"] =
-            new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = pool };
+            new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = variant };
         FillPod(template["spec"]!.AsObject(), spec, flavor, paths, image, inNamespace, configuration is null ? null : MirrorConfiguration.NameOf(name));
         foreach (var (index, folder) in NodeFolders.Of(flavor, unknown, hasPki, spec.Mode).Index())
         {

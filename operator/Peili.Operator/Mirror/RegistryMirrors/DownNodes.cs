@@ -43,7 +43,7 @@ internal static class DownNodes
 
         var pods = seen.Pods.ToLookup(pod => pod.TargetNode);
         var down = seen.Nodes.Select(node => node.Node)
-            .Where(node => node.IsUnreachable || pods[node.Name].Any(pod => IsDown(node, pod, now))).ToLookup(node => node.Pool);
+            .Where(node => node.IsUnreachable || pods[node.Name].Any(pod => IsDown(node, pod, now))).ToLookup(node => node.FlavorVariant);
         return Array.FindAll(unfinished, set => !IsRolledOutBesides(set, down[set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel)]));
 
         bool IsRolledOutBesides(DaemonSet set, IEnumerable<Node> nodes)

@@ -26,12 +26,12 @@ internal sealed class MirrorAgents(
     public IReadOnlyList<DaemonSet> DaemonSetsOf(string mirror) =>
         [.. cache.DaemonSets.Items.Values.Where(set => set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel) == mirror)];
 
-    /// <summary>Applies a DaemonSet for each pool, and deletes those of pools that no node has any more.</summary>
+    /// <summary>Applies a DaemonSet for each flavor variant, and deletes those of variants that no node has any more.</summary>
     public async Task ApplyAsync(MirrorPass pass, CancellationToken cancellationToken)
     {
         var configuration = MirrorConfiguration.Render(pass.Mirror, cache.Secrets, options.Namespace, pass.Missing);
         var needed = pass.Nodes.Where(node => node.Flavor.Verdict != FlavorVerdict.Unsupported)
-            .Select(node => new AgentPool(node.Flavor, node.Node.LacksResolvConf)).Distinct().ToArray();
+            .Select(node => new FlavorVariant(node.Flavor, node.Node.LacksResolvConf)).Distinct().ToArray();
 
         // The installation's controller creates the account. Until then the API server would reject the pods, with a warning.
         var hasAccount = cache.ServiceAccounts.Items.Count > 0;
@@ -88,37 +88,38 @@ internal sealed class MirrorAgents(
 
     /// <summary>Returns false if a DaemonSet was rejected. The others are applied nevertheless.</summary>
     private async Task<bool> TryApplyDaemonSetsAsync(
-        MirrorPass pass, AgentPool[] needed, string? configurationHash, CancellationToken cancellationToken)
+        MirrorPass pass, FlavorVariant[] needed, string? configurationHash, CancellationToken cancellationToken)
     {
         // Once agents have mirrored, one that inspects may inherit their changes, and needs the node's state to revert them.
         var keepsStateInPods = pass.Mirror.Spec.Mode == MirrorMode.Inspect && !MayHaveMirrored();
         var areAllApplied = true;
-        foreach (var pool in needed)
+        foreach (var variant in needed)
         {
-            areAllApplied &= await pass.TryAsync((_, token) => ApplyPoolAsync(pool, token), cancellationToken);
+            areAllApplied &= await pass.TryAsync((_, token) => ApplyVariantAsync(variant, token), cancellationToken);
         }
 
         return areAllApplied;
 
-        async Task ApplyPoolAsync(AgentPool pool, CancellationToken token)
+        async Task ApplyVariantAsync(FlavorVariant variant, CancellationToken token)
         {
-            var hasPki = pass.Nodes.Any(node => node.Flavor.Name == pool.Flavor.Name && NodeFolders.HasPki(node.Node));
+            var hasPki = pass.Nodes.Any(node => node.Flavor.Name == variant.Flavor.Name && NodeFolders.HasPki(node.Node));
             var rendered = AgentDaemonSet.Render(
-                pass.Mirror, pool.Flavor, flavors.Unknown, pass.AgentImage, options.Namespace, configurationHash, pass.Bootstrap, hasPki,
-                pool.LacksResolvConf);
+                pass.Mirror, variant.Flavor, flavors.Unknown, pass.AgentImage, options.Namespace, configurationHash, pass.Bootstrap, hasPki,
+                variant.LacksResolvConf);
             if (keepsStateInPods)
             {
                 AgentDaemonSet.KeepStateInPod(rendered);
             }
 
-            var key = new NamespacedName(options.Namespace, AgentDaemonSet.NameOf(pass.Name, pool.Name));
+            var key = new NamespacedName(options.Namespace, AgentDaemonSet.NameOf(pass.Name, variant.Name));
             if (cache.DaemonSets.Items.GetValueOrDefault(key) is { Status: { } status } existing)
             {
                 _templates.Track(existing);
-                DownNodes.Exempt(rendered, pass, pool.Name, status.DesiredNumberScheduled, time.GetUtcNow());
+                DownNodes.Exempt(rendered, pass, variant.Name, status.DesiredNumberScheduled, time.GetUtcNow());
             }
 
-            OffSwitch.Apply(rendered, pass.Mirror.Spec, pass.AgentPods.Where(pod => pod.Metadata.Labels![Node.FlavorLabel] == pool.Name));
+            var pods = pass.AgentPods.Where(pod => pod.Metadata.Labels![Node.FlavorLabel] == variant.Name);
+            OffSwitch.Apply(rendered, pass.Mirror.Spec, pods);
             var set = await ApplyDaemonSetAsync(rendered, token);
             pass.Applied[set.Key] = _templates.Track(set);
         }
@@ -161,14 +162,14 @@ internal sealed class MirrorAgents(
         }
     }
 
-    /// <summary>A DaemonSet stays until the last node of its pool is released, and loses its label.</summary>
-    private async Task DeleteUnusedAsync(string mirror, AgentPool[] needed, CancellationToken cancellationToken)
+    /// <summary>A DaemonSet stays until the last node of its variant is released, and loses its label.</summary>
+    private async Task DeleteUnusedAsync(string mirror, FlavorVariant[] needed, CancellationToken cancellationToken)
     {
-        var names = needed.Select(pool => AgentDaemonSet.NameOf(mirror, pool.Name)).ToHashSet(StringComparer.Ordinal);
+        var names = needed.Select(variant => AgentDaemonSet.NameOf(mirror, variant.Name)).ToHashSet(StringComparer.Ordinal);
         foreach (var set in DaemonSetsOf(mirror).Where(set => !names.Contains(set.Key.Name)))
         {
-            var pool = set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel);
-            if (!cache.Nodes.Items.Values.Any(node => node.Mirror == mirror && node.Pool == pool))
+            var variant = set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel);
+            if (!cache.Nodes.Items.Values.Any(node => node.Mirror == mirror && node.FlavorVariant == variant))
             {
                 await writer.DeleteAsync(Kinds.DaemonSet, set.Key, cancellationToken);
             }

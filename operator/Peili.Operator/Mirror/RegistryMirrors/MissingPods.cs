@@ -52,7 +52,7 @@ internal sealed class MissingPods(ApiClient client, ClusterCache cache, Operator
         var (mirror, flavor) = (set.Metadata.Labels?.GetValueOrDefault(Node.MirrorLabel), set.Metadata.Labels?.GetValueOrDefault(Node.FlavorLabel));
         var created = cache.Pods.Items.Values.Where(pod => pod.Metadata.Labels is { } labels && labels.GetValueOrDefault(Node.MirrorLabel) == mirror && labels.GetValueOrDefault(Node.FlavorLabel) == flavor)
             .Max(pod => pod.Metadata.CreationTimestamp);
-        var joined = cache.Nodes.Items.Values.Where(node => node.Mirror == mirror && node.Pool == flavor && cache.AgentPodOn(node.Name) is null).Min(node => node.Metadata.CreationTimestamp);
+        var joined = cache.Nodes.Items.Values.Where(node => node.Mirror == mirror && node.FlavorVariant == flavor && cache.AgentPodOn(node.Name) is null).Min(node => node.Metadata.CreationTimestamp);
         return new[] { time.GetUtcNow() - s_recent, created, joined }.Max()!.Value;
     }
 

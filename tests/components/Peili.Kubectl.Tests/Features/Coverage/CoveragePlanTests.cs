@@ -144,7 +144,7 @@ public sealed class CoveragePlanTests
     public void A_sandbox_image_of_another_platform_is_a_setting_of_the_nodes()
     {
         var sandbox = s_web with { Kind = CoveragePlan.SandboxKind };
-        var nodes = new NodeGroup("linux", "arm64", new AgentPool("default", "kubeadm"), null, []);
+        var nodes = new NodeGroup("linux", "arm64", new AgentSet("default", "kubeadm"), null, []);
 
         var finding = PullJudge.Judge(sandbox, sandbox.Images[0], nodes, ImageCopies.Of("pause:1", PullObstacle.PlatformNotBuilt));
 
@@ -227,8 +227,8 @@ public sealed class CoveragePlanTests
             [StatusOf("broken", FindingSeverity.Error), StatusOf("plain", FindingSeverity.Warning), cutOff, withoutUdp, partly];
         var agents = nodes.Where(node => node.Name != "without-agent").Select(AgentOf);
         var plan = new CoveragePlan([workload], new NodeGroups(nodes, mirrors, statuses, agents), hasSandbox: false);
-        return plan.Evaluate(plan.ListQuestions().Distinct().GroupBy(entry => entry.Pool, entry => entry.Question)
-            .ToDictionary(pool => pool.Key, pool => new PoolAnswer(pool.ToDictionary(question => question, Answer), SandboxImage: null)));
+        return plan.Evaluate(plan.ListQuestions().Distinct().GroupBy(entry => entry.AgentSet, entry => entry.Question)
+            .ToDictionary(set => set.Key, set => new AgentSetAnswer(set.ToDictionary(question => question, Answer), SandboxImage: null)));
 
         ImageCopies Answer(ImageQuestion question)
         {

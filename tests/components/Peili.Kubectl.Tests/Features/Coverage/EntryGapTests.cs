@@ -26,7 +26,7 @@ public sealed class EntryGapTests
             LacksFirstEntry = lacksFirstEntry,
             LacksOtherEntry = !lacksFirstEntry,
         };
-        var group = new NodeGroup("linux", "amd64", new AgentPool("default", "kind"), null, [node]);
+        var group = new NodeGroup("linux", "amd64", new AgentSet("default", "kind"), null, [node]);
 
         var finding = CoverageFinding.Of(copies, "default", group);
 

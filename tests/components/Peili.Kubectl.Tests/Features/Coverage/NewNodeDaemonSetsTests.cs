@@ -89,12 +89,12 @@ public sealed class NewNodeDaemonSetsTests
 
     private static CoverageFinding Judge(CriticalDaemonSet set, PullObstacle obstacle, ImageGrant? grant = null)
     {
-        var pool = new AgentPool("default", "kubeadm");
-        var group = new NodeGroup("linux", "amd64", pool, null, s_nodes[..1]) { Health = AgentHealth.Unconfirmed };
+        var agentSet = new AgentSet("default", "kubeadm");
+        var group = new NodeGroup("linux", "amd64", agentSet, null, s_nodes[..1]) { Health = AgentHealth.Unconfirmed };
         var sets = new NewNodeDaemonSets(group, s_nodes, [set]);
         var answers = sets.ListQuestions()
             .ToDictionary(question => question, question => ImageCopies.Of(question.Image, obstacle) with { Grant = grant });
-        return sets.Judge(new PoolAnswer(answers, SandboxImage: null));
+        return sets.Judge(new AgentSetAnswer(answers, SandboxImage: null));
     }
 
     private static Node NodeOf(string name, string architecture = "amd64", string flavor = "kubeadm", string? taint = null) => new()

@@ -49,14 +49,14 @@ public sealed class NewNodePlanTests
     [Theory]
     [InlineData("talos")]
     [InlineData("talos" + Node.NoResolvConfSuffix)]
-    public void A_Talos_node_also_needs_the_image_of_kubelet(string pool)
+    public void A_Talos_node_also_needs_the_image_of_kubelet(string variant)
     {
-        var node = Evaluate(HeldBy("a", "b"), pool: pool);
+        var node = Evaluate(HeldBy("a", "b"), variant: variant);
 
         node.Verdict.ShouldBe(CoverageVerdict.Unknown);
         node.Reason.ShouldNotBeNull().ShouldContain("kubelet's image");
         node.Remedy.ShouldNotBeNull().ShouldContain("image cache");
-        Evaluate(HeldBy(), pool: pool).Verdict.ShouldBe(CoverageVerdict.Incomplete);
+        Evaluate(HeldBy(), variant: variant).Verdict.ShouldBe(CoverageVerdict.Incomplete);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class NewNodePlanTests
     [InlineData("kind", true)]
     public void Only_a_node_that_has_ctr_is_told_to_fetch_layers_with_it(string flavor, bool hasCtr)
     {
-        var group = new NodeGroup("linux", "amd64", new AgentPool("default", flavor), null, []);
+        var group = new NodeGroup("linux", "amd64", new AgentSet("default", flavor), null, []);
 
         var remedy = CoverageFinding.Of(ImageCopies.Of("redis:7", PullObstacle.MissingBlobs), "default", group).Remedy.ShouldNotBeNull();
 
@@ -77,21 +77,21 @@ public sealed class NewNodePlanTests
         : ImageCopies.Of(Image, PullObstacle.None) with { Digest = "sha256:1", Copies = [.. nodes.Select(one => new ImageCopy(one, ""))] };
 
     private static NewNodeCoverage Evaluate(
-        ImageCopies copies, string pullPolicy = "Never", bool isOperatorDown = false, string paused = "false", string pool = "kubeadm")
+        ImageCopies copies, string pullPolicy = "Never", bool isOperatorDown = false, string paused = "false", string variant = "kubeadm")
     {
         var mirror = new RegistryMirror
         {
             Metadata = new ObjectMeta { Name = "default", Annotations = new Dictionary<string, string> { ["peili.dev/paused"] = paused } },
             Status = new RegistryMirrorStatus { AgentImage = Image },
         };
-        var group = new NodeGroup("linux", "amd64", new AgentPool("default", pool), null, []);
+        var group = new NodeGroup("linux", "amd64", new AgentSet("default", variant), null, []);
         var plan = new NewNodePlan(group, mirror, [new ImageUse("agent", Image, pullPolicy)], needsSandbox: false)
         {
             Nodes = s_nodes,
             DaemonSets = new NewNodeDaemonSets(group, s_nodes, []),
             IsOperatorDown = isOperatorDown,
         };
-        return plan.Evaluate(new PoolAnswer(plan.ListQuestions().ToDictionary(question => question, _ => copies), SandboxImage: null));
+        return plan.Evaluate(new AgentSetAnswer(plan.ListQuestions().ToDictionary(question => question, _ => copies), SandboxImage: null));
     }
 
     private static Node NodeOf(string name, string architecture, string tag, params Taint[] taints) => new()

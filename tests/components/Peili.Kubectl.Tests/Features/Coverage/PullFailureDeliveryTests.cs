@@ -66,7 +66,7 @@ public sealed class PullFailureDeliveryTests
             Spec = new() { Agent = new() { ImageDelivery = ImageDeliveryMode.OnPullFailure }, Bootstrap = new() { Address = address } },
             Status = new RegistryMirrorStatus { AgentImage = "registry.test/peili-agent:new" },
         };
-        var group = new NodeGroup("linux", "amd64", new AgentPool("default", "kubeadm"), null, []);
+        var group = new NodeGroup("linux", "amd64", new AgentSet("default", "kubeadm"), null, []);
         var plan = new NewNodePlan(group, mirror, agentImages, needsSandbox)
         {
             Nodes = s_nodes,
@@ -74,7 +74,7 @@ public sealed class PullFailureDeliveryTests
             DaemonSets = new NewNodeDaemonSets(group, s_nodes, []),
         };
         var answers = plan.ListQuestions().ToDictionary(question => question, question => copies with { Image = question.Image });
-        return plan.Evaluate(new PoolAnswer(answers, SandboxImage: "pause:3"));
+        return plan.Evaluate(new AgentSetAnswer(answers, SandboxImage: "pause:3"));
     }
 
     private static Pod AgentOf(Node node)
