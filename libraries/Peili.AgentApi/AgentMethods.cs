@@ -29,7 +29,7 @@ public static class AgentMethods
 
     /// <summary>
     /// The header that names the node which a call is for. The agent of another node answers 409, with its own name in this header.
-    /// Operators before 0.8.0 do not send it, and agents before 0.8.0 ignore it. The name is percent-encoded.
+    /// The name is percent-encoded.
     /// </summary>
     public const string NodeHeader = "Peili-Node";
 
@@ -53,9 +53,6 @@ public static class AgentMethods
 
     /// <summary>The size limit of a <see cref="LoadRequest"/> in bytes: 2,000 of the longest names, each with an upload.</summary>
     public const int MaxLoadRequest = 6 * 1024 * 1024;
-
-    /// <summary>The same for agents of 0.4.0, which do not report their limit.</summary>
-    public const int MaxLegacyLoadRequest = 512 * 1024;
 
     /// <summary>Of a reply, in bytes: a table of 60,000 members.</summary>
     public const int MaxReply = 16 * 1024 * 1024;

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.Oci;
+using Peili.Operator.Common;
 
 namespace Peili.Operator.Simulation;
 
@@ -36,16 +37,10 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public bool HandsOver { get; set; }
 
-    /// <summary>False as in agents before 0.9.0, which release their node instead.</summary>
-    public bool KnowsHandover { get; set; } = true;
-
     public string Zone { get; set; } = "";
 
-    /// <summary>The address that it was given or told; null as in agents before 0.8.0, which ignore it.</summary>
+    /// <summary>The address that it was given or told; null until its overlay has started.</summary>
     public string? NodeAddress { get; set; } = $"{address}";
-
-    /// <summary>False as in agents before 0.8.0, which take a call for any node.</summary>
-    public bool ChecksNode { get; set; } = true;
 
     public ConcurrentQueue<SetNodeRequest> Moves { get; } = [];
 
@@ -58,11 +53,8 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>What it answers differently from the agents of this version; null for nothing.</summary>
     public Action<StatusReply>? Differs { get; set; }
 
-    /// <summary>Whether it is of a release that knows ImageSets.</summary>
-    public bool KnowsImages { get; set; } = true;
-
-    /// <summary>False as in agents before 0.5.0.</summary>
-    public bool HasInventory { get; set; } = true;
+    /// <summary>True if its node has too many images for an inventory.</summary>
+    public bool HasTooManyImages { get; set; }
 
     /// <summary>The state of the layers of every image that its node has.</summary>
     public LayerState Layers { get; set; }
@@ -76,8 +68,8 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>The images that it was told to watch.</summary>
     public WatchRequest Watched { get; set; } = new();
 
-    /// <summary>The state of every image that it is asked to stage; null for a release that cannot stage.</summary>
-    public StagingState? Staging { get; set; }
+    /// <summary>The state of every image that it is asked to stage.</summary>
+    public StagingState Staging { get; set; } = StagingState.Unsupported;
 
     /// <summary>The images that it was asked to stage.</summary>
     public StageRequest Staged { get; set; } = new();
@@ -90,7 +82,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
 
     public List<string> Orders { get; } = [];
 
-    /// <summary>Its loaded images; null as in agents before 0.4.0.</summary>
+    /// <summary>Its loaded images; null as in an agent that only inspects.</summary>
     public LoadingStatus? Loading { get; set; }
 
     /// <summary>Its last list of loaded images. It holds each copy that it is to keep at once.</summary>
@@ -163,7 +155,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         Seeds = request.Seeds;
         var reply = new StatusReply
         {
-            Version = "0.1.0",
+            Version = OperatorVersion.Current,
             NodeName = node,
             NotReady = NotReady,
             Since = 1_700_000_000_000,
@@ -176,17 +168,18 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },
             Overlay = new OverlayCounts { Members = (uint)alive, Alive = (uint)alive, Digests = 12, Images = 3 },
-            Bytes = new Bytes { FromPeers = FromPeers, FromUpstream = 7_654_321 },
+            Bytes = new Bytes { Start = 1, FromPeers = FromPeers, FromUpstream = 7_654_321 },
         };
+        reply.Bytes.Registries.Add(new RegistryBytes { Host = "docker.io", Peer = FromPeers, Upstream = reply.Bytes.FromUpstream });
         if (NodeAddress is { } nodeAddress)
         {
             reply.NodeAddress = nodeAddress;
         }
 
         ReportImages(reply);
-        if (request.WantsInventory && KnowsImages && HasInventory)
+        if (request.WantsInventory)
         {
-            reply.Inventory = ReadInventory(request.KnownInventory);
+            reply.Inventory = HasTooManyImages ? new Inventory { TooLarge = true } : ReadInventory(request.KnownInventory);
         }
 
         reply.Registries.Add(new RegistryState { Host = "_default", State = IsReleased ? "Released" : "Mirrored" });
@@ -234,8 +227,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         }
 
         (reply.Watched, reply.WatchedDigests) = (watched.Version, UnsafeByteOperations.UnsafeWrap(digests));
-        reply.Staging = Staging is { } state
-            ? new StagingStatus { Version = staged.Version, States = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)state)]) }
-            : null;
+        var states = ByteString.CopyFrom([.. staged.Images.Select(_ => (byte)Staging)]);
+        reply.Staging = new StagingStatus { Version = staged.Version, States = states };
     }
 }

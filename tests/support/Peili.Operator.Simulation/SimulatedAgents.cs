@@ -165,17 +165,10 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             return;
         }
 
-        if (agent.ChecksNode && http.Request.Headers[AgentMethods.NodeHeader] is [var meant] && meant != agent.Node)
+        if (http.Request.Headers[AgentMethods.NodeHeader] is [var meant] && meant != agent.Node)
         {
             http.Response.StatusCode = 409;
             http.Response.Headers[AgentMethods.NodeHeader] = agent.Node;
-            return;
-        }
-
-        if (http.Request.Path == AgentMethods.Watch && !agent.KnowsImages)
-        {
-            // As 0.1.0, which takes it for a request for an image.
-            http.Response.StatusCode = 405;
             return;
         }
 
@@ -225,7 +218,7 @@ internal sealed class SimulatedAgents : IAsyncDisposable
                 agent.HandsOver = false;
                 agent.Change(each => each.IsReleased = false);
                 return new AcquireReply();
-            case AgentMethods.Release when agent.KnowsHandover && ReleaseRequest.Parser.ParseFrom(body).HandOver:
+            case AgentMethods.Release when ReleaseRequest.Parser.ParseFrom(body).HandOver:
                 agent.Orders.Add("HandOver");
                 agent.Change(each => each.HandsOver = true);
                 return new ReleaseReply();
