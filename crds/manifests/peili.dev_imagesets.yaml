@@ -546,8 +546,8 @@ spec:
                     maximum: 2147483647
                   unavailable:
                     description: >-
-                      Number of selected nodes that cannot have images: no agent can run there, it does not respond, or its release is too old.
-                      The other numbers leave them out.
+                      Number of selected nodes that cannot have images: no agent can run there, or it does not respond. The other numbers leave
+                      them out.
                     type: integer
                     format: int32
                     minimum: 0

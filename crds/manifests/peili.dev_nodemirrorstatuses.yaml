@@ -386,8 +386,7 @@ spec:
                     - rule: "self.matches(r'^[0-9]+$')"
                       message: "must be a decimal number"
                   fromUpstream:
-                    description: >-
-                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    description: "Bytes that containerd pulled from upstream or another mirror."
                     type: string
                     maxLength: 20
                     x-kubernetes-validations:

@@ -900,8 +900,8 @@ spec:
                     default: Enabled
                   maxPercent:
                     description: >-
-                      Maximum size of kept layers, in percent of containerd's file system. At 10, the layers of ImageSets do not count; any other
-                      value applies to all layers. Between 1 and 100. Defaults to 10.
+                      Maximum size of kept layers, in percent of containerd's file system. The layers of ImageSets do not count. Between 1 and
+                      100. Defaults to 10.
                     type: integer
                     format: int32
                     minimum: 1
@@ -910,8 +910,9 @@ spec:
                   releasePercent:
                     description: >-
                       Usage of containerd's file system in percent above which kept layers are released, the least recently served first. Keep
-                      it below the kubelet's imageGCHighThresholdPercent. At 70, the layers of running pods and ImageSets stay up to between 84.5
-                      and 88 percent; any other value applies to all layers. Between 1 and 100. Defaults to 70.
+                      it below the kubelet's imageGCHighThresholdPercent. Below 70, it limits all layers and loaded images. From 70 on, loaded
+                      images and the layers of running pods and ImageSets may fill the disk to this value or to between 84.5 and 88 percent, whichever
+                      is higher. So if imageGCHighThresholdPercent is below 85, set 69 or less. Between 1 and 100. Defaults to 70.
                     type: integer
                     format: int32
                     minimum: 1
@@ -992,9 +993,9 @@ spec:
                     default: "On"
                   wait:
                     description: >-
-                      Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. A value below 2s
-                      also limits the wait for a node that is still downloading. A duration between 0s and 1m; more than 20s has the same effect
-                      as 20s. Defaults to 2s.
+                      Maximum time that a pull waits for nodes that show no sign of life, for all layers of an image together. It does not limit
+                      the wait for a node that is still downloading; mode Disabled avoids that wait. A duration between 0s and 1m. Less than 2s
+                      acts as 2s, and more than 20s as 20s. Defaults to 2s.
                     type: string
                     minLength: 1
                     maxLength: 16
@@ -1008,8 +1009,8 @@ spec:
                   minRate:
                     description: >-
                       Lowest rate in bytes per second that the agent expects of a source, such as 1Mi. The agent also expects a share of the registry's
-                      rate, so it leaves slow sources even with 0. Any value but the default also applies to a node that is still downloading
-                      from the registry. Defaults to 256Ki.
+                      rate, so it leaves slow sources even with 0. A node that is still downloading from the registry may be 256Ki slower, because
+                      all nodes may share its slow uplink. Defaults to 256Ki.
                     type: string
                     minLength: 1
                     maxLength: 16

@@ -397,8 +397,7 @@ spec:
                     - rule: "self.matches(r'^[0-9]+$')"
                       message: "must be a decimal number"
                   fromUpstream:
-                    description: >-
-                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    description: "Bytes that containerd pulled from upstream or another mirror."
                     type: string
                     maxLength: 20
                     x-kubernetes-validations:
@@ -860,8 +859,7 @@ spec:
                     maxLength: 20
                     pattern: "^[0-9]+$"
                   fromUpstream:
-                    description: >-
-                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    description: "Bytes that containerd pulled from upstream or another mirror."
                     type: string
                     maxLength: 20
                     pattern: "^[0-9]+$"

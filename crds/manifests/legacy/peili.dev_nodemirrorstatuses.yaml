@@ -378,8 +378,7 @@ spec:
                     maxLength: 20
                     pattern: "^[0-9]+$"
                   fromUpstream:
-                    description: >-
-                      Bytes that containerd pulled from upstream or another mirror. Unset if the agent does not report them.
+                    description: "Bytes that containerd pulled from upstream or another mirror."
                     type: string
                     maxLength: 20
                     pattern: "^[0-9]+$"

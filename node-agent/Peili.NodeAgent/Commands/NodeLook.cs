@@ -29,7 +29,7 @@ internal static class NodeLook
         var (host, flavor) = NodeOptions.Bind(parsed, flavors);
         var unknown = flavors.Unknown.Paths;
 
-        // The operator of 0.9.0 passes the path with the host root before it.
+        // The operator passes the path with the host root before it.
         var statePath = host.HostPath(parsed.GetRequiredValue(CommonOptions.StatePath));
         var written = parsed.GetValue(CommonOptions.HostsDirectory) ?? HostsDirectory.Recorded(host.At(statePath));
         var node = new NodeUnderCheck
