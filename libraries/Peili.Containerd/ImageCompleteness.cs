@@ -9,7 +9,7 @@ public enum ImageCompleteness
     /// <summary>The node has the platform's manifest, but lacks its config or a layer.</summary>
     Partial,
 
-    /// <summary>The node does not report it: its agent is older than 0.3.0.</summary>
+    /// <summary>The node could not read its content store.</summary>
     Unknown,
 
     /// <summary>The node has the platform's manifest, config and layers.</summary>

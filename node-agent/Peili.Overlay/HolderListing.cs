@@ -14,6 +14,6 @@ public sealed record HolderListing(string Tracker, IReadOnlyList<LookupCandidate
     /// <summary>True if the tracker knows holders that are not in the list.</summary>
     public bool HasMore { get; init; }
 
-    /// <summary>Members that have just joined, restarted or returned. Their announcements may not have reached the tracker yet.</summary>
-    public IReadOnlyList<LookupCandidate> Settling { get; init; } = [];
+    /// <summary>Members whose announcements the tracker may lack: they have just joined or returned, or its link to them fails.</summary>
+    public IReadOnlyList<LookupCandidate> Unheard { get; init; } = [];
 }

@@ -11,7 +11,7 @@ internal sealed class HolderLists(
     TimerQueue timers, MemberView view, PlacementTable placement, TrackerOrder order, Tracker tracker, CandidateList candidates,
     Messenger messenger)
 {
-    /// <summary>Without a list, the caller connects to every member. So the more there are, the longer a list is worth waiting for.</summary>
+    /// <summary>Without a list, the caller connects to every member. So the wait for a list grows with their number.</summary>
     private TimeSpan FirstTimeout => TimeSpan.FromTicks(
         Math.Min(Timing.FirstList.Ticks + (view.LiveCount * Timing.FirstListPerMember.Ticks), Timing.LongestFirstList.Ticks));
 
@@ -44,15 +44,20 @@ internal sealed class HolderLists(
     public HoldersReply Answer(DirectoryKey key)
     {
         var holders = tracker.ListHolders(key);
-        var settling = Enumerable.Range(0, view.End).Where(member => view.IsSettling(member, timers.Now)).Except(holders);
+        var unheard = Enumerable.Range(0, view.End).Where(MayBeUnheard).Except(holders);
         return new HoldersReply
         {
             Holder = { NameInZoneOrder(holders) },
-            Settling = { NameInZoneOrder(settling) },
+            Unheard = { NameInZoneOrder(unheard) },
             Sure = tracker.IsSureOf(key),
             More = holders.Count > HolderListing.MaxHolders,
         };
     }
+
+    /// <summary>A member that answers probes only through others cannot announce here, unless TCP takes the place of UDP.</summary>
+    private bool MayBeUnheard(int member) => view.IsSettling(member, timers.Now)
+        || (view[member].IsLive
+            && (view[member].Flags & (MemberFlags.DirectProbeFailed | MemberFlags.UdpBlocked)) == MemberFlags.DirectProbeFailed);
 
     /// <summary>Returns the hashes of as many names as a list has room for, one of each zone in turn.</summary>
     private IEnumerable<ulong> NameInZoneOrder(IEnumerable<int> members) => members
@@ -99,7 +104,7 @@ internal sealed class HolderLists(
 
     private HolderListing? Read(string from, HoldersReply? reply)
     {
-        if (reply is not { Holder.Count: <= HolderListing.MaxHolders, Settling.Count: <= HolderListing.MaxHolders })
+        if (reply is not { Holder.Count: <= HolderListing.MaxHolders, Unheard.Count: <= HolderListing.MaxHolders })
         {
             return null;
         }
@@ -110,7 +115,7 @@ internal sealed class HolderLists(
         {
             IsSure = reply.Sure,
             HasMore = reply.More || hasUnknownHolder,
-            Settling = ToCandidates(reply.Settling),
+            Unheard = ToCandidates(reply.Unheard),
         };
     }
 

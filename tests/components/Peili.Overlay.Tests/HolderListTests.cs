@@ -91,8 +91,27 @@ public sealed class HolderListTests
         simulation.RunFor(TimeSpan.FromSeconds(20));
         var late = List(simulation, simulation.Nodes[0], key).ShouldNotBeNull();
 
-        early.Settling.Select(member => member.Name).ShouldBe([joiner.Name]);
-        late.Settling.ShouldBeEmpty();
+        early.Unheard.Select(member => member.Name).ShouldBe([joiner.Name]);
+        late.Unheard.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_holder_whose_link_to_the_tracker_is_cut_is_still_named()
+    {
+        using var simulation = FactFromSimulation.Settled(6);
+        var key = simulation.NewKey();
+        var tracker = simulation.Nodes.Single(node => node.Name == node.Node!.GetTrackers(key)[0]);
+        var others = simulation.Nodes.FindAll(node => node != tracker);
+        var (holder, asker) = (others[0], others[1]);
+        simulation.Network.IsCut = (from, to) => (from, to) == (tracker.Index, holder.Index) || (from, to) == (holder.Index, tracker.Index);
+        simulation.RunFor(TimeSpan.FromSeconds(30));
+        holder.Node!.Announce(key);
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+
+        var listing = List(simulation, asker, key).ShouldNotBeNull();
+
+        listing.Holders.ShouldBeEmpty();
+        listing.Unheard.Select(member => member.Name).ShouldBe([holder.Name]);
     }
 
     private static DirectoryKey Announce(Simulation.Simulation simulation, int holders)

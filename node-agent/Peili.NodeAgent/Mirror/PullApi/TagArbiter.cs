@@ -41,7 +41,7 @@ internal sealed class TagArbiter(IOverlayHost overlay, OtherMembers members, ITa
             ? TagVersion.Parse(digest, header)
             : null;
 
-    /// <summary>Joins the running poll, or begins one. Returns its best version; null if it has none, or if there are too many polls.</summary>
+    /// <summary>Joins the running poll, or begins one. Returns its best version; null without one, or with too many polls.</summary>
     /// <param name="question">The tag.</param>
     /// <param name="wait">The time after which the answers so far decide. The poll goes on for the other nodes.</param>
     /// <param name="cancellationToken">Fires when the client leaves.</param>

@@ -19,14 +19,11 @@ internal sealed class TagPoll(TagQuestion question, ITagHolders nodes, TimeProvi
     /// <summary>The bound of a poll whose answers keep arriving.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(20);
 
-    /// <summary>The longest time for which a later poll reuses an answer.</summary>
+    /// <summary>The time for which a later poll reuses an answer.</summary>
     public static readonly TimeSpan MaxAnswerAge = TimeSpan.FromSeconds(3);
 
     /// <summary>The patience with members that no tracker has listed. A silent one has more likely crashed than it is a holder.</summary>
     private static readonly TimeSpan s_memberPatience = TimeSpan.FromSeconds(1);
-
-    /// <summary>Answers are reused only to save requests. Where there are few to save, a tag that has just moved counts sooner.</summary>
-    private static readonly TimeSpan s_answerAgePerNode = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<string, Reply> _replies = new(StringComparer.Ordinal);
     private volatile TagVersion? _own;
@@ -78,7 +75,6 @@ internal sealed class TagPoll(TagQuestion question, ITagHolders nodes, TimeProvi
     /// <summary>Copies the answers that still hold, and returns the other nodes.</summary>
     private Queue<LookupCandidate> ReuseAnswers(HolderList holders, TagPoll? previous)
     {
-        var maxAge = TimeSpan.FromTicks(Math.Min(holders.All.Count() * s_answerAgePerNode.Ticks, MaxAnswerAge.Ticks));
         var unasked = new Queue<LookupCandidate>();
         foreach (var node in holders.All)
         {
@@ -86,7 +82,7 @@ internal sealed class TagPoll(TagQuestion question, ITagHolders nodes, TimeProvi
 
             // A node that lacked the tag and is listed now has pulled it since.
             var isFinal = reply?.Version?.HasTime ?? holders.Others.Contains(node);
-            if (reply is not null && isFinal && time.GetElapsedTime(reply.ReceivedAt) <= maxAge)
+            if (reply is not null && isFinal && time.GetElapsedTime(reply.ReceivedAt) <= MaxAnswerAge)
             {
                 _replies[node.Name] = reply;
             }

@@ -9,9 +9,12 @@ namespace Peili.NodeAgent.Mirror.PullApi;
 
 /// <summary>
 /// Resolves a tag in an outage, when its holders may disagree: to the digest that the registry named last, among those that are
-/// complete for this node's platform. The <see cref="TagArbiter"/> of the tag's tracker compares all holders, so every node gets the same
-/// digest. This node polls the members itself only if that brings no usable result.
+/// complete for this node's platform. A tracker lists the holders, and all are compared, so every node gets the same digest.
 /// </summary>
+/// <remarks>
+/// In a large cluster the tracker also polls them for all nodes, as a <see cref="TagArbiter"/>. That saves connections, but the tracker
+/// may reach other holders than this node does. So a node of a small cluster polls them itself.
+/// </remarks>
 internal sealed class TagSelection(
     AgentOptions options,
     AdoptedTags adopted,
@@ -26,8 +29,8 @@ internal sealed class TagSelection(
     private static readonly TimeSpan s_arbiterTimeout = TimeSpan.FromSeconds(12);
 
     /// <summary>
-    /// Yields the tracker's choice, and then this node's own if that differs. Take the second only if no node delivers the first: the
-    /// tracker may reach holders that this node does not. Yields nothing if no holder responds.
+    /// Yields the best digest, and then the result of asking the members if that differs. Take the second only if no node delivers the
+    /// first. Yields nothing if no holder responds.
     /// </summary>
     /// <param name="tag">The request for a tag.</param>
     /// <param name="receivedAt">
@@ -44,11 +47,9 @@ internal sealed class TagSelection(
         var question = new TagQuestion(tag, Platform.Node.Architecture);
         var search = HolderSearch.Create(overlay.Node, members());
         var holders = await ListAsync(search, tag, end.Token);
-
-        // This node's own copy always counts: the tracker may not know of it yet.
-        var own = PollAsync(question, HolderList.Empty, end.Token);
-        var shared = await AskArbiterAsync(holders.Tracker, question, TimeLeft(start), end.Token);
-        var first = shared is null ? null : TagVersion.Choose(new[] { shared, await own }.OfType<TagVersion>());
+        var first = search.IsSmallCluster
+            ? await PollAsync(question, holders, end.Token)
+            : await SharePollAsync(holders.Tracker, question, TimeLeft(start), end.Token);
         if (first is not null)
         {
             yield return Adopt(tag, first);
@@ -87,6 +88,15 @@ internal sealed class TagSelection(
         var poll = new TagPoll(question, nodes, time);
         await poll.RunAsync(holders, previous: null, cancellationToken);
         return poll.Best;
+    }
+
+    /// <summary>Returns the better of the tracker's choice and this node's copy, which may be newer; null without a choice.</summary>
+    private async Task<TagVersion?> SharePollAsync(
+        string? tracker, TagQuestion question, TimeSpan timeLeft, CancellationToken cancellationToken)
+    {
+        var own = PollAsync(question, HolderList.Empty, cancellationToken);
+        var shared = await AskArbiterAsync(tracker, question, timeLeft, cancellationToken);
+        return shared is null ? null : TagVersion.Choose(new[] { shared, await own }.OfType<TagVersion>());
     }
 
     /// <summary>Returns the choice of the tracker that has just listed the holders; null without a result in time.</summary>

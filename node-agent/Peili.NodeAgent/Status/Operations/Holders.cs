@@ -30,8 +30,7 @@ internal sealed class Holders(
         var node = await overlay.WaitForStartAsync(cancellationToken);
         var search = HolderSearch.Create(node, overlay.Others);
         var listed = await search.FindAsync(AnnouncedKeys.Of(request), cancellationToken);
-        var asksEveryMember = search.Members.Count <= HolderSearch.MaxAskedAtOnce;
-        var holders = asksEveryMember ? search.AddMembers(listed) : listed;
+        var holders = search.IsSmallCluster ? search.AddMembers(listed) : listed;
         var announced = holders.Announced.Select(member => member.Name).ToHashSet(StringComparer.Ordinal);
         List<HolderReport> answers = [];
         foreach (var batch in holders.All.Chunk(HolderSearch.MaxAskedAtOnce))
@@ -42,7 +41,7 @@ internal sealed class Holders(
 
         return new LocateReport(
             name,
-            asksEveryMember,
+            search.IsSmallCluster,
             [
                 .. await SelfAsync(request, cancellationToken),
                 .. answers.Where(holder => holder.Announced || holder.Holds != false || holder.Lacks is not null)
@@ -51,8 +50,8 @@ internal sealed class Holders(
             node.GetTrackers(AnnouncedKeys.Of(request)))
         {
             IsSample = !holders.IsExhaustive,
-            MayMissWithheld = !policy.IsUnrestricted && !asksEveryMember,
-            Asked = asksEveryMember ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
+            MayMissWithheld = !policy.IsUnrestricted && !search.IsSmallCluster,
+            Asked = search.IsSmallCluster ? [options.NodeName, .. answers.Select(holder => holder.Node)] : null,
         };
     }
 

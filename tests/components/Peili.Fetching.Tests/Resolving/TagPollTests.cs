@@ -69,7 +69,7 @@ public sealed class TagPollTests
     {
         var silent = _nodes.Set("silent", s_new, ScriptedHolders.Never);
         var timeless = _nodes.Set("timeless", s_new with { NamedAt = DateTimeOffset.UnixEpoch });
-        var holders = new HolderList([silent, timeless, .. Many(60, s_old)], []);
+        var holders = new HolderList([silent, timeless, .. Many(2, s_old)], []);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(1), _clock);
         var first = new TagPoll(s_question, _nodes, _clock);
         await first.RunAsync(holders, previous: null, deadline.Token);
@@ -85,7 +85,7 @@ public sealed class TagPollTests
     [Fact]
     public Task A_node_that_has_pulled_the_tag_since_counts_and_one_that_is_gone_does_not() => RunAsync(async () =>
     {
-        var (staying, puller) = (Many(60, s_old), _nodes.Set("puller", version: null));
+        var (staying, puller) = (Many(2, s_old), _nodes.Set("puller", version: null));
         var gone = _nodes.Set("gone", ScriptedHolders.Version(3, namedAt: 300));
         var (first, _) = await PollAsync(new HolderList([.. staying, gone], [puller]));
         _nodes.Set("puller", s_new);
@@ -98,19 +98,17 @@ public sealed class TagPollTests
     });
 
     [Theory]
-    [InlineData(140, 2.9, true)]
-    [InlineData(140, 3.1, false)]
-    [InlineData(3, 0.1, true)]
-    [InlineData(3, 0.2, false)]
-    public Task Answers_of_many_holders_are_reused_longer_than_those_of_few(int count, double pause, bool areReused) => RunAsync(async () =>
+    [InlineData(2.9, true)]
+    [InlineData(3.1, false)]
+    public Task Answers_are_reused_for_three_seconds(double pause, bool areReused) => RunAsync(async () =>
     {
-        var holders = new HolderList(Many(count, s_old), []);
+        var holders = new HolderList(Many(140, s_old), []);
         var (first, _) = await PollAsync(holders);
         await _clock.DelayAsync(TimeSpan.FromSeconds(pause));
 
         await PollAsync(holders, first);
 
-        _nodes.Asked.Count.ShouldBe(areReused ? count : 2 * count);
+        _nodes.Asked.Count.ShouldBe(areReused ? 140 : 280);
     });
 
     [Fact]

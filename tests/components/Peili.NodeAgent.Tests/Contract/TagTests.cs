@@ -144,8 +144,11 @@ public sealed class TagTests(Nodes nodes)
         (stranger.Requests.Count + stranger.Probes).ShouldBe(0);
     }
 
-    [Fact]
-    public async Task A_tag_still_resolves_if_no_node_delivers_the_choice_of_its_tracker()
+    /// <summary>A tracker may reach other holders than the node that pulls, so only a large cluster has it choose.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_tag_resolves_to_an_image_that_this_node_can_get(bool isLargeCluster)
     {
         using var hosts = Hosts(await FakePeer.RefusingAsync());
         var unreachable = new UnreachableHolder();
@@ -154,13 +157,14 @@ public sealed class TagTests(Nodes nodes)
             "tracker",
             [],
             options => WithHosts(options, TagResolution.WhenUpstreamDown, hosts),
-            services => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, unreachable)));
+            services => (isLargeCluster ? services.AddMadeUpMembers() : services)
+                .AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, unreachable)));
         var overlay = agent.Services.GetRequiredService<ClusterOverlay>();
         await Eventually.IsTrueAsync(() => overlay.Node?.GetTrackers(default) is ["tracker"], "the agent is a tracker");
 
         var answer = await RawClient.GetAsync(agent.Registry, Tag);
 
-        (unreachable.WasAsked, answer.Status).ShouldBe((true, 200));
+        (unreachable.WasAsked, answer.Status).ShouldBe((isLargeCluster, 200));
         answer.Body.ToArray().ShouldBe(nodes.Image.Blobs[nodes.Image.Target]);
     }
 
@@ -203,8 +207,8 @@ public sealed class TagTests(Nodes nodes)
 
         public bool WasAsked { get; private set; }
 
-        public Task<(bool HasAnswered, TagVersion? Version)> AskAsync(TagQuestion question, Peer holder, CancellationToken cancellationToken) =>
-            Task.FromResult<(bool, TagVersion?)>((false, null));
+        public Task<(bool HasAnswered, TagVersion? Version)> AskAsync(
+            TagQuestion question, Peer holder, CancellationToken cancellationToken) => Task.FromResult<(bool, TagVersion?)>((false, null));
 
         public Task<TagVersion?> ReadOwnAsync(TagQuestion question)
         {

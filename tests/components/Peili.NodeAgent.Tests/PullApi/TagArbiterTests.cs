@@ -12,7 +12,7 @@ using Peili.TestSupport.Containerd;
 
 namespace Peili.NodeAgent.Tests.PullApi;
 
-/// <summary>The choice of a tag's digest by its tracker, among real agents.</summary>
+/// <summary>The choice of a tag's digest in a large cluster. The agents are real; the members that make it large are not.</summary>
 [Tier(Tier.E2E)]
 public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
 {
@@ -99,7 +99,8 @@ public sealed class TagArbiterTests(Nodes nodes) : IAsyncDisposable
             $"node-{_agents.Count}",
             _agents.Take(1).Select(seed => seed.Peer),
             options => options with { Zone = zone },
-            services => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, _time)));
+            services => services.AddMadeUpMembers()
+                .AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, _time)));
         _agents.Add(agent);
         return agent;
     }

@@ -20,6 +20,9 @@ internal sealed class HolderSearch(
     /// <summary>The other live members.</summary>
     public IReadOnlyList<LookupCandidate> Members => members;
 
+    /// <summary>True if a node can afford a connection to every member.</summary>
+    public bool IsSmallCluster => members.Count <= MaxAskedAtOnce;
+
     /// <summary>Creates a search among the live members. It finds nobody before the overlay has started.</summary>
     public static HolderSearch Create(OverlayNode? node, IEnumerable<OverlayMember> others)
     {
@@ -41,7 +44,7 @@ internal sealed class HolderSearch(
             return AddMembers(HolderList.Empty);
         }
 
-        var listed = new HolderList(listing.Holders, [.. listing.Settling.Take(MaxAskedAtOnce)])
+        var listed = new HolderList(listing.Holders, [.. listing.Unheard.Take(MaxAskedAtOnce)])
         {
             Tracker = listing.Tracker,
             IsExhaustive = listing is { IsSure: true, HasMore: false },
