@@ -134,7 +134,7 @@ public sealed class OldServerTests(Servers servers)
         }
 
         var words = string.Join(' ', (await kubectl.RunAsync("explain", "registrymirror.spec.relay")).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        words.ShouldContain("more than 20s has the same effect as 20s. Defaults to 2s.");
+        words.ShouldContain("Less than 2s acts as 2s, and more than 20s as 20s. Defaults to 2s.");
     }
 
     [Fact]
