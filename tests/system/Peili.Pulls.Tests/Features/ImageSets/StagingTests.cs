@@ -15,6 +15,7 @@ public abstract class StagingTests(MirroredCluster nodes) : StagingTest(nodes)
     public async Task Staged_image_has_no_record_and_its_pull_fetches_no_layer()
     {
         await PrepareAsync();
+        await ListLastingSnapshotsAsync();
         var image = await HoldAsync(new ImageRecipe { Seed = MirroredCluster.NextSeed() }.WithIndex());
         var pulledBefore = await ReadMetricAsync("peili_agent_staging_ended_total{outcome=\"pulled\"}");
         await Nodes.Cluster.Upstream.ForgetRequestsAsync(Cancelled);
