@@ -108,32 +108,26 @@ public sealed class ContainerdClient : IDisposable
     /// <summary>Returns an image's target; null if there is no such image, or if its target is not named by SHA-256.</summary>
     public async Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken = default)
     {
-        try
-        {
-            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(_callTimeout, cancellationToken));
-            return Digest.TryParse(response.Image?.Target?.Digest, out var digest) ? digest : null;
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            return null;
-        }
+        var image = await GetImageAsync(name, _callTimeout, cancellationToken);
+        return Digest.TryParse(image?.Target?.Digest, out var digest) ? digest : null;
     }
 
     /// <summary>Returns the time of an image's last pull or import; null if no image has this name and target.</summary>
     public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(
         string name, Digest target, TimeSpan timeout, CancellationToken cancellationToken = default)
     {
-        try
-        {
-            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
-            return response.Image?.UpdatedAt is { } at && response.Image.Target?.Digest == target.ToString()
-                ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
-                : null;
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            return null;
-        }
+        var image = await GetImageAsync(name, timeout, cancellationToken);
+        return image?.UpdatedAt is { } at && image.Target?.Digest == target.ToString()
+            ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
+            : null;
+    }
+
+    /// <summary>Returns the labels of an image; null if no image has this name and target.</summary>
+    public async Task<IReadOnlyDictionary<string, string>?> GetImageLabelsAsync(
+        string name, Digest target, CancellationToken cancellationToken = default)
+    {
+        var image = await GetImageAsync(name, _callTimeout, cancellationToken);
+        return image?.Target?.Digest == target.ToString() ? image.Labels : null;
     }
 
     /// <summary>Lists the committed blobs. Those not named by SHA-256 are left out.</summary>
@@ -366,6 +360,19 @@ public sealed class ContainerdClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
+
+    private async Task<ImageDetails?> GetImageAsync(string name, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
+            return response.Image;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
 
     private async Task<ByteString?> GetRawContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken)
     {

@@ -25,6 +25,13 @@ internal static class ServeOptions
         CustomParser = result => ParseText(result, OverlayOptions.MaximumName)!,
     };
 
+    private static readonly Option<string> Pool = new("--pool")
+    {
+        Description = "Name of this node's pool. In an outage, the nodes of a pool share the access that their own credentials have.",
+        HelpName = "NAME",
+        DefaultValueFactory = _ => AgentOptions.DefaultPool,
+    };
+
     private static readonly Option<string?> Zone = new("--zone")
     {
         Description = "Topology zone of this node. Nodes in the same zone are preferred (default: the zone of the last start).",
@@ -107,9 +114,10 @@ internal static class ServeOptions
 
     private static readonly Option<Word<PrivateImages>> PrivateImagePolicy = WordOption.Create(
         "--private-images",
-        "How images that need credentials are handled while their registry does not respond: every pod can pull them (Serve), "
-            + "only credentials that the registry has accepted before (Verified), or only images in --public-image are served (Refuse).",
-        PrivateImages.Serve,
+        "Who gets a private image from the nodes while its registry does not respond: pulls that the registry has accepted before "
+            + "(Verified), every pull (Serve), or none, except for --public-image (Refuse). "
+            + "With --resolve-tags Always or --pull-credentials Ignore, the default is Serve.",
+        PrivateImages.Verified,
         ("Serve", PrivateImages.Serve), ("Refuse", PrivateImages.Refuse), ("Verified", PrivateImages.Verified));
 
     private static readonly Option<string[]> PublicImages = UpstreamArguments.CreateGroups(
@@ -168,7 +176,7 @@ internal static class ServeOptions
             CommonOptions.OperationsAddress, Seeds, SeedFile, CommonOptions.Registries, Filters, ResolveTags, PrivateImagePolicy, PublicImages, CommonOptions.RegistryAuthentication,
             ClusterKeyFile, TlsAuthorities, TlsCertificate, TlsKey, CommonOptions.StatePath,
             CommonOptions.HostsDirectory, HostsOptions.Mirrors, HostsOptions.RegistriesYaml, HostsOptions.ReplaceExisting, HostsOptions.NoUpstream, Level, Insecure,
-            Format, Inspect,
+            Format, Inspect, Pool,
         }.Concat(UpstreamArguments.All).Concat(LayerArguments.All).Concat(RelayArguments.All).Concat(MetricsArguments.All)
             .Concat(BootstrapArguments.All))
         {
@@ -186,7 +194,7 @@ internal static class ServeOptions
         var advertised = parsed.GetValue(AdvertiseAddress);
         var tls = insecure ? null : new TlsFiles(Require(parsed, TlsAuthorities), Require(parsed, TlsCertificate), Require(parsed, TlsKey));
         var metrics = MetricsArguments.Bind(parsed, tls);
-        return new AgentOptions
+        var options = new AgentOptions
         {
             NodeName = parsed.GetRequiredValue(NodeName),
             Zone = parsed.GetValue(Zone),
@@ -204,7 +212,7 @@ internal static class ServeOptions
             Registries = parsed.GetValue(CommonOptions.Registries) ?? [],
             Filters = parsed.GetValue(Filters) ?? [],
             ResolveTags = parsed.GetRequiredValue(ResolveTags).Value,
-            PrivateImages = parsed.GetRequiredValue(PrivateImagePolicy).Value,
+            Pool = parsed.GetRequiredValue(Pool),
             PublicImages = parsed.GetValue(PublicImages) ?? [],
             RegistryAuthentication = insecure && parsed.GetResult(CommonOptions.RegistryAuthentication) is not { Implicit: false }
                 ? RegistryAuthentication.None
@@ -225,7 +233,12 @@ internal static class ServeOptions
             LogLevel = parsed.GetRequiredValue(Level).Value,
             LogFormat = parsed.GetRequiredValue(Format).Value,
         };
+        return ReadPrivateImages(parsed) is { } chosen ? options with { PrivateImages = chosen } : options;
     }
+
+    /// <summary>Returns null if the option is not given, because its default depends on other options.</summary>
+    private static PrivateImages? ReadPrivateImages(ParseResult parsed) =>
+        parsed.GetResult(PrivateImagePolicy) is { Implicit: false } ? parsed.GetRequiredValue(PrivateImagePolicy).Value : null;
 
     private static string? KnownFlavor(string? name)
     {
@@ -247,8 +260,8 @@ internal static class ServeOptions
             throw new UsageException($"{given.Name} and --insecure cannot be used together");
         }
 
-        var privateImages = parsed.GetRequiredValue(PrivateImagePolicy).Value;
-        if (privateImages != PrivateImages.Serve && parsed.GetRequiredValue(ResolveTags).Value == TagResolution.Always)
+        var privateImages = ReadPrivateImages(parsed);
+        if (privateImages is not (null or PrivateImages.Serve) && parsed.GetRequiredValue(ResolveTags).Value == TagResolution.Always)
         {
             throw new UsageException($"{PrivateImagePolicy.Name} {privateImages} and {ResolveTags.Name} Always cannot be used together: "
                 + "Always does not contact the registry, so access cannot be checked");

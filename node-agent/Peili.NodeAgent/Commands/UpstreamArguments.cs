@@ -26,7 +26,8 @@ internal static class UpstreamArguments
 
     private static readonly Option<string[]> s_nodeCredentials = CreateGroups(
         "--node-credentials",
-        "Registry or repository whose credentials belong to the node, so that --private-images Verified asks for no grant (repeatable).");
+        "Registry or repository that every pod gets in an outage, without a grant. "
+            + "The agent finds the node's own credentials without this option (repeatable).");
 
     private static readonly Option<string[]> s_reportPulls = CreateGroups(
         "--report-pulls",

@@ -9,6 +9,10 @@ namespace Peili.NodeAgent.Common.Configuration;
 /// <summary>What <c>peili-agent serve</c> was told, checked.</summary>
 internal sealed record AgentOptions
 {
+    public const string DefaultPool = "default";
+
+    private readonly PrivateImages? _privateImages;
+
     public required string NodeName { get; init; }
 
     /// <summary>The topology zone; null to go on with that of the last start.</summary>
@@ -47,7 +51,15 @@ internal sealed record AgentOptions
 
     public required TagResolution ResolveTags { get; init; }
 
-    public PrivateImages PrivateImages { get; init; }
+    /// <summary>Unless it is set: Verified, or Serve if other options keep the agent from checking a pull's credentials.</summary>
+    public PrivateImages PrivateImages
+    {
+        get => _privateImages ?? (ChecksCredentials ? PrivateImages.Verified : PrivateImages.Serve);
+        init => _privateImages = value;
+    }
+
+    /// <summary>The name of the node's RegistryMirror. The nodes of a pool share the access of their own credentials.</summary>
+    public string Pool { get; init; } = DefaultPool;
 
     /// <summary>Registries, and repositories with all below them, whose images everybody may have.</summary>
     public IReadOnlyList<string> PublicImages { get; init; } = [];
@@ -74,7 +86,9 @@ internal sealed record AgentOptions
     public UpstreamOptions Upstream { get; init; } = new();
 
     /// <summary>True if the agent asks registries with the credentials of pulls, and records their answers as grants.</summary>
-    public bool UsesGrants => Upstream.UsesPullCredentials && ResolveTags != TagResolution.Always && !Inspect;
+    public bool UsesGrants => ChecksCredentials && !Inspect;
+
+    private bool ChecksCredentials => Upstream.UsesPullCredentials && ResolveTags != TagResolution.Always;
 
     public LayerOptions Layers { get; init; } = new();
 

@@ -5,6 +5,9 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// <param name="Registry">The upstream registry's host, from containerd's <c>?ns=</c>; null when the client named none.</param>
 internal sealed record ContentRequest(RegistryPath Path, string? Registry)
 {
+    /// <summary>True for the name of a pull that only this node's settings admit. A holder applies its own settings to it.</summary>
+    public bool HasNoGrant { get; init; }
+
     public Digest? Digest => Path.Reference.Digest;
 
     /// <summary><c>host/repository:tag</c> or <c>host/repository@digest</c>, as containerd names images.</summary>

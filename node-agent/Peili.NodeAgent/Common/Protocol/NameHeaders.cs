@@ -3,7 +3,7 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// <summary>The headers by which agents tell each other about the names of manifests.</summary>
 internal static class NameHeaders
 {
-    /// <summary>In a request for a manifest: the sender checks who may have an image.</summary>
+    /// <summary>In a request for a manifest: the sender does not ask for a pull that <see cref="ContentRequest.HasNoGrant"/>.</summary>
     public const string ChecksGrants = "Peili-Checks-Grants";
 
     /// <summary>

@@ -19,7 +19,7 @@ internal sealed class OutageRules(
     NamesWithoutRegistry loaded,
     IHoldings holdings,
     GrantReader grants,
-    GrantStatistics statistics)
+    PoolGrants pool)
 {
     /// <summary>Checks whether the image is mirrored.</summary>
     public PullObstacle CheckMirrored(ContentRequest request) => policy.Check(request) switch
@@ -54,12 +54,14 @@ internal sealed class OutageRules(
             return null;
         }
 
-        if (statistics.IsListed(request.QualifiedRepository))
+        if (pool.IsListed(request.QualifiedRepository))
         {
             return ImageGrant.Everybody;
         }
 
-        return await grants.CheckAsync(new ProbeRequest(request.Registry!, request.Path), cancellationToken) switch
+        var pull = new ProbeRequest(request.Registry!, request.Path);
+        var permit = await grants.CheckAsync(pull, () => Task.FromResult(request.Digest), isThorough: true, cancellationToken);
+        return permit.Access switch
         {
             Access.Unknown => ImageGrant.None,
             Access.Denied => ImageGrant.Credentials,

@@ -29,18 +29,24 @@ internal static class NameServices
             services.AddSingleton<GrantKeeper>();
             services.AddJob<GrantKeeper>("held repositories", keeper => keeper.FollowAsync);
             services.AddJob<GrantKeeper>("grant checks", keeper => keeper.CheckAsync);
+            services.AddSingleton<ImageGrantKeeper>();
+            services.AddJob<ImageGrantKeeper>("image grants", keeper => keeper.FollowAsync);
         }
     }
 
     /// <summary>
     /// Adds the part that the tests on virtual time run, on top of <see cref="UpstreamServices.AddRegistryHealth"/>. It reaches the world
-    /// only through the state path, <see cref="IHoldings"/>, <see cref="IGrantExchange"/> and <see cref="SlowHash"/>.
+    /// only through the state path, <see cref="IHoldings"/>, <see cref="SelectDigest"/>, <see cref="IGrantExchange"/> and
+    /// <see cref="SlowHash"/>.
     /// </summary>
     public static void AddResolver(this IServiceCollection services, AgentOptions options)
     {
         services.AddSingleton<CredentialHashes>();
         services.AddSingleton<GrantFiles>();
         services.AddSingleton<GrantStore>();
+        services.AddSingleton<GrantUpdates>();
+        services.AddSingleton<PoolGrants>();
+        services.AddSingleton<AwaitedImages>();
         services.AddSingleton<GrantReader>();
         services.AddSingleton<AnonymousCheckScope>();
         services.AddSingleton<GrantRecorder>();

@@ -60,7 +60,7 @@ internal sealed class PeerEndpoint(
     {
         var hasName = request.Content.Digest is null
             || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
-        if (grants.Check(request, hasName) is { } refusal)
+        if (grants.Check(request, found.Digest, hasName) is { } refusal)
         {
             return refusal;
         }

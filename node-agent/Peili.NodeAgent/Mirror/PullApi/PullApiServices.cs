@@ -1,5 +1,6 @@
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
+using Peili.NodeAgent.Mirror.Names.Resolving;
 using Peili.NodeAgent.Mirror.PullApi.Lists;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
@@ -18,6 +19,7 @@ internal static class PullApiServices
         services.AddSingleton<LocalTags>();
         services.AddSingleton<WithheldContent>();
         services.AddSingleton<TagSelection>();
+        services.AddSingleton<SelectDigest>(provider => provider.GetRequiredService<TagSelection>().SelectBestAsync);
         services.AddSingleton<ITagHolders, TagHolders>();
         services.AddSingleton<TagArbiter>();
         services.AddRoute<TagArbiter>(Listener.Peer, TagArbiter.Has, arbiter => arbiter.HandleAsync);

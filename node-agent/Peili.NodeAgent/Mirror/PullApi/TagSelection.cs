@@ -62,6 +62,10 @@ internal sealed class TagSelection(
         }
     }
 
+    /// <inheritdoc cref="Names.Resolving.SelectDigest"/>
+    public async Task<Digest?> SelectBestAsync(ContentRequest tag, long? receivedAt, CancellationToken cancellationToken) =>
+        await SelectAsync(tag, receivedAt, cancellationToken).Select(digest => (Digest?)digest).FirstOrDefaultAsync(cancellationToken);
+
     private static async Task<HolderList> ListAsync(HolderSearch search, ContentRequest tag, CancellationToken end)
     {
         try

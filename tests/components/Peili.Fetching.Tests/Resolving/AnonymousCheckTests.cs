@@ -5,7 +5,7 @@ using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.Fetching.Tests.Resolving;
 
-/// <summary>The check for a public repository reveals no name to a host that containerd does not ask, except with Verified.</summary>
+/// <summary>The check for a public repository reveals no name to a host that containerd does not ask.</summary>
 public sealed class AnonymousCheckTests
 {
     private const string Cache = "https://cache.test";
@@ -84,28 +84,6 @@ public sealed class AnonymousCheckTests
             scene.Last.Requests.ShouldBeEmpty();
             scene.Grants[Repository].IsPublic().ShouldBeTrue();
             (await CheckDailyAsync(node)).ServedBy.ShouldStartWith(Hub);
-        });
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Verified_completes_a_check_that_stopped_at_the_mirror_once(bool isPublic) =>
-        new ResolutionScene(Mirror, Hub).RunAsync(async (scene, node, _) =>
-        {
-            scene.First.AnonymousFailure = 401;
-            scene.Last.RefusesAll = !isPublic;
-            await node.PullAsync("team/app", ScriptedHost.Owner);
-            scene.Last.Requests.ShouldBeEmpty();
-
-            await node.RestartAsync(PrivateImages.Verified);
-            await node.PullAsync("team/app", ScriptedHost.Owner);
-
-            scene.Last.Requests.ShouldNotBeEmpty();
-            scene.Grants[Repository].IsPublic().ShouldBe(isPublic);
-            scene.Last.Requests.Clear();
-            await node.RestartAsync();
-            await node.PullAsync("team/app", ScriptedHost.Owner);
-            scene.Last.Requests.ShouldBeEmpty();
         });
 
     private static Task<HostAnswer> CheckDailyAsync(ResolvingNode node) =>

@@ -141,7 +141,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_token_in_use_outlives_the_passwords_of_many_jobs() =>
-        new ResolutionScene(Url) { PrivateImages = PrivateImages.Verified }.RunAsync(async (scene, node, other) =>
+        new ResolutionScene(Url).RunAsync(async (scene, node, other) =>
         {
             await node.PullAsync(Private, s_owner);
             for (var job = 0; job < 3 * GrantLists.MaxGrants; job++)

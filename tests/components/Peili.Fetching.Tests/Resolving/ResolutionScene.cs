@@ -15,7 +15,10 @@ internal sealed class ResolutionScene(params string[] urls)
 
     public VirtualClock Clock { get; } = new();
 
-    public PrivateImages PrivateImages { get; init; }
+    public PrivateImages PrivateImages { get; init; } = PrivateImages.Verified;
+
+    /// <summary>The digest that the holders give for every tag; null for the one of the last host.</summary>
+    public Digest? HeldDigest { get; set; }
 
     /// <summary>What the holders say of every image.</summary>
     public Holding Holding { get; set; } = Holding.Named;

@@ -81,9 +81,9 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         return resolution;
     }
 
-    public async Task RestartAsync(PrivateImages? privateImages = null)
+    public async Task RestartAsync(Func<AgentOptions, AgentOptions>? change = null)
     {
-        _options = _options with { PrivateImages = privateImages ?? _options.PrivateImages };
+        _options = change?.Invoke(_options) ?? _options;
         await _services.DisposeAsync();
         _services = Build();
     }
@@ -135,6 +135,7 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         services.AddSingleton(_ => new NodeResolver(OpenResolverFile(), OpenResolverFile(), _scene.Clock));
         services.AddSingleton<ReadClientSettings>(() => Settings);
         services.AddSingleton<IContainerdProbe>(this).AddSingleton<IHoldings>(this).AddSingleton<IGrantExchange>(this);
+        services.AddSingleton<SelectDigest>((_, _, _) => Task.FromResult(_scene.HeldDigest));
         services.AddSingleton<RegistryHandlerFactory>((_, connection) => new Transport(_scene, connection));
         services.AddSingleton<SlowHash>((secret, salt) =>
         {

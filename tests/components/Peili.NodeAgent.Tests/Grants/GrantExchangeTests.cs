@@ -36,7 +36,7 @@ public sealed class GrantExchangeTests : IDisposable
         var time = new FakeTimeProvider(s_start);
         var files = new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance);
         _store = new GrantStore(files, time);
-        _store.SetHeld(new HashSet<string>(StringComparer.Ordinal) { App });
+        _store.SetHeld(new HashSet<string>(StringComparer.Ordinal) { App }, _ => []);
         _client = new PeerClient(_holders);
         var locator = new FixedLocator(Enumerable.Range(1, 3).Select(port => new Peer($"node{port}", new(IPAddress.Loopback, port))));
         var health = new PeerHealth(locator, time, NullLogger<PeerHealth>.Instance);
@@ -111,7 +111,7 @@ public sealed class GrantExchangeTests : IDisposable
     }
 
     private static GrantList PublicAt(DateTimeOffset time) =>
-        s_empty.WithUse(GrantKey.Public, time).FullyChecked(time).WithHost(Host, time);
+        s_empty.WithUse(GrantKey.Public, time).Checked(time).WithHost(Host, time);
 
     private Task ReceiveAsync(GrantList list)
     {

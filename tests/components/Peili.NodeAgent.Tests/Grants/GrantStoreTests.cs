@@ -42,13 +42,13 @@ public sealed class GrantStoreTests : IDisposable
         {
             store.Merge(s_public, isAwaited: true).ShouldBeTrue();
             Files.ShouldBeEmpty();
-            store.SetHeld(new HashSet<string>([App], StringComparer.Ordinal));
+            store.SetHeld(new HashSet<string>([App], StringComparer.Ordinal), _ => []);
         }
 
         File.GetUnixFileMode(Files.ShouldHaveSingleItem()).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         using var restarted = Open(App);
         restarted.Get(App).IsPublic().ShouldBeTrue();
-        restarted.SetHeld(new HashSet<string>(StringComparer.Ordinal));
+        restarted.SetHeld(new HashSet<string>(StringComparer.Ordinal), _ => []);
         Files.ShouldBeEmpty();
     }
 
@@ -105,7 +105,7 @@ public sealed class GrantStoreTests : IDisposable
     {
         using var store = Open(App);
         var options = TestOptions.Default with { Upstream = new(), ResolveTags = TagResolution.WhenUpstreamDown };
-        var statistics = new GrantStatistics(options, store);
+        var statistics = new GrantStatistics(options, store, new PoolGrants(options, updates: null!, TimeProvider.System));
 
         statistics.Read()!.WithoutGrant.ShouldBeEmpty();
         statistics.MarkAllChecked();
@@ -117,7 +117,7 @@ public sealed class GrantStoreTests : IDisposable
     {
         var files = new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance);
         var store = new GrantStore(files, TimeProvider.System);
-        store.SetHeld(held.ToHashSet(StringComparer.Ordinal));
+        store.SetHeld(held.ToHashSet(StringComparer.Ordinal), _ => []);
         return store;
     }
 }

@@ -9,7 +9,7 @@ internal enum Access
     /// <summary>The repository has grants, but only for other credentials.</summary>
     Denied,
 
-    /// <summary>The registry has accepted these credentials, or the node's credentials count for all of its pods.</summary>
+    /// <summary>The registry has accepted these credentials or the pool's, or the image was imported.</summary>
     Granted,
 
     /// <summary>The registry has accepted a pull without any credentials.</summary>

@@ -17,8 +17,6 @@ internal sealed class CredentialHashes(SlowHash slowHash, TimeProvider time) : I
     /// <summary>The length of an ID or an alias, in bytes.</summary>
     public const int Length = 32;
 
-    private const int AccountLength = 4;
-
     /// <summary>OWASP's recommendation for PBKDF2 with SHA-512. A change would invalidate every stored grant.</summary>
     private const int Iterations = 210_000;
 
@@ -48,7 +46,7 @@ internal sealed class CredentialHashes(SlowHash slowHash, TimeProvider time) : I
         var id = list.Grants.FirstOrDefault(grant => grant.Alias == alias)?.Id
             ?? ByteString.CopyFrom(await HashAsync(request, $"peili-grant-1\n{request.Repository}\n{user}", cancellationToken));
         var account = SHA256.HashData(Encoding.UTF8.GetBytes($"{request.Repository}\n{user}"));
-        return new GrantKey(id, alias, ByteString.CopyFrom(account, 0, AccountLength));
+        return new GrantKey(id, alias, ByteString.CopyFrom(account, 0, GrantKey.AccountLength));
     }
 
     public void Dispose()

@@ -19,13 +19,16 @@ internal sealed partial class GrantExchange(
 {
     public const string Path = "/peili/v1/Grants";
 
-    /// <summary>Of a list, in bytes. A full one has about 14,000.</summary>
+    /// <summary>Of a list, in bytes. The most grants take about 14,000, and their images take the rest.</summary>
     public const int MaxLength = 16 * 1024;
 
     /// <summary>Four holders in each of three zones.</summary>
     private const int SampleSize = 12;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A pull waits for a few holders. It gives the others this long once it has the list of one, which may be this node.</summary>
+    private static readonly TimeSpan s_grace = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the name under which the directory has the holders of a repository. No image has such a name.</summary>
     public static ContentRequest KeyOf(string repository) =>
@@ -44,7 +47,7 @@ internal sealed partial class GrantExchange(
             Reach.EveryZone => await all.FindAsync(key, cancellationToken, isThorough: true, SampleSize),
             _ => await all.FindAsync(key, cancellationToken, isThorough: true),
         };
-        return await ExchangeWithAsync(holders, list, cancellationToken);
+        return await ExchangeWithAsync(holders, list, waitsForAll: reach != Reach.Few, cancellationToken);
     }
 
     /// <summary>
@@ -66,7 +69,7 @@ internal sealed partial class GrantExchange(
             }
         }
 
-        return await ExchangeWithAsync(holders.Skip(1), list, cancellationToken);
+        return await ExchangeWithAsync(holders.Skip(1), list, waitsForAll: true, cancellationToken);
     }
 
     /// <summary>Answers another agent.</summary>
@@ -98,12 +101,36 @@ internal sealed partial class GrantExchange(
         await ProtobufBody.WriteAsync(http, store.Get(theirs.Repository).ToByteArray(), time);
     }
 
-    private async Task<GrantList> ExchangeWithAsync(IEnumerable<Peer> holders, GrantList list, CancellationToken cancellationToken)
+    private async Task<GrantList> ExchangeWithAsync(
+        IEnumerable<Peer> holders, GrantList list, bool waitsForAll, CancellationToken cancellationToken)
     {
-        var replies = await Task.WhenAll(holders.Select(holder => AskAsync(holder, list, cancellationToken)));
+        var asked = holders.Select(holder => AskAsync(holder, list, cancellationToken)).ToList();
+        Task all = Task.WhenAll(asked);
+        if (waitsForAll)
+        {
+            await all;
+        }
+        else
+        {
+            await (store.Holds(list.Repository) ? Task.CompletedTask : WaitForReplyAsync(asked));
+            await all.WaitAsync(s_grace, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        var replies = await Task.WhenAll(asked.Where(reply => reply.IsCompleted));
         var merged = replies.OfType<GrantList>().Aggregate(list, (known, theirs) => known.Merge(theirs, time.GetUtcNow()));
         store.Merge(merged);
         return merged;
+    }
+
+    private static async Task WaitForReplyAsync(List<Task<GrantList?>> asked)
+    {
+        await foreach (var reply in Task.WhenEach(asked))
+        {
+            if (await reply is not null)
+            {
+                return;
+            }
+        }
     }
 
     /// <summary>Sends a list to a holder, and returns that holder's; null if it gives none in time.</summary>

@@ -58,7 +58,8 @@ internal sealed partial class GrantFiles(AgentOptions options, ILogger<GrantFile
         if (Directory.Exists(options.StatePath) && !HostsTarget.IsReleased(options.StatePath))
         {
             Directory.CreateDirectory(_folder, OwnerOnly | UnixFileMode.UserExecute);
-            AtomicFile.Write(PathOf(list.Repository), list.ToByteArray(), OwnerOnly);
+            var stored = new GrantList(list) { ListsImages = true };
+            AtomicFile.Write(PathOf(list.Repository), stored.ToByteArray(), OwnerOnly);
         }
     });
 

@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.Hosting;
 using Peili.NodeAgent.Common.Configuration;
@@ -9,7 +10,7 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>
 /// Keeps the grants of the repositories that this node holds current without any pull: it announces the repositories, fetches their
-/// lists, and has each checked once a day. So a public image gets its grant also if it was here before the agent.
+/// lists, and has each checked once a day. So an image that needs no secret gets its grant also if it was here before the agent.
 /// </summary>
 internal sealed class GrantKeeper(
     AgentOptions options,
@@ -20,6 +21,7 @@ internal sealed class GrantKeeper(
     GrantStore store,
     GrantExchange exchange,
     GrantRecorder recorder,
+    PoolGrants pool,
     AnonymousCheckScope scope,
     GrantStatistics statistics,
     TimeProvider time,
@@ -51,7 +53,7 @@ internal sealed class GrantKeeper(
         {
             if (images.Update(snapshot) || isFirst)
             {
-                var (added, removed) = store.SetHeld(images.ListRepositories());
+                var (added, removed) = store.SetHeld(images.ListRepositories(), held => images.Describe(held, time.GetUtcNow()));
                 node.Withdraw([.. removed.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
                 node.Announce([.. added.Select(repository => AnnouncedKeys.Of(GrantExchange.KeyOf(repository)))]);
 
@@ -74,6 +76,7 @@ internal sealed class GrantKeeper(
         {
             await Task.Delay(s_interval, time, cancellationToken);
             var failing = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+            ILookup<string, ContentRequest>? images = null;
             var held = store.Snapshot().Select(list => list.Repository).ToHashSet(StringComparer.Ordinal);
             foreach (var gone in schedule.Keys.Except(held).ToArray())
             {
@@ -84,7 +87,8 @@ internal sealed class GrantKeeper(
             foreach (var repository in held.Where(repository => !(schedule.GetValueOrDefault(repository)?.At > time.GetUtcNow())))
             {
                 var retry = schedule.GetValueOrDefault(repository)?.Retry ?? s_firstRetry;
-                schedule[repository] = await TryCheckAsync(repository, failing, cancellationToken)
+                images ??= ImagesOf(watcher.Current!).ToLookup(image => image.QualifiedRepository, StringComparer.Ordinal);
+                schedule[repository] = await TryCheckAsync(repository, images[repository], failing, cancellationToken)
                     ? new Due(time.GetUtcNow() + s_syncInterval, s_firstRetry)
                     : new Due(time.GetUtcNow() + retry, 2 * retry < s_maxRetry ? 2 * retry : s_maxRetry);
             }
@@ -94,11 +98,12 @@ internal sealed class GrantKeeper(
     }
 
     /// <summary>A defect in one check must not stop the agent, which mirrors without grants too.</summary>
-    private async Task<bool> TryCheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    private async Task<bool> TryCheckAsync(
+        string repository, IEnumerable<ContentRequest> images, HashSet<string> failing, CancellationToken cancellationToken)
     {
         try
         {
-            var isChecked = await CheckAsync(repository, failing, cancellationToken);
+            var isChecked = await CheckAsync(repository, images, failing, cancellationToken);
             failures.Clear(JobName, repository);
             return isChecked;
         }
@@ -110,30 +115,39 @@ internal sealed class GrantKeeper(
     }
 
     /// <summary>Returns false if the registry is needed, but has an outage. That is added to <paramref name="failing"/>.</summary>
-    private async Task<bool> CheckAsync(string repository, HashSet<string> failing, CancellationToken cancellationToken)
+    private async Task<bool> CheckAsync(
+        string repository, IEnumerable<ContentRequest> images, HashSet<string> failing, CancellationToken cancellationToken)
     {
-        var list = await exchange.ReadAsync(store.Get(repository), list => !scope.IsDue(list), cancellationToken);
-        if (!scope.IsDue(list) || statistics.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
-        {
-            return true;
-        }
-
         // The registry may have deleted some of the images, so each check takes another one.
-        var images = ImagesOf(watcher.Current ?? ImageStoreSnapshot.Empty).Where(image => image.QualifiedRepository == repository);
         if (images.Shuffle().FirstOrDefault() is not { Registry: { } registry } image)
         {
             return false;
         }
 
-        // A dead mirror must not hold up the repositories whose checks go past it.
         var request = new ProbeRequest(registry, image.Path);
+        bool IsDue(GrantList list) => list.NeedsCheck(time.GetUtcNow()) || recorder.IsNodeAccountDue(list, request);
+        var known = await exchange.ReadAsync(store.Get(repository), list => !IsDue(list), cancellationToken);
+        if (!IsDue(known) || pool.IsListed(repository) || HostsTarget.IsReleased(options.StatePath))
+        {
+            return true;
+        }
+
+        // A dead mirror must not hold up the repositories whose checks go past it.
         var target = scope.FindLastHost(request) ?? registry;
         if (failing.Contains(target))
         {
             return false;
         }
 
-        var answer = await recorder.CheckPublicAsync(request, cancellationToken);
+        var answer = known.NeedsCheck(time.GetUtcNow()) ? await recorder.CheckPublicAsync(request, cancellationToken) : null;
+
+        // A registry may limit the rate of anonymous clients alone.
+        if (answer is not { IsOutage: true, Status: null } && recorder.IsNodeAccountDue(store.Get(repository), request))
+        {
+            var ofNode = await recorder.CheckNodeAccountAsync(request, cancellationToken);
+            answer = answer is { IsOutage: true } ? answer : ofNode;
+        }
+
         await Task.Delay(s_probePause, time, cancellationToken);
 
         // A status may concern one repository alone, such as a proxy project.
@@ -142,7 +156,7 @@ internal sealed class GrantKeeper(
             failing.Add(target);
         }
 
-        return !answer.IsOutage;
+        return answer is not { IsOutage: true };
     }
 
     /// <summary>Returns the mirrored images by digest: tags move, and some hosts serve digests only.</summary>

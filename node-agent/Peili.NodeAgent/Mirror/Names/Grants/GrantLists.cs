@@ -7,13 +7,13 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// <summary>The rules for the grants of one repository. No method changes a list, so threads can share them.</summary>
 internal static class GrantLists
 {
-    /// <summary>Beyond this number of valid grants, some go: see <see cref="SelectValid"/>. As many invalid ones are remembered.</summary>
+    /// <summary>Beyond this number of valid grants, some go: see <see cref="SelectFairly"/>. As many invalid ones are kept.</summary>
     public const int MaxGrants = 64;
 
-    /// <summary>A grant expires after this many days on which the registry answered and it was not used.</summary>
+    /// <summary>A grant expires after this many days on which the registry answered and it was not used. Its images stay.</summary>
     public const int MaxUnusedDays = 7;
 
-    /// <summary>An invalid grant is remembered this long, so that a node that was away cannot bring it back.</summary>
+    /// <summary>An invalid grant without images is remembered this long, so that a node that was away cannot bring it back.</summary>
     private const int RememberedDays = 30;
 
     private const int MaxHosts = 8;
@@ -35,13 +35,27 @@ internal static class GrantLists
 
     public static bool IsValid(this Grant grant) => grant is { Revoked: false, UnusedDays: < MaxUnusedDays };
 
+    /// <summary>Returns true for the grant of a pull secret or a token that no registry has refused. It may have expired.</summary>
+    public static bool IsForSecret(this Grant grant) => grant is { Kind: GrantKind.Credentials, Revoked: false } && grant.Id != PublicId;
+
+    /// <summary>Returns the grant with this ID, also an invalid one; null if there is none.</summary>
+    public static Grant? Find(this GrantList list, ByteString id) => list.Grants.FirstOrDefault(grant => grant.Id == id);
+
     /// <summary>Returns the valid grant with this ID; null if there is none.</summary>
-    public static Grant? FindValid(this GrantList list, ByteString id) =>
-        list.Grants.FirstOrDefault(grant => grant.Id == id && grant.IsValid());
+    public static Grant? FindValid(this GrantList list, ByteString id) => list.Find(id) is { } grant && grant.IsValid() ? grant : null;
 
     public static bool IsPublic(this GrantList list) => list.FindValid(PublicId) is not null;
 
-    public static bool HasCredentials(this GrantList list) => list.Grants.Any(grant => grant.Id != PublicId && grant.IsValid());
+    /// <summary>Returns true if some secret is valid for the whole repository.</summary>
+    public static bool HasCredentials(this GrantList list) => list.Grants.Any(grant => grant.IsForSecret() && grant.IsValid());
+
+    /// <summary>Returns true if some secret opens the repository or one of its images.</summary>
+    public static bool HasAnySecret(this GrantList list) =>
+        list.Grants.Any(grant => grant.IsForSecret() && (grant.IsValid() || grant.Images.Count > 0));
+
+    /// <summary>Returns true if a grant was neither made, renewed nor revoked in the last day.</summary>
+    public static bool NeedsResult(this GrantList list, GrantKey key, DateTimeOffset now) =>
+        list.Find(key.Id) is not { } grant || Math.Abs(now.ToUnixTimeMilliseconds() - grant.ChangedAt) >= s_day;
 
     /// <summary>Returns true if the daily check is due.</summary>
     public static bool NeedsCheck(this GrantList list, DateTimeOffset now) => now.ToUnixTimeMilliseconds() - list.CheckedAt >= s_day;
@@ -53,7 +67,6 @@ internal static class GrantLists
     public static bool HasNewsFor(this GrantList list, GrantList earlier)
     {
         return IsLater(list.CheckedAt, earlier.CheckedAt)
-            || IsLater(list.FullyCheckedAt, earlier.FullyCheckedAt)
             || IsLater(list.RefusedAt, earlier.RefusedAt)
             || !list.Hosts.All(IsKnownHost)
             || !list.Grants.All(IsKnownGrant);
@@ -62,7 +75,7 @@ internal static class GrantLists
 
         bool IsKnownGrant(Grant grant) => earlier.Grants.Any(known =>
             known.Id == grant.Id && known.Alias == grant.Alias && known.IsValid() == grant.IsValid()
-            && !IsLater(grant.ChangedAt, known.ChangedAt));
+            && !IsLater(grant.ChangedAt, known.ChangedAt) && grant.Images.All(known.Has));
 
         static bool IsLater(long time, long other) => time - other >= s_sameTime;
     }
@@ -70,9 +83,13 @@ internal static class GrantLists
     /// <summary>Returns the list with a grant made, renewed or revoked. The change wins also if this node's clock is behind.</summary>
     public static GrantList With(this GrantList list, ByteString id, bool isRevoked, DateTimeOffset now)
     {
-        var alias = list.Grants.FirstOrDefault(grant => grant.Id == id)?.Alias ?? ByteString.Empty;
-        return list.With(new Grant { Id = id, Alias = alias, Revoked = isRevoked }, now);
+        var previous = list.Find(id) ?? new Grant();
+        return list.With(new Grant { Id = id, Alias = previous.Alias, Kind = previous.Kind, Revoked = isRevoked }, now);
     }
+
+    /// <summary>Returns the list with the result of a check. A refusal is recorded too, so that the check is not repeated.</summary>
+    public static GrantList WithResult(this GrantList list, GrantKey key, bool isAccepted, DateTimeOffset now) =>
+        list.With(new Grant { Id = key.Id, Account = key.Account, Kind = key.Kind, Revoked = !isAccepted }, now);
 
     /// <summary>Returns true if a grant is missing or old, so that it is worth a request to the registry.</summary>
     public static bool NeedsProof(this GrantList list, GrantKey key, DateTimeOffset now) =>
@@ -85,7 +102,7 @@ internal static class GrantLists
         var usedAt = now.ToUnixTimeMilliseconds();
         if (previous is not null && previous.Alias == key.Alias)
         {
-            var renewal = key.Id == PublicId ? s_maxRenewal : Math.Clamp(SpanOf(previous), s_minRenewal, s_maxRenewal);
+            var renewal = previous.IsForSecret() ? Math.Clamp(SpanOf(previous), s_minRenewal, s_maxRenewal) : s_maxRenewal;
             if (usedAt - previous.ChangedAt < renewal)
             {
                 return list;
@@ -93,7 +110,7 @@ internal static class GrantLists
         }
 
         var createdAt = previous is null ? usedAt : previous.ChangedAt - SpanOf(previous);
-        return list.With(new Grant { Id = key.Id, Alias = key.Alias, Account = key.Account, CreatedAt = createdAt }, now);
+        return list.With(new Grant { Id = key.Id, Alias = key.Alias, Account = key.Account, Kind = key.Kind, CreatedAt = createdAt }, now);
     }
 
     /// <summary>Returns the list after a host has confirmed a manifest; the same list for no host.</summary>
@@ -134,15 +151,6 @@ internal static class GrantLists
         return aged.Merge(list, now);
     }
 
-    /// <summary>Returns the list after a check that no further host could change.</summary>
-    public static GrantList FullyChecked(this GrantList list, DateTimeOffset now)
-    {
-        var current = list.Checked(now);
-        return current.FullyCheckedAt >= current.CheckedAt
-            ? current
-            : current.Merge(new GrantList { FullyCheckedAt = current.CheckedAt }, now);
-    }
-
     /// <summary>Returns what two lists say together. The order of merges does not matter, so all holders arrive at the same list.</summary>
     public static GrantList Merge(this GrantList list, GrantList other, DateTimeOffset now)
     {
@@ -152,39 +160,38 @@ internal static class GrantLists
             .ThenByDescending(grant => grant.Revoked)
             .ThenByDescending(grant => grant.UnusedDays)
             .ThenBy(grant => grant.Id.ToBase64(), StringComparer.Ordinal)
-            .DistinctBy(grant => grant.Id)
-            .Where(grant => grant.UnusedDays < RememberedDays)
+            .GroupBy(grant => grant.Id, (_, entries) => GrantedImages.Combine(entries))
+            .Where(grant => grant.UnusedDays < RememberedDays || grant.Images.Count > 0)
             .ToList();
 
         // A node with a wrong clock must not stop the daily checks.
         var limit = now.ToUnixTimeMilliseconds() + s_day;
         long[] checks = [0, list.CheckedAt, other.CheckedAt];
-        long[] fullChecks = [0, list.FullyCheckedAt, other.FullyCheckedAt];
         long[] refusals = [0, list.RefusedAt, other.RefusedAt];
         var hosts = list.Hosts.Concat(other.Hosts)
             .Where(host => host.Url.Length <= MaxUrlLength && host.ServedAt <= limit)
             .OrderByDescending(host => host.ServedAt)
             .ThenBy(host => host.Url, StringComparer.Ordinal)
             .DistinctBy(host => host.Url, StringComparer.Ordinal);
-        return new GrantList
+        var merged = new GrantList
         {
             Repository = list.Repository,
             CheckedAt = checks.Where(at => at <= limit).Max(),
-            FullyCheckedAt = fullChecks.Where(at => at <= limit).Max(),
             RefusedAt = refusals.Where(at => at <= limit).Max(),
             Hosts = { hosts.Take(MaxHosts) },
             Grants =
             {
                 latest.Where(grant => grant.Id == PublicId),
-                SelectValid(latest.FindAll(grant => grant.Id != PublicId && grant.IsValid())),
-                latest.Where(grant => grant.Id != PublicId && !grant.IsValid()).Take(MaxGrants),
+                SelectFairly(latest.FindAll(grant => grant.Id != PublicId && grant.IsValid())),
+                SelectFairly(latest.FindAll(grant => grant.Id != PublicId && !grant.IsValid())),
             },
         };
+        return GrantedImages.Trim(merged);
     }
 
     private static GrantList With(this GrantList list, Grant grant, DateTimeOffset now)
     {
-        var previous = list.Grants.FirstOrDefault(other => other.Id == grant.Id)?.ChangedAt ?? 0;
+        var previous = list.Find(grant.Id)?.ChangedAt ?? 0;
         grant.ChangedAt = Math.Max(now.ToUnixTimeMilliseconds(), previous + 1);
         return list.Merge(new GrantList { Grants = { grant } }, now);
     }
@@ -196,8 +203,8 @@ internal static class GrantLists
     /// Half of the places go to the newest grants. The accounts share the rest, each for the grants that it has used longest. So the
     /// passwords of CI jobs, which are used once, push out only each other.
     /// </summary>
-    /// <param name="grants">The valid grants, the newest first. The result has the same order.</param>
-    private static IEnumerable<Grant> SelectValid(List<Grant> grants)
+    /// <param name="grants">The grants, the newest first. The result has the same order.</param>
+    private static IEnumerable<Grant> SelectFairly(List<Grant> grants)
     {
         const int Newest = MaxGrants / 2;
         var older = grants.Skip(Newest).OrderByDescending(SpanOf)

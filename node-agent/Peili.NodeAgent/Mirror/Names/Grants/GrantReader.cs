@@ -8,31 +8,32 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>Finds out whether credentials have a grant, from this node's list and those of other holders.</summary>
 internal sealed class GrantReader(
-    AgentOptions options, GrantStore store, IGrantExchange exchange, CredentialHashes hashes, TimeProvider time)
+    AgentOptions options, GrantStore store, IGrantExchange exchange, PoolGrants pool, CredentialHashes hashes, TimeProvider time)
 {
-    /// <summary>Returns what the grants say of a request's credentials.</summary>
-    public async Task<Access> CheckAsync(ProbeRequest request, CancellationToken cancellationToken)
+    /// <summary>Returns what the grants say of a request's credentials. The lists in the options do not count.</summary>
+    /// <param name="request">The pull's request.</param>
+    /// <param name="findDigest">Returns the image that the nodes would serve. Called only if the pull's grants are for single images.</param>
+    /// <param name="isThorough">True if the pull fails without a grant.</param>
+    /// <param name="cancellationToken">Ends the requests to other holders.</param>
+    public async Task<Permit> CheckAsync(
+        ProbeRequest request, Func<Task<Digest?>> findDigest, bool isThorough, CancellationToken cancellationToken)
     {
-        if (RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, request.Repository))
-        {
-            return Access.Granted;
-        }
-
         if (!options.UsesGrants)
         {
-            return Access.Unknown;
+            return new Permit(Access.Unknown);
         }
 
+        var digest = new Lazy<Task<Digest?>>(findDigest);
         var list = await exchange.ExchangeAsync(store.Get(request.Repository), Reach.Few, cancellationToken);
-        var access = await JudgeAsync(list, request, cancellationToken);
-        if (access >= Access.Granted)
+        var permit = await JudgeAsync(list, request, digest, cancellationToken);
+        if (permit.IsGranted || !isThorough)
         {
-            return access;
+            return permit;
         }
 
         // The few may be new holders, which have not received the list yet.
         list = await exchange.ExchangeAsync(list, Reach.All, cancellationToken);
-        return await JudgeAsync(list, request, cancellationToken);
+        return await JudgeAsync(list, request, digest, cancellationToken);
     }
 
     /// <inheritdoc cref="RepositoryHosts"/>
@@ -51,19 +52,31 @@ internal sealed class GrantReader(
         return time.GetUtcNow().ToUnixTimeMilliseconds() - list.RefusedAt < Logins.LockoutTime.TotalMilliseconds;
     }
 
-    private async Task<Access> JudgeAsync(GrantList list, ProbeRequest request, CancellationToken cancellationToken)
+    private async Task<Permit> JudgeAsync(
+        GrantList list, ProbeRequest request, Lazy<Task<Digest?>> findDigest, CancellationToken cancellationToken)
     {
         if (list.IsPublic())
         {
-            return Access.Public;
+            return new Permit(Access.Public) { Key = GrantKey.Public };
         }
 
-        if (!list.HasCredentials())
+        if (pool.FindKey(list) is { } ofPool)
         {
-            return Access.Unknown;
+            return new Permit(Access.Granted) { Key = ofPool };
         }
 
-        var key = await hashes.ComputeAsync(request, list, cancellationToken);
-        return list.FindValid(key.Id) is null ? Access.Denied : Access.Granted;
+        var key = list.HasAnySecret() ? await hashes.ComputeAsync(request, list, cancellationToken) : GrantKey.Public;
+        if (list.FindValid(key.Id) is not null)
+        {
+            return new Permit(Access.Granted) { Key = key };
+        }
+
+        var hasImages = list.ImagesOf(key).Count > 0 || list.ImagesOf(GrantKey.Import).Count > 0;
+        if (hasImages && await findDigest.Value is { } digest && (list.IsImported(digest) || list.HasPulled(key, request.Path!, digest)))
+        {
+            return new Permit(Access.Granted) { Image = digest };
+        }
+
+        return new Permit(list.HasCredentials() ? Access.Denied : Access.Unknown);
     }
 }

@@ -1,6 +1,5 @@
 using Peili.AgentApi;
 using Peili.NodeAgent.Common;
-using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Client;
@@ -13,14 +12,14 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// Turns a registry's answers into grants, and tells the other holders. Its own requests do not count for the registry's health.
 /// </summary>
 internal sealed partial class GrantRecorder(
-    AgentOptions options,
     GrantStore store,
-    IGrantExchange exchange,
+    GrantUpdates updates,
+    PoolGrants pool,
+    AwaitedImages awaited,
     CredentialHashes hashes,
     HostSequence hosts,
     AnonymousCheckScope scope,
     Logins logins,
-    GrantStatistics statistics,
     TimeProvider time,
     ILogger<GrantRecorder> logger) : IDisposable
 {
@@ -50,7 +49,7 @@ internal sealed partial class GrantRecorder(
             return;
         }
 
-        await UpdateAsync(request.Repository, list => list.WithHost(answer?.ServedBy, Now), cancellationToken);
+        await updates.ApplyAsync(request.Repository, list => list.WithHost(answer?.ServedBy, Now), cancellationToken);
         var anonymous = await CheckPublicIfDueAsync(request, answer?.ServedBy, cancellationToken);
         var isHidden = anonymous is { Outcome: HostOutcome.Missing } && store.Get(request.Repository).IsPublic();
         if (isHidden && (answer ??= await AskAsync(request, cancellationToken)).IsProof)
@@ -67,11 +66,10 @@ internal sealed partial class GrantRecorder(
         {
             await GrantAsync(request, answer, cancellationToken);
         }
-        else if (anonymous is { IsDenied: true }
-            && (answer ?? await AskAsync(request, cancellationToken)) is { Outcome: HostOutcome.Found } found)
+        else if (answer is not null || !pool.IsOpen(store.Get(request.Repository)))
         {
-            statistics.SuggestNodeCredentials(request.Registry);
-            await UpdateAsync(request.Repository, list => list.WithHost(found.ServedBy, Now), cancellationToken);
+            // The repository is not public, so containerd has credentials of its own.
+            await RecordNodeAccountAsync(request, answer ?? await AskAsync(request, cancellationToken), cancellationToken);
         }
     }
 
@@ -80,7 +78,11 @@ internal sealed partial class GrantRecorder(
     {
         if (request.Credentials.HasSecret)
         {
-            await UpdateAsync(request.Repository, list => list.WithRefusal(Now), cancellationToken);
+            await updates.ApplyAsync(request.Repository, list => list.WithRefusal(Now), cancellationToken);
+        }
+        else if (hosts.MayAddCredentials(request))
+        {
+            await pool.RecordAsync(request.Repository, pool.NodeAccount, isAccepted: false, cancellationToken);
         }
 
         var remaining = await RemoveAsync(request, cancellationToken);
@@ -92,16 +94,25 @@ internal sealed partial class GrantRecorder(
     }
 
     /// <summary>Renews the grant by which a pull got an image that the registry has deleted.</summary>
-    public async Task RenewAsync(ProbeRequest request, Access access, CancellationToken cancellationToken)
-    {
-        var known = await ReadLatestAsync(request.Repository, cancellationToken);
-        var key = access == Access.Public ? GrantKey.Public : await hashes.ComputeAsync(request, known, cancellationToken);
-        await UpdateAsync(request.Repository, list => list.FindValid(key.Id) is null ? list : list.WithUse(key, Now), cancellationToken);
-    }
+    public Task RenewAsync(string repository, GrantKey key, CancellationToken cancellationToken) =>
+        updates.ApplyAsync(repository, list => list.FindValid(key.Id) is null ? list : list.WithUse(key, Now), cancellationToken);
 
     /// <summary>Asks without any credentials, not even the node's.</summary>
     public Task<HostAnswer> CheckPublicAsync(ProbeRequest request, CancellationToken cancellationToken) =>
         CheckPublicUpToAsync(request, scope.FindLastHost(request), cancellationToken);
+
+    /// <summary>Returns true if containerd may have credentials of its own for a private repository, and was not asked today.</summary>
+    public bool IsNodeAccountDue(GrantList list, ProbeRequest request) =>
+        !list.IsPublic() && list.NeedsResult(pool.NodeAccount, Now) && hosts.MayAddCredentials(request);
+
+    /// <summary>Asks as containerd does for a pod without secrets.</summary>
+    public async Task<HostAnswer> CheckNodeAccountAsync(ProbeRequest request, CancellationToken cancellationToken)
+    {
+        var withoutSecret = new ProbeRequest(request.Registry, request.Path) { LastHost = scope.FindLastHost(request) };
+        var answer = await AskAsync(withoutSecret, cancellationToken);
+        await RecordNodeAccountAsync(withoutSecret, answer, cancellationToken);
+        return answer;
+    }
 
     public void Dispose() => _recentChecks.Dispose();
 
@@ -115,8 +126,7 @@ internal sealed partial class GrantRecorder(
         }
         else if (!answer.IsOutage)
         {
-            GrantList MarkChecked(GrantList list) => lastHost is null ? list.FullyChecked(Now) : list.Checked(Now);
-            await UpdateAsync(request.Repository, list => MarkChecked(list).WithHost(answer.ServedBy, Now), cancellationToken);
+            await updates.ApplyAsync(request.Repository, list => list.Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
         }
 
         if (answer.RevokesGrant)
@@ -153,46 +163,46 @@ internal sealed partial class GrantRecorder(
             return false;
         }
 
-        var list = await ReadAsync(request.Repository, list => !IsPublicCheckDue(list, request), cancellationToken);
+        var list = await updates.ReadAsync(request.Repository, list => !IsPublicCheckDue(list, request), cancellationToken);
         return IsPublicCheckDue(list, request);
     }
 
-    private bool IsPublicCheckDue(GrantList list, ProbeRequest request)
+    /// <summary>A pull without a secret has succeeded only if the repository is public, or if containerd has credentials.</summary>
+    private bool IsPublicCheckDue(GrantList list, ProbeRequest request) =>
+        list.NeedsCheck(Now) || (!request.Credentials.HasSecret && !pool.IsOpen(list));
+
+    private Task RecordPublicAsync(string repository, HostAnswer answer, CancellationToken cancellationToken) => updates.ApplyAsync(
+        repository, list => list.WithUse(GrantKey.Public, Now).Checked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
+
+    /// <summary>Only a refusal of the credentials ends the grant. A 404 may mean that the registry has deleted this one image.</summary>
+    private async Task RecordNodeAccountAsync(ProbeRequest request, HostAnswer answer, CancellationToken cancellationToken)
     {
-        if (scope.IsDue(list))
+        await updates.ApplyAsync(request.Repository, list => list.WithHost(answer.ServedBy, Now), cancellationToken);
+        var isAccepted = answer.ServedBy is not null;
+        var hasGrant = store.Get(request.Repository).FindValid(pool.NodeAccount.Id) is not null;
+        if (isAccepted || answer.RevokesGrant || (!answer.IsOutage && !hasGrant))
         {
-            return true;
+            await pool.RecordAsync(request.Repository, pool.NodeAccount, isAccepted, cancellationToken);
         }
-
-        if (list.FindValid(GrantLists.PublicId) is not { } grant)
-        {
-            // The pull has succeeded, so either the repository is public, or containerd has credentials of its own.
-            return !request.Credentials.HasSecret;
-        }
-
-        // Only with Verified does the grant of a repository that has become private give its images away.
-        var age = Now - DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(grant.ChangedAt, 0, Now.ToUnixTimeMilliseconds()));
-        return options.PrivateImages == PrivateImages.Verified && age >= s_publicRecheck;
     }
-
-    private Task RecordPublicAsync(string repository, HostAnswer answer, CancellationToken cancellationToken) => UpdateAsync(
-        repository, list => list.WithUse(GrantKey.Public, Now).FullyChecked(Now).WithHost(answer.ServedBy, Now), cancellationToken);
 
     private async Task GrantAsync(ProbeRequest request, HostAnswer? answer, CancellationToken cancellationToken)
     {
         // Another holder's grant spares this node a slow hash.
-        var known = await ReadAsync(request.Repository, GrantLists.HasCredentials, cancellationToken);
+        var known = await updates.ReadAsync(request.Repository, GrantLists.HasCredentials, cancellationToken);
         var key = await hashes.ComputeAsync(request, known, cancellationToken);
-        var hasProof = answer is { IsProof: true };
-        if (!hasProof && !known.NeedsProof(key, Now))
+        if (answer?.ServedBy is null && !known.NeedsProof(key, Now))
         {
+            await updates.ApplyAsync(request.Repository, AddingImage(request, answer, key), cancellationToken);
             return;
         }
 
-        var proof = hasProof ? answer! : await AskAsync(request, cancellationToken);
-        if (proof.IsProof)
+        var proof = answer?.ServedBy is null ? await AskAsync(request, cancellationToken) : answer;
+        if (await ProvesSecretAsync(request, proof, cancellationToken))
         {
-            await UpdateAsync(request.Repository, list => list.WithUse(key, Now).WithHost(proof.ServedBy, Now), cancellationToken);
+            var addImage = AddingImage(request, proof, key);
+            await updates.ApplyAsync(
+                request.Repository, list => addImage(list.WithUse(key, Now)).WithHost(proof.ServedBy, Now), cancellationToken);
         }
         else if (proof.RevokesGrant)
         {
@@ -200,21 +210,52 @@ internal sealed partial class GrantRecorder(
         }
         else
         {
-            await UpdateAsync(request.Repository, list => list.WithHost(proof.ServedBy, Now), cancellationToken);
+            await updates.ApplyAsync(request.Repository, list => list.WithHost(proof.ServedBy, Now), cancellationToken);
         }
+    }
+
+    /// <summary>
+    /// A host that gets the node's headers or certificate may ignore the secret. Its answer counts if it refuses those alone.
+    /// </summary>
+    private async Task<bool> ProvesSecretAsync(ProbeRequest request, HostAnswer answer, CancellationToken cancellationToken)
+    {
+        if (answer.IsProof || answer.ServedBy is null)
+        {
+            return answer.IsProof;
+        }
+
+        if (IsNodeAccountDue(store.Get(request.Repository), request))
+        {
+            await CheckNodeAccountAsync(request, cancellationToken);
+        }
+
+        return store.Get(request.Repository).Find(pool.NodeAccount.Id) is { Revoked: true };
+    }
+
+    /// <summary>Returns the change that adds a pull's image to its grant. An image whose digest is unknown is added on arrival.</summary>
+    private Func<GrantList, GrantList> AddingImage(ProbeRequest request, HostAnswer? answer, GrantKey key)
+    {
+        var pulled = new ContentRequest(request.Path!, request.Registry);
+        if ((pulled.Digest ?? answer?.Digest ?? awaited.Add(pulled, key)) is not { } digest)
+        {
+            return list => list;
+        }
+
+        var image = GrantedImages.Describe(pulled.Path, digest, Now);
+        return list => list.WithImage(key, image, Now);
     }
 
     /// <summary>Removes the grant of a request's credentials, if they have one. Returns the list as it is then.</summary>
     private async Task<GrantList> RemoveAsync(ProbeRequest request, CancellationToken cancellationToken)
     {
-        var list = await ReadLatestAsync(request.Repository, cancellationToken);
-        if (request.Credentials.HasSecret && !list.HasCredentials())
+        var list = await updates.ReadLatestAsync(request.Repository, cancellationToken);
+        if (request.Credentials.HasSecret && !list.HasAnySecret())
         {
             return list;
         }
 
         var key = await hashes.ComputeAsync(request, list, cancellationToken);
-        if (list.FindValid(key.Id) is null)
+        if (list.Find(key.Id) is null or { Revoked: true })
         {
             return list;
         }
@@ -222,39 +263,7 @@ internal sealed partial class GrantRecorder(
         // The refusal may concern one image alone, so the next pull that succeeds checks again.
         _recentChecks.Remove(request.Repository);
         LogRevoked(request.Repository, request.Credentials.HasSecret ? "credentials that it accepted before" : "anonymous pulls");
-        return await exchange.ExchangeAsync(list.With(key.Id, isRevoked: true, Now), Reach.All, cancellationToken);
-    }
-
-    /// <summary>Applies a change on all holders. One that this node's list already has costs no request.</summary>
-    private async Task UpdateAsync(string repository, Func<GrantList, GrantList> change, CancellationToken cancellationToken)
-    {
-        var list = await ReadAsync(repository, list => change(list).Equals(list), cancellationToken);
-        var changed = change(list);
-        if (!changed.Equals(list))
-        {
-            store.Merge(changed, isAwaited: true);
-            await exchange.ExchangeAsync(changed, Reach.EveryZone, cancellationToken);
-        }
-    }
-
-    /// <summary>Returns this node's list if it is sufficient, and otherwise asks as few holders as possible.</summary>
-    private async Task<GrantList> ReadAsync(string repository, Func<GrantList, bool> isSufficient, CancellationToken cancellationToken)
-    {
-        var list = store.Get(repository);
-        if (!isSufficient(list))
-        {
-            list = await exchange.ReadAsync(list, isSufficient, cancellationToken);
-            store.Merge(list, isAwaited: true);
-        }
-
-        return list;
-    }
-
-    private async Task<GrantList> ReadLatestAsync(string repository, CancellationToken cancellationToken)
-    {
-        var list = await exchange.ExchangeAsync(store.Get(repository), Reach.Few, cancellationToken);
-        store.Merge(list, isAwaited: true);
-        return list;
+        return await updates.SendRevocationAsync(list.With(key.Id, isRevoked: true, Now), cancellationToken);
     }
 
     private async Task<HostAnswer> AskAsync(ProbeRequest request, CancellationToken cancellationToken)

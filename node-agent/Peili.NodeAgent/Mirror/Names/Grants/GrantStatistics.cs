@@ -7,7 +7,7 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// <summary>
 /// What <c>privateImages: Verified</c> refuses, or would refuse. It has names and counts, and never a grant. Thread-safe.
 /// </summary>
-internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
+internal sealed class GrantStatistics(AgentOptions options, GrantStore store, PoolGrants pool)
 {
     private const int MaxNames = 10;
 
@@ -34,10 +34,6 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
         }
     }
 
-    /// <summary>Returns true if the options let every pull have a repository.</summary>
-    public bool IsListed(string repository) =>
-        RepositoryPrefix.AnyMatches(options.PublicImages, repository) || RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, repository);
-
     /// <summary>Returns the current figures; null if this agent makes no grants.</summary>
     public GrantCounts? Read()
     {
@@ -47,7 +43,7 @@ internal sealed class GrantStatistics(AgentOptions options, GrantStore store)
         }
 
         var held = store.Snapshot();
-        var closed = held.Where(list => !list.IsPublic() && !IsListed(list.Repository)).ToList();
+        var closed = held.Where(list => !pool.IsOpenToPods(list)).ToList();
         var ungranted = closed.Where(list => !list.HasCredentials()).Select(list => list.Repository).Order(StringComparer.Ordinal).ToList();
         var suggested = closed.Where(list => list.CheckedAt > 0).Select(list => list.Repository.Split('/')[0]).Where(IsOfNode);
         return new GrantCounts

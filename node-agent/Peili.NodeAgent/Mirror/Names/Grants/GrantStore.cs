@@ -6,16 +6,23 @@ namespace Peili.NodeAgent.Mirror.Names.Grants;
 /// <summary>The grants of the repositories that this node holds an image of. Thread-safe.</summary>
 internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposable
 {
+    /// <summary>The longest time from the resolution of a name to the arrival of its image.</summary>
+    public static readonly TimeSpan MaxPullTime = TimeSpan.FromHours(3);
+
     private const int MaxAwaited = 256;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, GrantList> _held = new(StringComparer.Ordinal);
 
     /// <summary>A pull makes its grant long before its image has a name. Until then the grant is in memory only.</summary>
-    private readonly ExpiringMap<string, GrantList> _awaited = new(MaxAwaited, TimeSpan.FromHours(3), time);
+    private readonly ExpiringMap<string, GrantList> _awaited = new(MaxAwaited, MaxPullTime, time);
 
-    private bool _isLoaded;
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private bool _isDisposed;
+
+    /// <summary>Completes when the stored grants have been read.</summary>
+    public Task Loaded => _loaded.Task;
 
     /// <summary>Returns the list of each repository that this node holds.</summary>
     public IReadOnlyList<GrantList> Snapshot()
@@ -78,7 +85,10 @@ internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposa
     }
 
     /// <summary>Replaces the repositories that this node holds. The grants of all others are deleted.</summary>
-    public (List<string> Added, List<string> Removed) SetHeld(IReadOnlySet<string> repositories)
+    /// <param name="repositories">The repositories.</param>
+    /// <param name="listImages">Returns the images that the node holds of one, for a file that does not say who has pulled them.</param>
+    public (List<string> Added, List<string> Removed) SetHeld(
+        IReadOnlySet<string> repositories, Func<string, IReadOnlyList<GrantedImage>> listImages)
     {
         lock (_lock)
         {
@@ -95,12 +105,16 @@ internal sealed class GrantStore(GrantFiles files, TimeProvider time) : IDisposa
                 _held[repository] = new GrantList { Repository = repository };
             }
 
-            foreach (var stored in _isLoaded ? [] : files.Load(repositories))
+            foreach (var stored in Loaded.IsCompleted ? [] : files.Load(repositories))
             {
                 _held[stored.Repository] = _held[stored.Repository].Merge(stored, time.GetUtcNow());
+                if (!stored.ListsImages)
+                {
+                    Merge(stored.WithImagesForAll(listImages(stored.Repository), time.GetUtcNow()));
+                }
             }
 
-            _isLoaded = true;
+            _loaded.TrySetResult();
             foreach (var repository in added)
             {
                 if (_awaited.TryGet(repository, out var made) && _awaited.Remove(repository))

@@ -1,3 +1,4 @@
+using Peili.AgentApi;
 using Peili.Containerd;
 using Peili.NodeAgent.Common.Protocol;
 
@@ -44,6 +45,10 @@ internal sealed class MirroredImages(RegistryPolicy policy, NamesWithoutRegistry
 
         return changed.Count > 0;
     }
+
+    /// <summary>Returns the images of a repository, as a grant lists them.</summary>
+    public List<GrantedImage> Describe(string repository, DateTimeOffset now) =>
+        [.. _byRepository[repository].Select(image => GrantedImages.Describe(image.Value.Path, _snapshot.Targets[image.Key], now))];
 
     /// <summary>Returns the repositories with an image that has a registry.</summary>
     public HashSet<string> ListRepositories() => _byRepository

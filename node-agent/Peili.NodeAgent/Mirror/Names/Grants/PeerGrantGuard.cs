@@ -4,29 +4,25 @@ using Peili.NodeAgent.Common.Protocol;
 namespace Peili.NodeAgent.Mirror.Names.Grants;
 
 /// <summary>
-/// With <c>Verified</c>, keeps a peer that does not check grants from resolving a private image through this node. In an outage such a
-/// peer would give the image to every pod.
+/// With <c>Verified</c> and <c>Refuse</c>, keeps a pull without a grant from getting a private image's manifest from this node. So the
+/// settings of another pool open only the images that its own nodes hold.
 /// </summary>
-internal sealed class PeerGrantGuard(AgentOptions options, GrantStore store, GrantStatistics statistics)
+internal sealed class PeerGrantGuard(AgentOptions options, GrantStore store, PoolGrants pool, NamesWithoutRegistry loaded)
 {
-    /// <summary>Returns the refusal of a peer's request; null if it is allowed.</summary>
+    /// <summary>Returns the refusal of a peer's request for a manifest; null if it is allowed.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="hasName">True if this node has the content from the repository of the request.</param>
-    public Answer? Check(MirrorRequest request, bool hasName)
+    /// <param name="digest">The manifest that this node has for it.</param>
+    /// <param name="hasName">True if this node has the manifest from the repository of the request.</param>
+    public Answer? Check(MirrorRequest request, Digest digest, bool hasName)
     {
+        if (options.PrivateImages == PrivateImages.Serve || request.Http.Request.Headers.ContainsKey(NameHeaders.ChecksGrants))
+        {
+            return null;
+        }
+
         var content = request.Content;
-        var resolves = request.Kind == RequestKind.Tag || (request.Kind == RequestKind.Manifest && request.IsHead);
-        var checksGrants = request.Http.Request.Headers.ContainsKey(NameHeaders.ChecksGrants);
-        if (options.PrivateImages != PrivateImages.Verified || !resolves || checksGrants)
-        {
-            return null;
-        }
-
-        if (hasName && (store.Get(content.QualifiedRepository).IsPublic() || statistics.IsListed(content.QualifiedRepository)))
-        {
-            return null;
-        }
-
-        return new Answer(RequestOutcome.Refused, RegistryError.Unknown(content.Path, "the asking agent does not check grants"));
+        var list = store.Get(content.QualifiedRepository);
+        var isOpen = list.IsPublic() || pool.IsListed(list.Repository) || list.IsImported(digest) || loaded.Contains(content);
+        return hasName && isOpen ? null : new Answer(RequestOutcome.Refused, RegistryError.Unknown(content.Path, "the pull has no grant"));
     }
 }

@@ -1,15 +1,17 @@
 using Peili.Hosting;
 using Peili.NodeAgent.Mirror.Names.Grants;
+using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 
 namespace Peili.NodeAgent.Mirror.Names.Resolving;
 
 /// <summary>
 /// Follows the pulls that go to the registry without waiting for a probe. One that goes on gets its grant. One that does not is probed,
-/// so that the status and kubelet's retry have the reason.
+/// so that the status and kubelet's retry have the reason. A registry that is not known yet is asked once its content has arrived.
 /// </summary>
 internal sealed class DeferredRequests(
-    RegistryHealth health, GrantWriter writer, GrantStore store, TimeProvider time, FailureTable failures) : IDisposable
+    RegistryHealth health, KnownRegistries known, GrantWriter writer, GrantStore store, TimeProvider time, FailureTable failures)
+    : IDisposable
 {
     /// <summary>Beyond this number a pull is skipped, and the next one with its credentials counts.</summary>
     private const int MaxPending = 128;
@@ -50,7 +52,7 @@ internal sealed class DeferredRequests(
             {
                 writer.OnSuccess(request);
             }
-            else if (await health.AskAsync(request, () => { }) is { } answer)
+            else if (known.Contains(request.Registry) && await health.AskAsync(request, () => { }) is { } answer)
             {
                 writer.OnAnswer(request, answer);
             }
@@ -77,7 +79,8 @@ internal sealed class DeferredRequests(
         {
             await Task.Delay(s_pollInterval, time, cancellationToken);
             var isDue = resolution.Download.IsCompleted || time.GetElapsedTime(startedAt) >= s_downloadTime;
-            if (isDue && (Volatile.Read(ref _pending) <= BurstSize || store.Holds(resolution.Content.QualifiedRepository)))
+            var hasRoom = Volatile.Read(ref _pending) <= BurstSize || store.Holds(resolution.Content.QualifiedRepository);
+            if (isDue && hasRoom && known.Contains(resolution.Content.Registry!))
             {
                 return;
             }

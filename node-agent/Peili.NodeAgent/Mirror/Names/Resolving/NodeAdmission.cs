@@ -19,7 +19,9 @@ internal sealed class NodeAdmission(
     RegistryHealth health,
     Logins logins,
     GrantReader grants,
-    GrantWriter writer)
+    GrantWriter writer,
+    GrantStatistics statistics,
+    SelectDigest selectDigest)
 {
     /// <inheritdoc cref="ResolutionPolicy.IsShared"/>
     public bool AsksRegistries => policy.IsShared;
@@ -56,7 +58,7 @@ internal sealed class NodeAdmission(
         }
     }
 
-    /// <summary>Returns true if the nodes resolve the name for this pull, and counts it then.</summary>
+    /// <summary>Returns true if the nodes resolve the name for this pull. Its content then says what the grant allows.</summary>
     public async Task<bool> AdmitsAsync(Resolution resolution, RegistryVerdict verdict, CancellationToken cancellationToken)
     {
         if (resolution.Holding != Holding.Named || !IsPossible(resolution.Content, verdict))
@@ -65,25 +67,38 @@ internal sealed class NodeAdmission(
         }
 
         var request = resolution.Request;
-        var evidence = InOutage(resolution.Content, Access.Denied) with
+        var content = resolution.Content;
+        var hasNodeCredentials = RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, request.Repository);
+        var evidence = InOutage(content, hasNodeCredentials ? Access.Granted : Access.Denied) with
         {
             Verdict = verdict,
             MayBeLockout = await MayBeLockoutAsync(request, resolution.Answer, cancellationToken),
         };
 
-        // Reading the grants costs requests to peers and a slow hash, so it is done only if they can change the decision.
-        if (!policy.NodesResolve(evidence)
-            && !policy.NodesResolve(evidence with { Access = await grants.CheckAsync(request, cancellationToken) }))
+        // A pull that this node's settings admit needs its grant too, for holders with other settings.
+        var needsGrant = !policy.NodesResolve(evidence);
+        var isThorough = needsGrant && verdict != RegistryVerdict.Slow;
+        var permit = await grants.CheckAsync(request, FindDigestAsync, isThorough, cancellationToken);
+        if (needsGrant && !policy.NodesResolve(evidence with { Access = permit.Access }))
         {
+            resolution.LacksGrant = verdict == RegistryVerdict.Outage;
             return false;
         }
 
-        if (!evidence.IsListed && verdict != RegistryVerdict.Slow)
+        resolution.Content = (permit.Image is { } image ? content.At(image) : content) with { HasNoGrant = !permit.IsGranted };
+        if (!permit.IsGranted && !evidence.IsListed && !hasNodeCredentials)
         {
-            writer.OnServed(request, renews: verdict == RegistryVerdict.Missing);
+            statistics.CountUnverifiedPull();
+        }
+
+        if (verdict == RegistryVerdict.Missing && permit.Key is { } key)
+        {
+            writer.OnServedDeleted(request, key);
         }
 
         return true;
+
+        async Task<Digest?> FindDigestAsync() => content.Digest ?? await selectDigest(content, resolution.ReceivedAt, cancellationToken);
     }
 
     /// <summary>Returns true if a rate limit may follow from wrong passwords, on this node or on another.</summary>

@@ -14,7 +14,7 @@ internal sealed class Resolution(ContentRequest question, PullCredentials creden
     private readonly TaskCompletionSource _download = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LoginSession _logins = new();
 
-    /// <summary>The manifest. For a loaded tag it has the digest once that is resolved.</summary>
+    /// <summary>The manifest. It gets the digest of a loaded tag, and that of a tag whose grant is for one image.</summary>
     public ContentRequest Content { get; set; } = question;
 
     public PullCredentials Credentials => credentials;
@@ -38,6 +38,9 @@ internal sealed class Resolution(ContentRequest question, PullCredentials creden
     public HostAnswer? Answer { get; set; }
 
     public ResolutionOutcome Outcome { get; set; }
+
+    /// <summary>True if the nodes hold the image in an outage, and refuse it only because the pull has no grant.</summary>
+    public bool LacksGrant { get; set; }
 
     /// <summary>Completes when a manifest of the repository is downloaded, which shows that the pull goes on.</summary>
     public Task Download => _download.Task;

@@ -69,6 +69,7 @@ internal sealed class Resolver(
 
         if (!admission.AsksRegistries)
         {
+            resolution.Content = content with { HasNoGrant = content.Registry is not null };
             return ResolutionOutcome.Nodes;
         }
 
@@ -98,6 +99,10 @@ internal sealed class Resolver(
             {
                 // The pull's error must not blame a registry that containerd never asks.
                 resolution.Answer = HostSequence.NoUpstream;
+            }
+            else if (!resolution.NeedsHolder)
+            {
+                deferred.Add(resolution);
             }
 
             return ResolutionOutcome.NotHeld;

@@ -67,7 +67,7 @@ internal sealed class PeerClient : IDisposable
             request.Headers.TryAddWithoutValidation(RelayQuestion.Header, question.ToString());
         }
 
-        if (content.Path.Kind == ContentKind.Manifest)
+        if (content is { Path.Kind: ContentKind.Manifest, HasNoGrant: false })
         {
             request.Headers.TryAddWithoutValidation(NameHeaders.ChecksGrants, "true");
         }

@@ -28,6 +28,12 @@ internal sealed partial class DirectRequests(
     /// <summary>Returns true if the agent sends this request itself.</summary>
     public bool IsPossible(HostRequest request) => options.Upstream.UsesPullCredentials && FindObstacle(request) is null;
 
+    /// <summary>Returns false if containerd is known to have no account, header or client certificate for a host.</summary>
+    public bool MayAddCredentials(HostRequest request) => !request.Host.CanProveAccess
+        || readClient().Headers.Count > 0
+        || !Uri.TryCreate(request.Host.AsSecured().Url, UriKind.Absolute, out var url)
+        || HasAccount(url) != false;
+
     /// <inheritdoc cref="RegistryConnections.SinceProgress"/>
     public TimeSpan? SinceProgress(HostRequest request) => connections.SinceProgress(request);
 

@@ -17,6 +17,9 @@ internal sealed class HostSequence(
         return hosts.Count > 0 && hosts.Where((host, index) => index == 0 || working.Contains(host.Host.Url)).All(probe.IsDirect);
     }
 
+    /// <summary>Returns false if containerd is known to add nothing to a request that a host could take as credentials.</summary>
+    public bool MayAddCredentials(ProbeRequest request) => RequestsOf(request).Exists(probe.MayAddCredentials);
+
     /// <summary>Returns the URLs of a request's hosts, in the order in which they are asked.</summary>
     public List<string> UrlsOf(ProbeRequest request) => RequestsOf(request).ConvertAll(host => host.Host.Url);
 

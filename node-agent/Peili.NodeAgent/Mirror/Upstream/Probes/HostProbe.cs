@@ -10,6 +10,9 @@ internal sealed class HostProbe(DirectRequests direct, ProbeRunner probes, HostS
     /// <inheritdoc cref="DirectRequests.IsPossible"/>
     public bool IsDirect(HostRequest request) => direct.IsPossible(request);
 
+    /// <inheritdoc cref="DirectRequests.MayAddCredentials"/>
+    public bool MayAddCredentials(HostRequest request) => direct.MayAddCredentials(request);
+
     /// <summary>Returns true if the host has just responded to the agent. A late answer then means a busy node or a long way.</summary>
     public bool IsResponding(HostRequest request) => direct.SinceProgress(request) < ProbeTiming.Prompt;
 
