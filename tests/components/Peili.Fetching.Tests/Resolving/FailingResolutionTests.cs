@@ -19,7 +19,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_silent_registry_is_waited_for_once_and_within_containerds_patience() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
         {
             await node.PullAsync("team/app");
             scene.Last.Set(Reachability.Dropped);
@@ -47,7 +47,7 @@ public sealed class FailingResolutionTests
     [InlineData(Reachability.Rejected)]
     [InlineData(Reachability.Dropped)]
     public Task A_refusal_stands_in_front_of_a_host_that_never_worked(Reachability fault) =>
-        new ResolutionScene(Company, Url).RunAsync(async (scene, node, other) =>
+        ResolutionScene.WithoutGrants(Company, Url).RunAsync(async (scene, node, other) =>
         {
             scene.Last.Set(fault);
             (await other.PullAsync(Private)).Outcome.ShouldBe(ResolutionOutcome.Registry);
@@ -63,7 +63,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_handshake_that_fails_only_for_the_agent_does_not_replace_a_refusal() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
         {
             scene.Last.ForAgent = Reachability.BadHandshake;
             scene.Last.HasTentativeProbes = true;
@@ -73,7 +73,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task An_imported_image_is_served_behind_a_working_registry_and_a_firewall_that_is_waited_for_once() =>
-        new ResolutionScene(Company, Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Company, Url).RunAsync(async (scene, node, _) =>
         {
             scene.Last.Set(Reachability.Dropped);
             await node.PullAsync("team/app");
@@ -88,7 +88,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_registry_that_has_worked_has_an_outage_behind_a_refusing_cache_also_after_a_restart_and_on_another_node() =>
-        new ResolutionScene(Company, Url).RunAsync(async (scene, node, other) =>
+        ResolutionScene.WithoutGrants(Company, Url).RunAsync(async (scene, node, other) =>
         {
             scene.First.RefusesAll = true;
             await node.PullAsync("team/app");
@@ -114,7 +114,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task The_lockout_of_a_wrong_password_is_no_outage_on_any_node() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, other) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, other) =>
     {
         scene.Last.MaxFailedLogins = 2;
         await node.PullAsync(Private, s_wrong);
@@ -128,7 +128,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_limit_behind_the_login_is_an_outage_unless_it_follows_a_refusal() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, other) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, other) =>
         {
             await node.PullAsync(Private, s_owner);
             await node.PullAsync("private/guessed", s_wrong);
@@ -173,7 +173,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_blocked_tag_does_not_refuse_the_other_tags_of_its_repository() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
         {
             scene.Last.Failure = 403;
             await node.PullAsync(Private, s_owner, ":blocked");
@@ -185,7 +185,7 @@ public sealed class FailingResolutionTests
 
     [Fact]
     public Task A_request_for_the_password_does_not_end_an_outage_behind_the_login() =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
         {
             scene.Last.Failure = 429;
 

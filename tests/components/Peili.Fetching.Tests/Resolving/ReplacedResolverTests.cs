@@ -32,7 +32,7 @@ public sealed class ReplacedResolverTests
         });
 
     [Fact]
-    public Task Without_the_files_and_without_probes_a_failure_is_no_outage() => new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+    public Task Without_the_files_and_without_probes_a_failure_is_no_outage() => ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
     {
         node.ResolverMounts = MountState.Detached;
         node.ReadsNodeFiles = false;
@@ -46,7 +46,7 @@ public sealed class ReplacedResolverTests
     [InlineData("/", true)]
     [InlineData("/v2/team/", false)]
     public Task A_page_of_what_may_be_a_former_server_is_an_outage_only_if_containerd_is_filtered_too(string forbidden, bool isOutage) =>
-        new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
         {
             node.ResolverMounts = MountState.Detached;
             node.ReadsNodeFiles = false;

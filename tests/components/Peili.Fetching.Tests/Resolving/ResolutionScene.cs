@@ -17,8 +17,8 @@ internal sealed class ResolutionScene(params string[] urls)
 
     public PrivateImages PrivateImages { get; init; } = PrivateImages.Verified;
 
-    /// <summary>The digest that the holders give for every tag; null for the one of the last host.</summary>
-    public Digest? HeldDigest { get; set; }
+    /// <summary>The digest that the holders give for every tag.</summary>
+    public Digest HeldDigest { get; set; } = ScriptedHost.DigestOf(1);
 
     /// <summary>What the holders say of every image.</summary>
     public Holding Holding { get; set; } = Holding.Named;
@@ -29,6 +29,9 @@ internal sealed class ResolutionScene(params string[] urls)
     public ScriptedHost First => Find(new Uri(urls[0]));
 
     public ScriptedHost Last => Find(new Uri(urls[^1]));
+
+    /// <summary>Returns a scene with Serve, in which no missing grant hides whether the agent sees an outage or a refusal.</summary>
+    public static ResolutionScene WithoutGrants(params string[] urls) => new(urls) { PrivateImages = PrivateImages.Serve };
 
     public ScriptedHost Find(Uri url)
     {

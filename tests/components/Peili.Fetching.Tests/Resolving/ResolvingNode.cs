@@ -135,7 +135,7 @@ internal sealed class ResolvingNode : IContainerdProbe, IHoldings, IGrantExchang
         services.AddSingleton(_ => new NodeResolver(OpenResolverFile(), OpenResolverFile(), _scene.Clock));
         services.AddSingleton<ReadClientSettings>(() => Settings);
         services.AddSingleton<IContainerdProbe>(this).AddSingleton<IHoldings>(this).AddSingleton<IGrantExchange>(this);
-        services.AddSingleton<SelectDigest>((_, _, _) => Task.FromResult(_scene.HeldDigest));
+        services.AddSingleton<SelectDigest>((_, _, _) => Task.FromResult<Digest?>(_scene.HeldDigest));
         services.AddSingleton<RegistryHandlerFactory>((_, connection) => new Transport(_scene, connection));
         services.AddSingleton<SlowHash>((secret, salt) =>
         {

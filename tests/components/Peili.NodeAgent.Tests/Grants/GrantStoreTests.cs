@@ -5,6 +5,7 @@ using Peili.Containerd.Cri;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
+using Peili.Oci;
 using Peili.TestSupport.Agent;
 using Peili.TestSupport.Files;
 
@@ -50,6 +51,38 @@ public sealed class GrantStoreTests : IDisposable
         restarted.Get(App).IsPublic().ShouldBeTrue();
         restarted.SetHeld(new HashSet<string>(StringComparer.Ordinal), _ => []);
         Files.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Expired_secret_of_a_file_without_images_gets_those_of_the_first_start_and_a_refused_one_gets_none()
+    {
+        var (expired, refused) = (KeyOf(1), KeyOf(2));
+        var (path, first, later) = (ContentRequest.Parse($"{App}:1")!.Path, Digest.Of(expired.Id.Span), Digest.Of(refused.Id.Span));
+        Grant[] grants = [new() { Id = expired.Id, UnusedDays = 20 }, new() { Id = refused.Id, Revoked = true }];
+        using (var writer = Open(App))
+        {
+            writer.Merge(s_public);
+        }
+
+        File.WriteAllBytes(Files.ShouldHaveSingleItem(), new GrantList { Repository = App, Grants = { grants } }.ToByteArray());
+
+        Start(holding: first);
+        var list = Start(holding: later);
+
+        list.HasPulled(expired, path, first).ShouldBeTrue();
+        list.HasPulled(expired, path, later).ShouldBeFalse();
+        list.HasPulled(refused, path, first).ShouldBeFalse();
+        list.HasCredentials().ShouldBeFalse();
+
+        GrantList Start(Digest holding)
+        {
+            using var store = Create();
+            store.SetHeld(new HashSet<string>([App], StringComparer.Ordinal), _ => [GrantedImages.Describe(path, holding, default)]);
+            return store.Get(App);
+        }
+
+        static GrantKey KeyOf(int number) =>
+            new(ByteString.CopyFromUtf8($"{number,CredentialHashes.Length}"), ByteString.Empty, ByteString.Empty);
     }
 
     [Fact]
@@ -113,10 +146,12 @@ public sealed class GrantStoreTests : IDisposable
         statistics.Read()!.WithoutGrant.ShouldBe([App]);
     }
 
+    private GrantStore Create() =>
+        new(new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance), TimeProvider.System);
+
     private GrantStore Open(params string[] held)
     {
-        var files = new GrantFiles(TestOptions.Default with { StatePath = _state.Path }, NullLogger<GrantFiles>.Instance);
-        var store = new GrantStore(files, TimeProvider.System);
+        var store = Create();
         store.SetHeld(held.ToHashSet(StringComparer.Ordinal), _ => []);
         return store;
     }

@@ -3,16 +3,21 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Grants;
 
-/// <summary>With <c>Verified</c>, a holder resolves a private image only for a peer that checks grants.</summary>
+/// <summary>Unless it has <c>Serve</c>, a holder refuses a pull without a grant. Here it has no grant of its own, not even for imports.</summary>
 public sealed class HolderRefusalTests(Nodes nodes)
 {
     [Fact]
-    public async Task Peer_that_does_not_check_grants_is_refused()
+    public async Task Pull_without_a_grant_gets_no_manifest()
     {
         await using var holder = await TestAgent.StartAsync(
             await nodes.HoldingAsync(),
             [],
-            options => options with { PrivateImages = PrivateImages.Verified, ResolveTags = TagResolution.WhenUpstreamDown });
+            options => options with
+            {
+                PrivateImages = PrivateImages.Refuse,
+                ResolveTags = TagResolution.WhenUpstreamDown,
+                Upstream = new() { UsesPullCredentials = false },
+            });
         const string Tag = "/v2/team/app/manifests/1?ns=registry.test";
 
         var checking = await RawClient.GetAsync(holder.Peer, Tag, "Peili-Checks-Grants: true");

@@ -163,8 +163,7 @@ internal sealed class Comparison
         return image;
     }
 
-    private Task WaitForGrantAsync(PushedImage image, string grant) =>
-        _nodes.Policy == Policy.VerifyPrivateImages ? OutageCluster.WaitForGrantAsync(_node, image, grant) : Task.CompletedTask;
+    private Task WaitForGrantAsync(PushedImage image, string grant) => OutageCluster.WaitForGrantAsync(_holder, image, grant);
 
     /// <summary>Among several hosts, the holder's record decides which one has ever worked.</summary>
     private Task WaitForRecordOfHostAsync(string repository) => _mirror is null && _deadHost is null

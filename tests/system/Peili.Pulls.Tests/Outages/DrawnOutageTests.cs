@@ -11,8 +11,8 @@ namespace Peili.Pulls.Tests.Outages;
 public sealed class DrawnOutageTests(OutageCluster nodes) : OutageTest(nodes)
 {
     [Theory]
-    [InlineData(Policy.Default, 0, 45)]
-    [InlineData(Policy.VerifyPrivateImages, 45, 85)]
+    [InlineData(Policy.Default, 0, 65)]
+    [InlineData(Policy.ServePrivateImages, 65, 85)]
     [InlineData(Policy.RefusePrivateImages, 85, 100)]
     public async Task Node_with_an_agent_matches_the_control_or_the_table(Policy policy, int fromPercent, int toPercent)
     {

@@ -8,7 +8,7 @@ public enum Policy
 {
     Default,
     RefusePrivateImages,
-    VerifyPrivateImages,
+    ServePrivateImages,
     NeverResolveTags,
     AlwaysResolveTags,
 }
@@ -33,7 +33,8 @@ internal static class Expectation
 
     public static Outcome Of(Situation situation, Policy policy)
     {
-        if (policy == Policy.AlwaysResolveTags && situation.IsHeld)
+        // The holders have the default. So they refuse a private image to a pull without a grant, whatever the asker's policy is.
+        if (policy == Policy.AlwaysResolveTags && situation is { IsHeld: true, Access: Access.Public })
         {
             return Outcome.HeldImage;
         }
@@ -53,16 +54,12 @@ internal static class Expectation
             return situation is { Change: Change.TagMoved, ByDigest: false } ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
         }
 
-        if (policy == Policy.RefusePrivateImages || (policy == Policy.NeverResolveTags && !situation.ByDigest)
-            || (policy == Policy.VerifyPrivateImages && !HasAccess(situation)))
+        if (policy == Policy.RefusePrivateImages || (policy == Policy.NeverResolveTags && !situation.ByDigest) || !HasAccess(situation))
         {
             return Outcome.Failure;
         }
 
-        // A limit that follows a refusal may be the lockout of that password. The holder reports the refusal in the background.
-        var mayBeLockout = situation is { Access: Access.PrivateWithRevokedSecret }
-            and ({ Fault.Failure: Failure.Status429 } or { LastHostFailure: Failure.Status429 });
-        return mayBeLockout || IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
+        return IsHiddenFromAgent(situation) ? Outcome.FailureOrHeldImage : Outcome.HeldImage;
     }
 
     private static bool HasAccess(Situation situation) => situation.Access is Access.Public or Access.PrivateWithSecret;

@@ -4,25 +4,28 @@ using Peili.Pulls.Tests.Outages.Registries;
 
 namespace Peili.Pulls.Tests.Outages;
 
-/// <summary>With <c>Verified</c>, a pull gets from the nodes what the registry last gave to its credentials.</summary>
+/// <summary>By default, a pull gets from the nodes what the registry last gave to its credentials.</summary>
 public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
 {
     private const string Private = $"{FakeRegistry.PrivatePrefix}app";
 
     private static readonly Fault s_down = new(Step.Registry, Failure.ConnectionRefused);
 
-    [Fact]
-    public Task Only_the_right_secret_gets_a_private_image_and_everybody_a_public_one() => CompareAsync(
+    /// <summary>The holders have the default, so Serve on the pulling node must open nothing.</summary>
+    [Theory]
+    [InlineData(Policy.Default)]
+    [InlineData(Policy.ServePrivateImages)]
+    public Task Only_the_right_secret_gets_a_private_image_and_everybody_a_public_one(Policy policy) => CompareAsync(
         Enum.GetValues<Access>().Select((access, index) =>
             new Situation { Behavior = Behavior.DockerHub, Fault = s_down, Access = access, ByDigest = index % 2 == 1 }),
-        Policy.VerifyPrivateImages);
+        policy);
 
     /// <summary>Other tests allow minutes, for the hashes of earlier situations. Agents that have just started have none waiting.</summary>
     [Fact]
     public async Task Grant_follows_its_pull_within_a_minute_and_serves_an_outage()
     {
         await Nodes.PrepareAsync(Nodes.Policy ?? Policy.Default);
-        await Nodes.RestartAsync("--private-images", "Verified");
+        await Nodes.RestartAsync();
         var holder = Nodes.WithAgent(ContainerdRelease.V2_1);
         var asker = Nodes.WithAgent(ContainerdRelease.V1_7);
         var registry = Nodes.Internet.Add(Behavior.DockerHub);
@@ -40,7 +43,7 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
     [Fact]
     public async Task Grant_outlives_its_maker_and_a_restart_and_opens_no_other_repository()
     {
-        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        await Nodes.PrepareAsync();
         var (maker, asker) = (Nodes.WithAgent(ContainerdRelease.V1_7), Nodes.WithAgent(ContainerdRelease.V2_1));
         var holder = Nodes.Holders[0];
         var registry = Nodes.Internet.Add(Behavior.DockerHub);
@@ -77,7 +80,7 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
     [Fact]
     public async Task Public_image_from_before_the_agent_gets_its_grant_and_a_deletion_removes_none()
     {
-        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        await Nodes.PrepareAsync();
         var (holder, asker) = (Nodes.Holders[0], Nodes.WithAgent(ContainerdRelease.V2_1));
         var registry = Nodes.Internet.Add(Behavior.DockerHub);
         var deleted = await Nodes.PushHeldAsync(registry, Private, asker);
@@ -114,8 +117,7 @@ public sealed class GrantTests(OutageCluster nodes) : OutageTest(nodes)
             registry.IsOwnerRevoked = false;
             await ShouldPullAsync(node, registry, image, FakeRegistry.Owner);
             await OutageCluster.WaitForGrantAsync(node, image, "Credentials");
-        },
-        Policy.VerifyPrivateImages);
+        });
 
     private static bool Stores(ClusterNode node, FakeRegistry registry, string repository) =>
         OutageCluster.ReadGrants(node, registry, repository) is not null;

@@ -53,8 +53,7 @@ public sealed class HealthyPullTests(OutageCluster nodes) : OutageTest(nodes)
                 List<SeenRequest> RequestsOf(ClusterNode client) =>
                     [.. registry.Requests.Skip(before).Where(request => request.Client.Equals(client.Machine.Address))];
             }
-        },
-        Policy.VerifyPrivateImages);
+        });
 
     [Fact]
     public Task Moved_tag_and_revoked_password_count_for_the_very_next_pull() => OnEachReleaseAsync(async node =>

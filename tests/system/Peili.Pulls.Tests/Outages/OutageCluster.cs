@@ -55,7 +55,7 @@ public sealed class OutageCluster : IAsyncLifetime
         _cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = 0 });
         _internet = await FakeInternet.StartAsync(Cluster, Cancelled);
         ContainerdRelease[] releases = [ContainerdRelease.V1_7, ContainerdRelease.V1_6, .. Releases, .. Releases];
-        var nodes = await Task.WhenAll(releases.Select(AddAsync));
+        var nodes = await Task.WhenAll(releases.Select(release => AddAsync(release)));
         Holders = nodes[..2];
         foreach (var (index, release) in Releases.Index())
         {
@@ -99,7 +99,7 @@ public sealed class OutageCluster : IAsyncLifetime
         string[] arguments = policy switch
         {
             Outages.Policy.RefusePrivateImages => ["--private-images", "Refuse"],
-            Outages.Policy.VerifyPrivateImages => ["--private-images", "Verified"],
+            Outages.Policy.ServePrivateImages => ["--private-images", "Serve"],
             Outages.Policy.NeverResolveTags => ["--resolve-tags", "Never"],
             Outages.Policy.AlwaysResolveTags => ["--resolve-tags", "Always"],
             _ => [],
@@ -136,6 +136,15 @@ public sealed class OutageCluster : IAsyncLifetime
     public async Task<ClusterNode> AddHolderAsync(ContainerdRelease release)
     {
         var node = await AddAsync(release);
+        await StartAgentsAsync([node], _options);
+        return node;
+    }
+
+    /// <summary>Adds a node with more lines in containerd's configuration. Its agent starts after the preparation.</summary>
+    public async Task<ClusterNode> AddHolderAsync(ContainerdRelease release, string extraToml, Func<ClusterNode, Task> prepare)
+    {
+        var node = await AddAsync(release, extraToml);
+        await prepare(node);
         await StartAgentsAsync([node], _options);
         return node;
     }
@@ -235,9 +244,9 @@ public sealed class OutageCluster : IAsyncLifetime
         }
     }
 
-    private async Task<ClusterNode> AddAsync(ContainerdRelease release)
+    private async Task<ClusterNode> AddAsync(ContainerdRelease release, string extraToml = "")
     {
-        var settings = new ContainerdSettings { Environment = Internet.ContainerdEnvironment };
+        var settings = new ContainerdSettings { Environment = Internet.ContainerdEnvironment, ExtraToml = extraToml };
         var node = await Cluster.AddNodeAsync(new NodeOptions { Containerd = release, Settings = settings }, Cancelled);
         await Internet.ConnectAsync(node.Machine, Cancelled);
         return node;

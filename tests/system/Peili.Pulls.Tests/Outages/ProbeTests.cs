@@ -40,7 +40,7 @@ public sealed class ProbeTests(OutageCluster nodes) : OutageTest(nodes)
     [Fact]
     public async Task Burst_of_new_images_is_not_probed_during_the_downloads_and_gets_its_grants_afterwards()
     {
-        await Nodes.PrepareAsync(Policy.VerifyPrivateImages);
+        await Nodes.PrepareAsync();
         var node = Nodes.WithAgent(ContainerdRelease.V1_7);
         var registry = Nodes.Internet.Add(new Behavior { Transport = Transport.PlainHttp });
         await OutageCluster.WriteHostsAsync(node, registry, $"server = \"{registry.Url}\"\n[host]\n");

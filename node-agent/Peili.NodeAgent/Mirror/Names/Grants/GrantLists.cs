@@ -13,7 +13,7 @@ internal static class GrantLists
     /// <summary>A grant expires after this many days on which the registry answered and it was not used. Its images stay.</summary>
     public const int MaxUnusedDays = 7;
 
-    /// <summary>An invalid grant without images is remembered this long, so that a node that was away cannot bring it back.</summary>
+    /// <summary>A grant that opens nothing is remembered this long, so that a node that was away cannot bring it back.</summary>
     private const int RememberedDays = 30;
 
     private const int MaxHosts = 8;
@@ -161,7 +161,7 @@ internal static class GrantLists
             .ThenByDescending(grant => grant.UnusedDays)
             .ThenBy(grant => grant.Id.ToBase64(), StringComparer.Ordinal)
             .GroupBy(grant => grant.Id, (_, entries) => GrantedImages.Combine(entries))
-            .Where(grant => grant.UnusedDays < RememberedDays || grant.Images.Count > 0)
+            .Where(grant => grant.UnusedDays < RememberedDays || grant is { Revoked: false, Images.Count: > 0 })
             .ToList();
 
         // A node with a wrong clock must not stop the daily checks.

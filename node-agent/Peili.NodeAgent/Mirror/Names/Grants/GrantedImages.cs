@@ -38,8 +38,9 @@ internal static class GrantedImages
     public static bool HasCredentialsFor(this GrantList list, ContentRequest image, Digest digest) => list.HasCredentials()
         || list.Grants.Where(grant => grant.IsForSecret()).SelectMany(grant => grant.Images).Any(Matching(image.Path, digest));
 
-    /// <summary>Returns the images of a grant. A revoked one has none.</summary>
-    public static IReadOnlyList<GrantedImage> ImagesOf(this GrantList list, GrantKey key) => list.Find(key.Id)?.Images ?? [];
+    /// <summary>Returns the images that a grant opens. A revoked one opens none, until the registry accepts it again.</summary>
+    public static IReadOnlyList<GrantedImage> ImagesOf(this GrantList list, GrantKey key) =>
+        list.Find(key.Id) is { Revoked: false } grant ? grant.Images : [];
 
     /// <summary>Returns the list with one more image in a grant; the same list if that grant is missing or revoked.</summary>
     public static GrantList WithImage(this GrantList list, GrantKey key, GrantedImage image, DateTimeOffset now) =>
@@ -68,11 +69,10 @@ internal static class GrantedImages
     /// <param name="entries">The entries, the newest first.</param>
     public static Grant Combine(IEnumerable<Grant> entries)
     {
-        var newest = entries.First();
         var images = entries.SelectMany(entry => entry.Images)
             .OrderByDescending(image => image.Day).ThenBy(image => image.Digest).ThenBy(image => image.Tag)
             .DistinctBy(image => (image.Digest, image.Tag));
-        return newest.With(newest.Revoked ? [] : images);
+        return entries.First().With(images);
     }
 
     /// <summary>
