@@ -239,9 +239,15 @@ public sealed partial class ImageStoreWatcher
             {
                 _changes.ReportBlob(digest);
             }
-            else if (blobs?.IsWatching == true && happened.ImageName is { Length: > 0 } name)
+            else if (happened.ImageName is { Length: > 0 } name)
             {
                 _changes.ReportImage(name);
+
+                // Only a list finds the blobs that came or went unwatched. The image does not wait for it, because lists are rationed.
+                if (blobs?.IsWatching != true)
+                {
+                    _changes.ReportEverything();
+                }
             }
             else
             {

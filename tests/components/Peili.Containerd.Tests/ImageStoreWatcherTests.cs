@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Peili.Containerd.Tests.Support;
 using Peili.TestSupport;
 using Peili.TestSupport.Containerd;
@@ -173,6 +174,30 @@ public sealed class ImageStoreWatcherTests
 
         (await running.Watcher.HasImageAsync("example.com/other:1", target, Cancellation)).ShouldBeFalse();
         (await running.Watcher.HasImageAsync("example.com/app:1", Digest.Of(new byte[32]), Cancellation)).ShouldBeFalse();
+    }
+
+    /// <summary>A new containerd has no directory of blobs yet. The clock stands still, so the next list is not due.</summary>
+    [Fact]
+    public async Task An_image_does_not_wait_for_a_list_while_blobs_are_not_watched()
+    {
+        await using var containerd = await ContainerdProcess.StartAsync();
+        await containerd.ImportAsync(TestImage.Create("example.com/app:1"));
+        await containerd.CollectGarbageAsync();
+        var time = new FakeTimeProvider();
+        var options = s_onEventsOnly with { ContentPath = Path.Combine(containerd.ContentRoot, "absent"), TimeProvider = time };
+        await using var running = await RunningWatcher.StartAsync(containerd, options);
+
+        await containerd.CtrAsync("images", "tag", "example.com/app:1", "example.com/app:2");
+
+        await Eventually.IsTrueAsync(() => running.Watcher.Current!.TryResolve("example.com/app:2", out _), "the image shows");
+        running.Watcher.Lists.ShouldBe(1);
+        await Eventually.IsTrueAsync(HasListedAgain, "a list still looks for blobs that came unnoticed");
+
+        bool HasListedAgain()
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return running.Watcher.Lists > 1;
+        }
     }
 
     [Fact]
