@@ -106,35 +106,8 @@ public sealed class ContainerdClient : IDisposable
         new ImageRecords(this).ListAsync(new ListImagesRequest(), Options(_callTimeout, cancellationToken));
 
     /// <summary>Returns an image's target; null if there is no such image, or if its target is not named by SHA-256.</summary>
-    public async Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(_callTimeout, cancellationToken));
-            return Digest.TryParse(response.Image?.Target?.Digest, out var digest) ? digest : null;
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Returns the time of an image's last pull or import; null if no image has this name and target.</summary>
-    public async Task<DateTimeOffset?> GetImageUpdateTimeAsync(
-        string name, Digest target, TimeSpan timeout, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
-            return response.Image?.UpdatedAt is { } at && response.Image.Target?.Digest == target.ToString()
-                ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
-                : null;
-        }
-        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    public async Task<Digest?> GetImageTargetAsync(string name, CancellationToken cancellationToken = default) =>
+        (await GetImageAsync(name, _callTimeout, cancellationToken))?.Target;
 
     /// <summary>Lists the committed blobs. Those not named by SHA-256 are left out.</summary>
     public async IAsyncEnumerable<ContentInfo> ListContentAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -340,6 +313,24 @@ public sealed class ContainerdClient : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="GetImageTargetAsync"/>, with the time of the image's last pull or import.</summary>
+    internal async Task<(Digest Target, DateTimeOffset? UpdatedAt)?> GetImageAsync(
+        string name, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var response = await _images.GetAsync(new GetImageRequest { Name = name }, Options(timeout, cancellationToken));
+            DateTimeOffset? updatedAt = response.Image?.UpdatedAt is { } at
+                ? DateTimeOffset.FromUnixTimeSeconds(at.Seconds).AddTicks(at.Nanos / TimeSpan.NanosecondsPerTick)
+                : null;
+            return Digest.TryParse(response.Image?.Target?.Digest, out var target) ? (target, updatedAt) : null;
+        }
+        catch (RpcException notFound) when (notFound.StatusCode == StatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Lists the committed blobs, each as the bytes of an <see cref="Info"/>.</summary>
     internal async IAsyncEnumerable<ByteString> ListRawContentAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -367,7 +358,7 @@ public sealed class ContainerdClient : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
-    private async Task<ByteString?> GetRawContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken)
+    internal async Task<ByteString?> GetRawContentInfoAsync(Digest digest, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {

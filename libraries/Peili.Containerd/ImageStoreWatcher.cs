@@ -164,13 +164,49 @@ public sealed partial class ImageStoreWatcher
     {
         try
         {
-            return _state.Connected && await _client.GetImageUpdateTimeAsync(name, target, s_infoTimeout, cancellationToken) is not null;
+            return _state.Connected && (await _client.GetImageAsync(name, s_infoTimeout, cancellationToken))?.Target == target;
         }
         catch (RpcException failed)
         {
             LogUnanswered(failed, target);
             return false;
         }
+    }
+
+    /// <summary>
+    /// Asks containerd for an image, and for those of its parts that <see cref="Current"/> lacks. It does not wait for the watcher, which
+    /// may be busy with a list, and it publishes nothing. If the snapshot is up to date, it costs one call.
+    /// </summary>
+    /// <param name="name">The image's name, as containerd has it.</param>
+    /// <param name="timeout">The bound of all calls together.</param>
+    /// <param name="cancellationToken">Cancels the calls.</param>
+    /// <exception cref="RpcException">containerd fails, or does not answer in time.</exception>
+    public async Task<ImageState> ReadImageAsync(string name, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var start = _timeProvider.GetTimestamp();
+        var image = await _client.GetImageAsync(name, timeout, cancellationToken);
+        var current = _current ?? ImageStoreSnapshot.Empty;
+        var store = _contentStore;
+        var builder = new ImageStoreSnapshotBuilder(current);
+        builder.SetImage(name, image?.Target);
+
+        var manifests = new ManifestGraph(_logger);
+        var parts = new HashSet<Digest>();
+        if (image?.Target is { } target)
+        {
+            manifests.Collect(target, store, parts);
+        }
+
+        foreach (var part in parts.Where(part => !current.Contains(part) && store?.HasBlob(part) == true))
+        {
+            var timeLeft = timeout - _timeProvider.GetElapsedTime(start);
+            if (await _client.GetRawContentInfoAsync(part, timeLeft, cancellationToken) is { } info)
+            {
+                builder.Add(info.Span);
+            }
+        }
+
+        return new ImageState(name, builder.Build(manifests, store), image?.UpdatedAt);
     }
 
     private static TimeSpan NextRetry(int failures)

@@ -21,10 +21,13 @@ internal sealed class SourceClient(PeerClient client, LocalContent local, LocalT
             return await SendAsync(HttpMethod.Head, source, request, ReadVersion, cancellationToken);
         }
 
+        if (request.Path.Kind == ContentKind.Manifest)
+        {
+            return await tags.FindAsync(request, architecture, cancellationToken);
+        }
+
         using var blob = await local.OpenAsync(request, cancellationToken);
-        return blob is null ? null
-            : request.Path.Kind == ContentKind.Blob ? TagVersion.Parse(blob.Digest, header: null)
-            : await tags.DescribeAsync(request.QualifiedName, blob.Digest, architecture, cancellationToken);
+        return blob is null ? null : TagVersion.Parse(blob.Digest, header: null);
 
         Task<TagVersion> ReadVersion(PeerAnswer answer, CancellationToken _) =>
             Task.FromResult(TagVersion.Parse((request.Digest ?? answer.Digest)!.Value, answer.TagVersion));

@@ -1,3 +1,4 @@
+using Peili.Containerd;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Serving;
@@ -37,13 +38,16 @@ internal sealed class PeerEndpoint(
             }
         }
 
-        using var found = await local.OpenAsync(request.Content, request.Http.RequestAborted);
+        var isManifest = request.Content.Path.Kind == ContentKind.Manifest;
+        var wantsVersion = isManifest && request.Http.Request.Headers.ContainsKey(TagVersion.RequestHeader);
+        var image = wantsVersion ? await localTags.ReadAsync(request.Content, request.Http.RequestAborted) : null;
+        using var found = await local.OpenAsync(request.Content, image, request.Http.RequestAborted);
         if (found is null)
         {
             return Answer.Missing(request.Content.Path, "this node does not hold it");
         }
 
-        var refusal = request.Content.Path.Kind == ContentKind.Manifest ? await DescribeAsync(request, found) : null;
+        var refusal = isManifest ? await DescribeAsync(request, found, image) : null;
         return refusal ?? Answer.Of(await sender.SendAsync(request, found));
     }
 
@@ -56,7 +60,7 @@ internal sealed class PeerEndpoint(
     }
 
     /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>
-    private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found)
+    private async Task<Answer?> DescribeAsync(MirrorRequest request, LocalBlob found, ImageState? image)
     {
         var hasName = request.Content.Digest is null
             || await local.HasNameAsync(request.Content, found.Digest, request.Http.RequestAborted);
@@ -66,10 +70,10 @@ internal sealed class PeerEndpoint(
         }
 
         request.Response.Headers[NameHeaders.HasName] = hasName ? "true" : "false";
-        if ((string?)request.Http.Request.Headers[TagVersion.RequestHeader] is { } architecture)
+        if (image is not null)
         {
-            var version = await localTags.DescribeAsync(
-                request.Content.QualifiedName, found.Digest, architecture, request.Http.RequestAborted);
+            var architecture = request.Http.Request.Headers[TagVersion.RequestHeader].ToString();
+            var version = localTags.Describe(image, found.Digest, architecture);
             request.Response.Headers[TagVersion.ResponseHeader] = version.HeaderValue;
         }
 

@@ -1,12 +1,11 @@
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
-using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Peers.Client;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
 
 /// <summary>Reads the version of a tag from a peer, by a HEAD request, or from this node's containerd.</summary>
-internal sealed class TagHolders(LocalContent local, LocalTags localTags, PeerOpener peers) : ITagHolders
+internal sealed class TagHolders(LocalTags localTags, PeerOpener peers) : ITagHolders
 {
     public async Task<(bool HasAnswered, TagVersion? Version)> AskAsync(
         TagQuestion question, Peer holder, CancellationToken cancellationToken)
@@ -18,11 +17,6 @@ internal sealed class TagHolders(LocalContent local, LocalTags localTags, PeerOp
             : (answer.Outcome == PeerOutcome.Absent, null);
     }
 
-    public async Task<TagVersion?> ReadOwnAsync(TagQuestion question)
-    {
-        using var own = await local.OpenAsync(question.Tag, CancellationToken.None);
-        return own is null
-            ? null
-            : await localTags.DescribeAsync(question.Tag.QualifiedName, own.Digest, question.Architecture, CancellationToken.None);
-    }
+    public Task<TagVersion?> ReadOwnAsync(TagQuestion question) =>
+        localTags.FindAsync(question.Tag, question.Architecture, CancellationToken.None);
 }

@@ -6,9 +6,11 @@ namespace Peili.NodeAgent.Mirror.PullApi;
 /// <summary>Finds the content that is on this node's disk, but that <c>--filter</c> or <c>--registry</c> keeps from other nodes.</summary>
 internal sealed class WithheldContent(RegistryPolicy policy, ImageStoreWatcher watcher)
 {
-    public bool Contains(ContentRequest request)
+    public bool Contains(ContentRequest request) => watcher.Current is { } snapshot && Contains(request, snapshot);
+
+    public bool Contains(ContentRequest request, ImageStoreSnapshot snapshot)
     {
-        if (policy.IsUnrestricted || watcher.Current is not { } snapshot)
+        if (policy.IsUnrestricted)
         {
             return false;
         }

@@ -75,7 +75,8 @@ internal sealed class Holders(
 
     private async Task<HolderReport[]> SelfAsync(ContentRequest request, CancellationToken cancellationToken)
     {
-        if (watcher.Current is not { } snapshot
+        var image = request.Path.Kind == ContentKind.Manifest ? await tags.ReadAsync(request, cancellationToken) : null;
+        if ((image?.Snapshot ?? watcher.Current) is not { } snapshot
             || (request.Digest ?? (snapshot.TryResolve(request.QualifiedName, out var target) ? target : null)) is not { } digest
             || !snapshot.Contains(digest))
         {
@@ -83,14 +84,12 @@ internal sealed class Holders(
         }
 
         var address = overlay.AdvertisedAddress!.ToString();
-        if (withheld.Contains(request))
+        if (withheld.Contains(request, snapshot))
         {
             return [Withholding(options.NodeName, address, overlay.Zone) with { Digest = digest.ToString() }];
         }
 
-        var version = request.Path.Kind == ContentKind.Manifest
-            ? await tags.DescribeAsync(request.QualifiedName, digest, Platform.Node.Architecture, cancellationToken)
-            : TagVersion.Parse(digest, header: null);
+        var version = image is null ? TagVersion.Parse(digest, header: null) : tags.Describe(image, digest, Platform.Node.Architecture);
         return [Holding(options.NodeName, address, overlay.Zone, announced: true, version)];
     }
 

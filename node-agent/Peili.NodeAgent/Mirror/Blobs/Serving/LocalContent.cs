@@ -13,9 +13,13 @@ internal sealed class LocalContent(
     : ILocalContent
 {
     /// <summary>Opens what <paramref name="request"/> names; null when it is not here, damaged, or not to be mirrored.</summary>
-    public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken)
+    public ValueTask<LocalBlob?> OpenAsync(ContentRequest request, CancellationToken cancellationToken) =>
+        OpenAsync(request, image: null, cancellationToken);
+
+    /// <summary>The same, by what containerd has just said of the <paramref name="image"/>, if it was asked.</summary>
+    public async ValueTask<LocalBlob?> OpenAsync(ContentRequest request, ImageState? image, CancellationToken cancellationToken)
     {
-        var snapshot = watcher.Current;
+        var snapshot = image?.Snapshot ?? watcher.Current;
         if (watcher.ContentStore is not { } store || Resolve(request, snapshot) is not { } digest)
         {
             return null;
@@ -38,7 +42,9 @@ internal sealed class LocalContent(
 
         // The store is shared by containerd's namespaces: a file there need not be ours.
         // containerd moves a committed ingest there before its database has the blob.
-        var isOurs = sessions.FindRecent(digest)?.Ingest.WasMovedTo(file) == true || await watcher.ContainsAsync(digest, cancellationToken);
+        var isOurs = snapshot?.Contains(digest) == true
+            || sessions.FindRecent(digest)?.Ingest.WasMovedTo(file) == true
+            || await watcher.ContainsAsync(digest, cancellationToken);
         var contentType = isOurs && !copies.IsDamaged(digest, file) && policy.Check(request, digest, NamesOf(digest, snapshot)) is null
             ? TryRead(digest, () => ContentTypeOf(request, file))
             : null;
