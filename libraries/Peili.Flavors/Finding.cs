@@ -107,9 +107,6 @@ public enum Finding
     /// <summary>The agent does not respond on this node.</summary>
     AgentUnreachable,
 
-    /// <summary>A registry's credentials seem to be the node's, so <c>privateImages: Verified</c> needs it listed.</summary>
-    NodeCredentials,
-
     /// <summary>containerd is older than 1.6.25 or 1.7.10, so kubelet may delete this node's copies of loaded images.</summary>
     PinningUnsupported,
 

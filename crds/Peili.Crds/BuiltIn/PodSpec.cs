@@ -10,4 +10,6 @@ internal sealed record PodSpec
     public long? ActiveDeadlineSeconds { get; init; }
 
     public IReadOnlyList<Container>? Containers { get; init; }
+
+    public IReadOnlyList<LocalObjectReference>? ImagePullSecrets { get; init; }
 }

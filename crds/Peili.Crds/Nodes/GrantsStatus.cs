@@ -5,7 +5,7 @@ namespace Peili.Crds;
 /// <summary>The repositories on a node, by who gets them in an outage with <c>privateImages: Verified</c>.</summary>
 public sealed record GrantsStatus
 {
-    /// <summary>Number of repositories that are public, or that <c>publicImages</c> or <c>upstream.nodeCredentials</c> lists.</summary>
+    /// <summary>Number of repositories that a pod on this node gets without a pull secret.</summary>
     [Range(0, int.MaxValue)]
     public int Everybody { get; init; }
 
@@ -21,6 +21,17 @@ public sealed record GrantsStatus
     [Items(10)]
     [Length(512)]
     public IReadOnlyList<string> WithoutGrant
+    {
+        get;
+        init => field = [.. Bounded.List(value, 10).Select(name => Bounded.Text(name, 512))];
+    } = [];
+
+    /// <summary>
+    /// Images that nodes hold, but refused to a pull on this node in the last ten minutes, because it had no grant. At most 10.
+    /// </summary>
+    [Items(10)]
+    [Length(512)]
+    public IReadOnlyList<string> RefusedImages
     {
         get;
         init => field = [.. Bounded.List(value, 10).Select(name => Bounded.Text(name, 512))];

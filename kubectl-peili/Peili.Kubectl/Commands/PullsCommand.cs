@@ -34,6 +34,7 @@ internal static class PullsCommand
             "pulls",
             "List recent pulls, and where their bytes came from. "
             + "Shows their duration, their bytes by source, and the reasons for downloads from upstream. "
+            + "Also lists the pulls that the nodes refused in an outage. "
             + $"Queries up to {MaxAgents} agents through kubectl port-forward. Exit status 3 if one of them does not respond.",
             """
             kubectl peili pulls --node node-7
@@ -111,7 +112,8 @@ internal static class PullsCommand
             await using var connection = await AgentConnection.OpenAsync(installation, agent, cancellationToken);
             var (_, status) = await connection.GetAsync("/status", AgentStatusJson.Default.AgentStatus, cancellationToken);
             IReadOnlyList<PullReport> pulls = [.. status.Pulls.Where(pull => pod?.Contains(pull.Image) != false)];
-            return new NodePulls(agent.Node, pulls, null);
+            IReadOnlyList<RefusalReport> refusals = [.. status.Refusals.Where(refusal => pod?.Contains(refusal.Image) != false)];
+            return new NodePulls(agent.Node, pulls, null) { Refusals = refusals };
         }
         catch (AgentException exception)
         {

@@ -26,7 +26,7 @@ public sealed class FlavorCatalogTests
     {
         Finding[] withoutStep =
         [
-            Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.NodeCredentials, Finding.PinningUnsupported,
+            Finding.EmbeddedRegistry, Finding.HostsDirectoryOwned, Finding.PinningUnsupported,
             Finding.RegistryProbed, Finding.HostsLeftOver, Finding.HostsDirectoryUnused, Finding.ConfigurationUnmanaged,
             Finding.DropInOutdated, Finding.HostsDirectoryShared, Finding.HostsDirectoryReadOnly, Finding.JobFailing,
         ];

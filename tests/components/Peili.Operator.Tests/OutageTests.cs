@@ -70,6 +70,24 @@ public sealed class OutageTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task A_refusal_is_written_without_the_delay_of_counters()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var agent = await scene.AddNodeAsync("a");
+        await scene.ApplyAsync("default");
+        await scene.MirrorsAsync();
+        await Eventually.IsTrueAsync(
+            async () => (await scene.StatusAsync("a"))?.Status is { Overlay.Alive: 1, PodSecurity.Satisfied: true }, "it is settled");
+
+        scene.Time.Stop();
+        agent.Change(each => each.Differs = reply => reply.Grants = new GrantCounts { RefusedImages = { "reg.test/app:1" } });
+        scene.Time.Leap(TimeSpan.FromSeconds(5));
+
+        await Eventually.IsTrueAsync(
+            async () => (await scene.StatusAsync("a"))!.Status!.Grants?.RefusedImages is ["reg.test/app:1"], "the refusal is written");
+    }
+
+    [Fact]
     public async Task A_failing_registry_is_an_outage_unless_every_node_is_known_to_have_no_image_from_it()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

@@ -42,16 +42,9 @@ internal sealed class PodAdmission(ApiClient client, Progress progress)
         new(source.Namespace, source.Kind, source.Name, placement, [.. pod.ListImages()])
         {
             Evidence = evidence,
-            HasPullSecrets = pod.ImagePullSecrets is [_, ..],
-            PulledBy = FindPullingPod(source, pod),
+            PullSecrets = [.. (pod.ImagePullSecrets ?? []).Select(secret => secret?.Name).OfType<string>()],
+            Pulls = [.. source.PullingPods.Find(source, pod)],
         };
-
-    private static string? FindPullingPod(PodSource source, WorkloadSpec admitted)
-    {
-        var real = source.Origin.IsPod ? source.Origin : source.NewestPod;
-        var hasLostSecret = (real?.PodSpec?.ImagePullSecrets ?? []).Except(admitted.ImagePullSecrets ?? []).Any();
-        return real is { HasPulled: true, PodSpec.ImagePullSecrets: [_, ..] } && !hasLostSecret ? real.Metadata.Uid : null;
-    }
 
     private static Workload WithoutDryRun(PodSource source, ApiException refusal)
     {

@@ -14,5 +14,8 @@ internal sealed record PodSource(string Kind, string Name, WorkloadObject Origin
     /// <summary>The owner that a new pod of the template would have, which webhooks may look at.</summary>
     public OwnerReference? PodOwner { get; init; }
 
+    /// <summary>The pods that were read with it.</summary>
+    public PullingPods PullingPods { get; init; } = new([]);
+
     public string Namespace => Origin.Metadata.Namespace ?? "";
 }

@@ -17,8 +17,9 @@ internal sealed record Workload(string Namespace, string Kind, string Name, Plac
     /// <summary>True if the <see cref="Refusal"/> would not apply to a real pod, as when the user may create none.</summary>
     public bool IsOnlyDryRunRefused { get; init; }
 
-    public bool HasPullSecrets { get; init; }
+    /// <summary>The names of its pull secrets, with those of its service account.</summary>
+    public IReadOnlyList<string> PullSecrets { get; init; } = [];
 
-    /// <summary>The UID of its newest pod, if that got its images with the same pull secrets; otherwise null.</summary>
-    public string? PulledBy { get; init; }
+    /// <summary>The pods that got its images with these secrets.</summary>
+    public IReadOnlyList<PodPull> Pulls { get; init; } = [];
 }

@@ -32,7 +32,8 @@ internal static class WorkloadFields
         };
         if (read.IsPod)
         {
-            return read with { PodSpec = ReadPodSpec(spec), HasPulled = HasPulled(status) };
+            var pulledAt = ListFirstStarts(status).Append(item.Metadata.CreationTimestamp).Max();
+            return read with { PodSpec = ReadPodSpec(spec), HasPulled = HasPulled(status), PulledAt = pulledAt };
         }
 
         var variants = FindTemplates(spec, MaxTemplateDepth)
@@ -52,6 +53,16 @@ internal static class WorkloadFields
         return containers.Count > 0 && containers.TrueForAll(container => container.Text("imageID") is not null
             && container.Field("state").Field("waiting").Text("reason") is not ("ErrImagePull" or "ImagePullBackOff"));
     }
+
+    /// <summary>A restart of a container needs no pull, so it does not count.</summary>
+    private static IEnumerable<DateTimeOffset?> ListFirstStarts(JsonElement status) =>
+        from container in status.Items("containerStatuses")
+        where NumberOf(container, "restartCount") is null or 0
+        let state = container.Field("state")
+        select TimeOf(state.Field("running"), "startedAt") ?? TimeOf(state.Field("terminated"), "startedAt");
+
+    private static DateTimeOffset? TimeOf(JsonElement element, string name) =>
+        element.Field(name) is { ValueKind: JsonValueKind.String } value && value.TryGetDateTimeOffset(out var time) ? time : null;
 
     private static long? NumberOf(JsonElement element, string name) =>
         element.Field(name) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var number) ? number : null;

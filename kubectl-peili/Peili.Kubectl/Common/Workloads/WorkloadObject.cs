@@ -42,6 +42,10 @@ internal sealed record WorkloadObject : ApiObject
     [JsonIgnore]
     public bool HasPulled { get; init; }
 
+    /// <summary>The time at which a pod had its images, or an earlier one.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? PulledAt { get; init; }
+
     /// <summary>True if its status counts pods of an earlier template.</summary>
     [JsonIgnore]
     public bool HasOldPods { get; init; }

@@ -13,11 +13,14 @@ internal sealed class WorkloadTree(IReadOnlyList<WorkloadObject> selected, IRead
     private readonly ILookup<string, WorkloadObject> _children =
         all.Where(item => item.Controller is not null).ToLookup(item => item.Controller!.Uid, StringComparer.Ordinal);
 
+    private readonly PullingPods _pullingPods = new(all);
+
     /// <summary>Returns the sources of pods, by namespace, kind and name of their workload.</summary>
     public IReadOnlyList<PodSource> ListSources() =>
     [
         .. selected.SelectMany(item => item.IsCustom ? SourcesOfCustom(item) : SourcesOfBuiltIn(item))
             .DistinctBy(source => (source.Namespace, source.Kind, source.Name, KeyOf(source.Origin)))
+            .Select(source => source with { PullingPods = _pullingPods })
             .OrderBy(source => source.Namespace, StringComparer.Ordinal)
             .ThenBy(source => source.Kind, StringComparer.Ordinal)
             .ThenBy(source => source.Name, StringComparer.Ordinal),

@@ -117,7 +117,7 @@ internal sealed class CoveragePlan
             use.Image, [.. results.Select(result => result.Use.Container).Distinct(StringComparer.Ordinal)], platform, finding.Verdict,
             copies?.Digest, copies?.Copies, copies?.IsSample == true, finding.Reason, finding.Remedy)
         {
-            Grant = copies?.Grant,
+            Grant = use.PullPolicy == "Never" ? null : copies?.Grant,
         };
     }
 

@@ -43,7 +43,7 @@ internal sealed class CoverageSurvey(Installation installation, Progress progres
         var workloads = await admission.AdmitAsync([.. listing.Sources.Where(source => !agentPods.Contains(source))], cancellationToken);
 
         var skipped = new List<string>();
-        if (workloads.Any(workload => workload.PulledBy is not null))
+        if (workloads.Any(workload => workload.Pulls.Count > 0))
         {
             var checking = MissingSecrets.ApplyAsync(installation.Client, scope.Namespace, workloads, cancellationToken);
             workloads = await Allowed.OrNullAsync(checking, "Pull secrets are assumed to exist", skipped) ?? workloads;

@@ -1,3 +1,4 @@
+using Peili.AgentApi.Reports.Coverage;
 using Peili.Terminal;
 
 namespace Peili.Kubectl.Features.Coverage;
@@ -17,7 +18,7 @@ internal static class CoverageTable
             .Where(row => !hidesSafe || row.Image.Verdict != CoverageVerdict.Safe).ToList();
         if (rows.Count > 0)
         {
-            var hasGrants = rows.Exists(row => row.Image.Grant is not null);
+            var hasGrants = rows.Exists(row => row.Image.Grant is { } grant && (report.IsWide || grant != ImageGrant.Everybody));
             Cell[] headings = ["NAMESPACE", "WORKLOAD", "IMAGE", "PLATFORM", "COPIES", "ZONES", "VERDICT"];
             report.Table(
             [
@@ -31,15 +32,15 @@ internal static class CoverageTable
             .OrderByDescending(image => image.Verdict).GroupBy(image => (image.Verdict, Remedy: AdviceOf(image))))
         {
             var reasons = remedy.Select(image => $"{image.Image}: {image.Reason}").Distinct(StringComparer.Ordinal).ToList();
-            var shown = report.IsWide ? reasons.Count : Math.Min(reasons.Count, MaxExplained);
             report.Line(CellOf(remedy.Key.Verdict));
-            foreach (var line in reasons.Take(shown).Concat(shown < reasons.Count ? [$"and {reasons.Count - shown} more (-o wide)"] : []))
+            foreach (var line in Limit(reasons, report.IsWide))
             {
                 report.Paragraph(line, indent: 2);
             }
 
             report.Paragraph($"What to do: {remedy.Key.Remedy}", indent: 2);
-            foreach (var command in remedy.SelectMany(CommandsOf).Distinct(StringComparer.Ordinal).Take(shown))
+            var commands = remedy.SelectMany(CommandsOf).Distinct(StringComparer.Ordinal).ToList();
+            foreach (var command in Limit(commands, report.IsWide, indent: "    "))
             {
                 report.Line(command);
             }
@@ -51,6 +52,10 @@ internal static class CoverageTable
         WriteList(report, "notes", coverage.Notes);
         report.Paragraph(Summarize(coverage));
     }
+
+    private static IEnumerable<string> Limit(List<string> lines, bool isWide, string indent = "") => isWide || lines.Count <= MaxExplained
+        ? lines
+        : lines.Take(MaxExplained).Append($"{indent}and {lines.Count - MaxExplained} more (-o wide)");
 
     /// <summary>Images share the first line of a remedy. Further lines are commands for one image.</summary>
     private static string AdviceOf(ImageCoverage image) => image.Remedy!.Split('\n')[0];

@@ -61,7 +61,7 @@ internal sealed class CriticalDaemonSetReader(ApiClient client, PodAdmission adm
     {
         // These namespaces have several pods for each node, so pods are listed only if a verdict can depend on them.
         var workloads = await AdmitAsync(sets, pods: [], cancellationToken);
-        if (workloads.All(workload => workload is { Evidence: PodEvidence.DryRun, HasPullSecrets: false }))
+        if (workloads.All(workload => workload is { Evidence: PodEvidence.DryRun, PullSecrets: [] }))
         {
             return workloads.Select(workload => new CriticalDaemonSet(workload));
         }
@@ -74,7 +74,7 @@ internal sealed class CriticalDaemonSetReader(ApiClient client, PodAdmission adm
         }
 
         workloads = await AdmitAsync(sets, pods, cancellationToken);
-        if (workloads.Any(workload => workload.PulledBy is not null))
+        if (workloads.Any(workload => workload.Pulls.Count > 0))
         {
             var checking = MissingSecrets.ApplyAsync(client, name, workloads, cancellationToken);
             workloads = await Allowed.OrNullAsync(checking, $"The pull secrets of {name} are assumed to exist", notes) ?? workloads;

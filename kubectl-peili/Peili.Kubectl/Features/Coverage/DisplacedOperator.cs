@@ -31,13 +31,11 @@ internal sealed class DisplacedOperator(Pod pod, string image)
     public CoverageFinding Judge(NodeGroup group, AgentSetAnswer? answer)
     {
         var use = new ImageUse(Container, image);
-
-        // The running pod shows that it has the pull secrets that it needs.
         var workload = new Workload(pod.Metadata.Namespace!, "Pod", pod.Metadata.Name!, Placement.Anywhere, [use])
         {
             Evidence = PodEvidence.Pod,
-            HasPullSecrets = true,
-            PulledBy = pod.Metadata.Uid,
+            PullSecrets = [.. (pod.Spec?.ImagePullSecrets ?? []).Select(secret => secret.Name)],
+            Pulls = [new PodPull(pod.Metadata.Uid, pod.Metadata.CreationTimestamp)],
         };
         var finding = PullJudge.Judge(workload, use, group, answer?.Images.GetValueOrDefault(QuestionFor(group)));
         if (finding.Verdict == CoverageVerdict.Safe)

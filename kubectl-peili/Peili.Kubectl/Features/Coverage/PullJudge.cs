@@ -59,22 +59,6 @@ internal static class PullJudge
         }
 
         var ofCopies = CoverageFinding.Of(copies, agentSet.Mirror, nodes);
-        return OfGrant(workload, copies.Grant, agentSet) is { } ofGrant && ofCopies.Verdict <= CoverageVerdict.Unknown ? ofGrant : ofCopies;
+        return ofCopies.Verdict <= CoverageVerdict.Unknown ? GrantJudge.Judge(workload, use, nodes, copies) ?? ofCopies : ofCopies;
     }
-
-    /// <summary>The plugin reads no Secrets. A pod that has started is the evidence that the registry accepted the pull secret.</summary>
-    private static CoverageFinding? OfGrant(Workload workload, ImageGrant? grant, AgentSet agentSet) => grant switch
-    {
-        ImageGrant.None => new(
-            CoverageVerdict.RefusedByPolicy, "privateImages is Verified, and its repository has no grant",
-            "Pull it once while the registry is up. "
-            + $"If every pod may use it, add it to spec.publicImages of RegistryMirror {agentSet.Mirror}."),
-        ImageGrant.Credentials when !workload.HasPullSecrets => new(
-            CoverageVerdict.RefusedByPolicy, "its grant is for certain credentials, and the pod has no pull secret",
-            "Give the pod or its service account the pull secret."),
-        ImageGrant.Credentials when workload.PulledBy is null => new(
-            CoverageVerdict.Unknown, "its grant is for certain credentials, and no pod shows that the workload has these",
-            "Check that its pull secrets exist and are valid. Then start a new pod of the workload while the registry is up."),
-        _ => null,
-    };
 }

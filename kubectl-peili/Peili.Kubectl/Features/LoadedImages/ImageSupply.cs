@@ -55,10 +55,13 @@ internal sealed class ImageSupply(
     /// <summary>Notes the names that pods and ImageSets wait for, and that only <c>load</c> can supply.</summary>
     /// <param name="sets">All ImageSets.</param>
     /// <param name="downRegistries">The hosts of all outages.</param>
-    public IEnumerable<Problem> FindMissing(IReadOnlyList<ImageSet> sets, IReadOnlyList<string> downRegistries)
+    /// <param name="refused">The images that the nodes hold, but refuse for lack of a grant.</param>
+    public IEnumerable<Problem> FindMissing(IReadOnlyList<ImageSet> sets, IReadOnlyList<string> downRegistries, IEnumerable<string> refused)
     {
+        var held = refused.Select(ImageReference.ParseOrNull).OfType<ImageReference>().ToList();
         var ofSets = sets.SelectMany(set => set.Status?.Images ?? []).Where(image => image.Nodes == 0).Select(image => image.Name);
         var missing = NotLoaded(ImagesOf(pods?.Where(pod => !pod.HasPulled) ?? []).Concat(ofSets))
+            .Where(name => !held.Exists(image => PulledImage.IsSame(name, image)))
             .Where(name => LoadedImageNames.NeedsLoading(name) || downRegistries.Contains(name.Registry, StringComparer.OrdinalIgnoreCase));
         var names = missing.Select(name => name.ToString()).Order(StringComparer.Ordinal);
         return NameList.Note("Pods or ImageSets wait for images that are not loaded, and that no registry delivers", names)

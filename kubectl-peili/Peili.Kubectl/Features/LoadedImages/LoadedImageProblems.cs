@@ -24,7 +24,8 @@ internal static class LoadedImageProblems
         var down = statuses.SelectMany(status => status.Outages.Concat(status.OutagesWithoutImages)).Select(outage => outage.Host).ToList();
         var hasOutages = statuses.Exists(status => status.Outages.Count > 0);
         var supply = await ImageSupply.ReadAsync(inputs.Installation, loaded, hasOutages, cancellationToken);
-        return new FeatureStatus([.. Find(loaded, inputs.Mirrors), .. supply.FindMissing(inputs.ImageSets, down)])
+        var refused = RefusedImages.Find(inputs.Nodes).Select(image => image.Key);
+        return new FeatureStatus([.. Find(loaded, inputs.Mirrors), .. supply.FindMissing(inputs.ImageSets, down, refused)])
         {
             ReplacesRegistry = supply.Replaces,
         };

@@ -2,7 +2,6 @@ using Peili.Crds;
 using Peili.Delivery;
 using Peili.Kubectl.Common;
 using Peili.Oci;
-using Peili.Terminal;
 
 namespace Peili.Kubectl.Status.Overview;
 
@@ -10,6 +9,9 @@ namespace Peili.Kubectl.Status.Overview;
 internal static class GrantProblems
 {
     private const int MaxNames = 5;
+
+    /// <summary>The limit of <see cref="GrantsStatus.WithoutGrant"/>.</summary>
+    private const int MaxNamesOfNode = 10;
 
     public static IEnumerable<Problem> Find(IReadOnlyList<RegistryMirror> mirrors, IReadOnlyList<NodeMirrorStatus> nodes) =>
         mirrors.SelectMany(mirror => Find(mirror, [.. nodes.Where(node => node.Status?.Mirror == mirror.Metadata.Name)]));
@@ -20,16 +22,18 @@ internal static class GrantProblems
         var isVerified = mirror.Spec?.PrivateImages == PrivateImages.Verified;
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
 
-        // The remedy is a pull, and the default names of Peili's own images have no registry.
-        var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
-            .Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, OwnImages.Registry], repository)).ToList();
+        var ungranted = grants.SelectMany(ListUngranted).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
         {
-            var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";
+            var names = string.Join(", ", ungranted.Take(MaxNames)) + (ungranted.Count > MaxNames ? " and others" : "");
+            var effect = isVerified ? "the nodes refuse them" : "privateImages: Verified would refuse them";
             yield return new(
                 false,
-                $"{name}: in an outage {effect} repositories without a grant: {List(ungranted)}.",
-                "Pull each once while its registry is up, or list it in spec.publicImages or spec.upstream.nodeCredentials.");
+                $"{name}: held repositories without a grant: {Count(ungranted, grants)}. "
+                + $"In an outage {effect}: {names}.",
+                isVerified
+                    ? "kubectl peili coverage -A prints the command that gets each grant. A repository that no workload uses needs none."
+                    : "Pull each once with its pull secret while its registry is up.");
         }
 
         var unverified = grants.Sum(node => node.UnverifiedPulls);
@@ -42,5 +46,15 @@ internal static class GrantProblems
         }
     }
 
-    private static string List(List<string> names) => NameList.Join([.. names.Order(StringComparer.Ordinal)], MaxNames);
+    /// <summary>The remedy is a pull, and the default names of Peili's own images have no registry.</summary>
+    private static IEnumerable<string> ListUngranted(GrantsStatus node) =>
+        node.WithoutGrant.Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, OwnImages.Registry], repository));
+
+    /// <summary>A node names only its first repositories. Its others may be the same as those of other nodes.</summary>
+    private static string Count(List<string> named, List<GrantsStatus> nodes)
+    {
+        var counts = nodes.Where(node => node.None > MaxNamesOfNode && node.WithoutGrant.Count > 0)
+            .Select(node => ListUngranted(node).Count() + node.None - MaxNamesOfNode).ToList();
+        return counts.Count == 0 ? $"{named.Count}" : $"at least {Math.Max(named.Count, counts.Max())}";
+    }
 }

@@ -56,7 +56,7 @@ internal sealed record InstallationOverview(
         };
         var agents = agentPods is null ? null : new AgentsOverview(agentPods.Count, agentPods.Count(pod => pod.IsReady));
         var sets = await Allowed.OrNullAsync(reading.ImageSets, "the ImageSets", unread) ?? [];
-        var inputs = new StatusInputs(installation, mirrors, sets, unread);
+        var inputs = new StatusInputs(installation, mirrors, sets, nodes, unread);
         var ofFeatures = new List<FeatureStatus>();
         foreach (var readAsync in features)
         {

@@ -23,7 +23,8 @@ internal static class ProblemFinder
         var ofNodes = new NodeProblems(inNamespace, mirrors, new AgentStartup(mirrors, agentPods, now));
         Problem[] problems = [.. OfOperator(inNamespace, @operator, unread, now), .. OfMirrors(mirrors, now),
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
-            .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. features.SelectMany(feature => feature.Problems),
+            .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. RefusedImages.Note(nodes),
+            .. features.SelectMany(feature => feature.Problems),
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. SideProblems.Find(mirrors, nodes),
             .. GrantProblems.Find(mirrors, nodes), .. SettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];

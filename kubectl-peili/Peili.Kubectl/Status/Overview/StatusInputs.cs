@@ -7,6 +7,11 @@ namespace Peili.Kubectl.Status.Overview;
 /// <param name="Installation">The installation, for further requests.</param>
 /// <param name="Mirrors">All RegistryMirrors.</param>
 /// <param name="ImageSets">All ImageSets.</param>
+/// <param name="Nodes">All NodeMirrorStatuses.</param>
 /// <param name="Unread">Collects what the user may not read.</param>
 internal sealed record StatusInputs(
-    Installation Installation, IReadOnlyList<RegistryMirror> Mirrors, IReadOnlyList<ImageSet> ImageSets, List<string> Unread);
+    Installation Installation,
+    IReadOnlyList<RegistryMirror> Mirrors,
+    IReadOnlyList<ImageSet> ImageSets,
+    IReadOnlyList<NodeMirrorStatus> Nodes,
+    List<string> Unread);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Peili.AgentApi.Arguments;
 using Peili.Kubectl.Common.Api;
+using Peili.Kubectl.Common.Workloads;
 using Peili.Kubernetes.Models;
 using Peili.Kubernetes.Rest;
 using Peili.Oci;
@@ -61,11 +62,8 @@ internal sealed record PodImages(NamespacedName Key, string Node, IReadOnlyList<
     }
 
     /// <summary>Returns true if a pull's image is one of the pod's.</summary>
-    public bool Contains(string image) => ImageReference.TryParse(image, out var pulled) && Images.Any(own => IsSame(own, pulled));
-
-    /// <summary>An agent may report a host in another case than the pod has it.</summary>
-    private static bool IsSame(ImageReference own, ImageReference pulled) =>
-        own.HasSameRepository(pulled) && own.Digest == pulled.Digest && (own.Digest is not null || own.Tag == pulled.Tag);
+    public bool Contains(string image) =>
+        ImageReference.TryParse(image, out var pulled) && Images.Any(own => PulledImage.IsSame(own, pulled));
 
     private static JsonArray Items(JsonNode? spec, string field) => spec?[field] as JsonArray ?? [];
 }

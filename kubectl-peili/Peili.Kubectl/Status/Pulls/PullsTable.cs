@@ -1,5 +1,6 @@
 using System.Globalization;
 using Peili.AgentApi.Reports.Status;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Status.Nodes;
 using Peili.Terminal;
 
@@ -24,13 +25,14 @@ internal static class PullsTable
             var reasons = list.Nodes.SelectMany(node => node.Pulls).SelectMany(pull => pull.UpstreamReasons.Keys);
             PullsLegend.Write(report, [.. shown.Select(heading => heading.Text)], reasons.ToHashSet(StringComparer.Ordinal));
         }
-        else if (list.Nodes.Any(node => node.Error is null))
+        else if (list.Nodes.Any(node => node.Error is null) && list.Nodes.All(node => node.Refusals.Count == 0))
         {
             report.Paragraph(
                 "no pull is recorded: an agent keeps the last 100 pulls that downloaded something, until it restarts. "
                 + "It records none in the mode Inspect, or for images that spec.registries or spec.filters exclude.");
         }
 
+        WriteRefusals(report, list, now);
         foreach (var node in list.Nodes.Where(node => node.Error is not null))
         {
             report.Paragraph($"node {node.Node}: {node.Error}");
@@ -49,6 +51,23 @@ internal static class PullsTable
         if (list.Namesake is { } namesake)
         {
             report.Paragraph(new Cell($"Another namespace has a pod of the same name. For that one, use --pod {namesake}", Tint.Yellow));
+        }
+    }
+
+    private static void WriteRefusals(TextReport report, PullList list, DateTimeOffset now)
+    {
+        List<string> lines =
+        [
+            .. from node in list.Nodes
+               from refusal in node.Refusals
+               orderby refusal.Time descending
+               let cause = refusal.HasCredentials ? "the pull's credentials have no grant" : "the pull had no credentials"
+               select $"{refusal.Image} on {node.Node}, {Age.Of(refusal.Time, now)} ago: nodes have the image, but {cause}.",
+        ];
+        if (lines.Count > 0)
+        {
+            report.Line(new Cell("refused in an outage", Tint.Red));
+            report.Instructions(string.Join('\n', [.. lines, $"What to do: {RefusalAdvice.Remedy}"]), indent: 2);
         }
     }
 

@@ -22,6 +22,9 @@ internal sealed record ImageCopies(
     /// <summary>Who would get the image; null unless <c>--private-images</c> is <c>Verified</c>.</summary>
     public ImageGrant? Grant { get; init; }
 
+    /// <summary>For <see cref="ImageGrant.Credentials"/>, the time of the oldest of these grants; otherwise null.</summary>
+    public DateTimeOffset? GrantedSince { get; init; }
+
     /// <summary>True if the nodes have the files of the index's first entry for the platform only in a later entry.</summary>
     public bool LacksFirstEntry { get; init; }
 

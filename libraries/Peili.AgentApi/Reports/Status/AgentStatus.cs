@@ -27,4 +27,8 @@ internal sealed record AgentStatus(
     DateTimeOffset? LastMirrored,
     IReadOnlyList<UpstreamReport> Upstreams,
     IReadOnlyList<PullReport> Pulls,
-    IReadOnlyList<ProblemReport> Problems);
+    IReadOnlyList<ProblemReport> Problems)
+{
+    /// <summary>The refusals of the last hour, the newest first.</summary>
+    public IReadOnlyList<RefusalReport> Refusals { get; init => field = value ?? []; } = [];
+}

@@ -18,6 +18,7 @@ internal sealed class CopiesEndpoint(
     AgentOptions options,
     ClusterOverlay overlay,
     OutageRules rules,
+    GrantPrediction grants,
     LocalContent local,
     LocalTags tags,
     NodeSandbox sandbox,
@@ -132,10 +133,7 @@ internal sealed class CopiesEndpoint(
             result.Obstacle,
             await rules.HasOtherNameAsync(request, cancellationToken) ? PullObstacle.NoHolder : PullObstacle.None,
         ];
-        return result with
-        {
-            Obstacle = Array.Find(obstacles, obstacle => obstacle != PullObstacle.None),
-            Grant = await rules.FindGrantAsync(request, cancellationToken),
-        };
+        result = result with { Obstacle = Array.Find(obstacles, obstacle => obstacle != PullObstacle.None) };
+        return await grants.AddAsync(result, request, cancellationToken);
     }
 }

@@ -9,6 +9,7 @@ internal static class CoverageServices
     public static void AddCoverage(this IServiceCollection services)
     {
         services.AddSingleton<OutageRules>();
+        services.AddSingleton<GrantPrediction>();
         services.AddSingleton<CopiesEndpoint>();
         services.AddAlias<IOperationsRoutes, CopiesEndpoint>();
     }

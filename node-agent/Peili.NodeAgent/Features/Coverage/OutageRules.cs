@@ -6,7 +6,6 @@ using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Names.Resolving;
 using Peili.NodeAgent.Mirror.Node.Hosts;
-using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.NodeAgent.Features.Coverage;
 
@@ -17,9 +16,7 @@ internal sealed class OutageRules(
     ResolutionPolicy resolution,
     NodeAdmission admission,
     NamesWithoutRegistry loaded,
-    IHoldings holdings,
-    GrantReader grants,
-    PoolGrants pool)
+    IHoldings holdings)
 {
     /// <summary>Checks whether the image is mirrored.</summary>
     public PullObstacle CheckMirrored(ContentRequest request) => policy.Check(request) switch
@@ -45,29 +42,6 @@ internal sealed class OutageRules(
     public async Task<bool> HasOtherNameAsync(ContentRequest request, CancellationToken cancellationToken) =>
         resolution.IsShared && request.Digest is not null && !loaded.Contains(request)
         && await holdings.FindAsync(request, isLastChance: true, cancellationToken) == Holding.OtherName;
-
-    /// <summary>Returns who has a grant for the image; null if a pull needs none.</summary>
-    public async Task<ImageGrant?> FindGrantAsync(ContentRequest request, CancellationToken cancellationToken)
-    {
-        if (resolution.PrivateImages != PrivateImages.Verified || loaded.Contains(request))
-        {
-            return null;
-        }
-
-        if (pool.IsListed(request.QualifiedRepository))
-        {
-            return ImageGrant.Everybody;
-        }
-
-        var pull = new ProbeRequest(request.Registry!, request.Path);
-        var permit = await grants.CheckAsync(pull, () => Task.FromResult(request.Digest), isThorough: true, cancellationToken);
-        return permit.Access switch
-        {
-            Access.Unknown => ImageGrant.None,
-            Access.Denied => ImageGrant.Credentials,
-            _ => ImageGrant.Everybody,
-        };
-    }
 
     /// <summary>containerd never asks the agent for a registry whose own folder the agent leaves alone.</summary>
     private PullObstacle CheckHosts(string registry)

@@ -18,6 +18,7 @@ internal sealed class NameResolution(
     NamesWithoutRegistry loaded,
     RegistryHealth health,
     RecentResolutions recent,
+    RefusedPulls refused,
     AdoptedTags adopted)
 {
     /// <summary>Returns a request as it is meant: among the blobs, containerd looks for a manifest that no host gave it.</summary>
@@ -99,6 +100,11 @@ internal sealed class NameResolution(
             return new Answer(RequestOutcome.LeftToUpstream);
         }
 
+        if (resolution.LacksGrant)
+        {
+            return Refuse(request, resolution);
+        }
+
         if (resolution.NeedsReason && request.IsHead && resolution.Answer != HostSequence.NoUpstream)
         {
             ContainerdAnswers.Leave(request.Http, resolution, mayDeny: resolution.TakesAnswer && !IsSecondQuestion(request));
@@ -108,6 +114,21 @@ internal sealed class NameResolution(
         return resolution.Outcome == ResolutionOutcome.NotHeld
             ? Left(content, "no node of this cluster holds it")
             : Left(content, $"what it means, and who may have it, is left to {content.Registry} (--resolve-tags, --private-images)");
+    }
+
+    /// <summary>Every containerd goes on to the registry after a 502, and quotes its status line if the pull fails there too.</summary>
+    private Answer Refuse(MirrorRequest request, Resolution resolution)
+    {
+        var content = request.Content;
+        var explanation = refused.Record(resolution);
+        if (!RegistryAccess.IsContainerd(request.Http.Request))
+        {
+            return Left(content, explanation);
+        }
+
+        var failure = resolution.Answer is { IsOutage: true } answer ? $". {content.Registry} failed: {answer.Message}" : "";
+        ContainerdAnswers.Fail(request.Http, StatusCodes.Status502BadGateway, $"{explanation}{failure}");
+        return new Answer(RequestOutcome.LeftToUpstream);
     }
 
     private async Task<Answer?> CheckDownloadAsync(MirrorRequest request)

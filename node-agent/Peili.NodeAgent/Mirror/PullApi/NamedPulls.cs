@@ -11,7 +11,7 @@ namespace Peili.NodeAgent.Mirror.PullApi;
 /// nobody else. So the agent asks the registry for them, as a client without credentials, and only about tags that the cluster holds.
 /// </summary>
 internal sealed class NamedPulls(
-    ResolutionPolicy policy, Resolver resolver, RegistryAccess access, RegistryTags registries)
+    ResolutionPolicy policy, Resolver resolver, RegistryAccess access, RegistryTags registries, RefusedPulls refused)
 {
     /// <summary>
     /// Refuses a pod whose image has this listener as its registry, <c>127.0.0.1:29950/team/app@sha256:...</c>. containerd asks no other registry then whether the pod may have the image,
@@ -37,6 +37,11 @@ internal sealed class NamedPulls(
         var aborted = request.Http.RequestAborted;
         var resolution = new Resolution(question, PullCredentials.None) { TakesAnswer = true, NeedsHolder = true };
         await resolver.ResolveAsync(resolution, aborted);
+        if (resolution.LacksGrant)
+        {
+            refused.Record(resolution);
+        }
+
         var answer = resolution.Answer;
         if (resolution.Outcome == ResolutionOutcome.Registry && answer is null or { IsOutage: false, Descriptor: null })
         {

@@ -13,6 +13,7 @@ internal static class PullApiServices
         services.AddRegistryAccess(options);
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<ContainerdAnswers>();
+        services.AddSingleton<RefusedPulls>();
         services.AddSingleton<NameResolution>();
         services.AddSingleton<NamedPulls>();
         services.AddSingleton<AdoptedTags>();

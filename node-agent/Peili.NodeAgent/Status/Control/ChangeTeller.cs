@@ -1,11 +1,17 @@
 using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.PullApi;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 
 namespace Peili.NodeAgent.Status.Control;
 
 /// <summary>Has the members hear when the status of this node changes, so that the operator need not ask every node all the time.</summary>
 internal sealed class ChangeTeller(
-    NodeStatus status, IEnumerable<IStatusSource> features, RegistryHealth health, ClusterOverlay overlay, TimeProvider time)
+    NodeStatus status,
+    IEnumerable<IStatusSource> features,
+    RegistryHealth health,
+    RefusedPulls refused,
+    ClusterOverlay overlay,
+    TimeProvider time)
 {
     /// <summary>A status that flutters is told of this often at most.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
@@ -26,7 +32,8 @@ internal sealed class ChangeTeller(
                 hasOtherDetails |= feature.TryAnnounce();
             }
 
-            if (outages.TryAnnounce(health.Snapshot(), () => node.GetMembers().Count) || hasOtherDetails || !now.Equals(told))
+            var hasOtherOutages = outages.TryAnnounce(health.Snapshot(), refused.ListCurrentImages(), () => node.GetMembers().Count);
+            if (hasOtherOutages || hasOtherDetails || !now.Equals(told))
             {
                 told = now;
                 node.TellOfChange();

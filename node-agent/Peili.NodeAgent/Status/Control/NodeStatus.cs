@@ -14,6 +14,7 @@ using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Node.Layers;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Peers.Security;
+using Peili.NodeAgent.Mirror.PullApi;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 using Peili.NodeAgent.Status.Operations;
@@ -40,6 +41,7 @@ internal sealed class NodeStatus(
     RegistryHealth health,
     HostStates hostStates,
     GrantStatistics grants,
+    RefusedPulls refused,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
@@ -86,11 +88,7 @@ internal sealed class NodeStatus(
         }
 
         status.Grants = grants.Read();
-        if (status.Grants?.NodeCredentials is [_, ..] registries)
-        {
-            status.Check?.Findings.Add(NodeCredentialsFinding.Of(registries));
-        }
-
+        status.Grants?.RefusedImages.AddRange(refused.ListCurrentImages());
         status.LastMirrored = transfers.LastMirrored?.ToUnixTimeMilliseconds() ?? 0;
         status.Upstreams.AddRange(UpstreamReports.Of(health.Snapshot()).Select(registry => new UpstreamRegistry
         {

@@ -8,6 +8,7 @@ using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Node.Layers;
 using Peili.NodeAgent.Mirror.Peers.Membership;
+using Peili.NodeAgent.Mirror.PullApi;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 using Peili.Overlay.ColdStart;
 
@@ -24,6 +25,7 @@ internal sealed class StatusReport(
     KeptLayers layers,
     BlobSessions sessions,
     PullTable pulls,
+    RefusedPulls refused,
     RelayRoles roles,
     Admission admission,
     RegistryHealth health,
@@ -46,7 +48,10 @@ internal sealed class StatusReport(
         statistics.LastMirrored,
         UpstreamReports.Of(health.Snapshot()),
         pulls.List(),
-        nodeHealth.ReadProblems());
+        nodeHealth.ReadProblems())
+    {
+        Refusals = refused.List(),
+    };
 
     private ContainerdStatus Containerd()
     {

@@ -143,6 +143,7 @@ internal static class NodeStatusReport
         Credentials = (int)counts.Credentials,
         None = (int)counts.None,
         WithoutGrant = [.. counts.WithoutGrant.Where(name => name != ImageReference.ParseOrNull(sandboxImage)?.QualifiedRepository)],
+        RefusedImages = [.. counts.RefusedImages],
         UnverifiedPulls = (long)counts.UnverifiedPulls,
     };
 

@@ -72,7 +72,7 @@ internal sealed class NodeStatusWriter(
         {
             _upstreams.Expire(node.Name, now);
         }
-        else if (UpstreamsOf(before).SequenceEqual(UpstreamsOf(status)))
+        else if (UpstreamsOf(before).SequenceEqual(UpstreamsOf(status)) && RefusalsOf(before).SequenceEqual(RefusalsOf(status)))
         {
             _upstreams.Expire(node.Name, now);
             return before.Bytes == status.Bytes ? null : _countersWritten.GetOrAdd(node.Name, now) + BytePeriod - now;
@@ -136,6 +136,9 @@ internal sealed class NodeStatusWriter(
     private IEnumerable<UpstreamStatus> UpstreamsOf(NodeMirrorStatusStatus status) => status.Upstreams
         .Where(registry => registry.State == UpstreamState.Down || reports.Count <= AgentPoller.SmallCluster)
         .Select(registry => registry with { Message = "" });
+
+    /// <summary>Refusals belong to an outage, so they are written at its pace, and not at that of the other counts of grants.</summary>
+    private static IReadOnlyList<string> RefusalsOf(NodeMirrorStatusStatus status) => status.Grants?.RefusedImages ?? [];
 
     private static bool Same(NodeMirrorStatusStatus one, NodeMirrorStatusStatus other) => StatusJson.Same(one, other, CrdJson.Default.NodeMirrorStatusStatus);
 

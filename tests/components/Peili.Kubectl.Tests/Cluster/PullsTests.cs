@@ -76,6 +76,28 @@ public sealed class PullsTests : IClassFixture<Scene>
     }
 
     [Fact]
+    public async Task A_refusal_is_explained_and_a_pod_selects_its_own()
+    {
+        RefusalReport[] refusals = [new("reg.test/ledger:1", true, DateTimeOffset.UtcNow), new("reg.test/other:1", false, default)];
+        using var agent = new AgentStandIn(status: s_status with { Refusals = refusals }).Forwarding();
+        await _scene.ApplyAsync(
+            Scene.Any("", "v1", "pods", "Pod", isNamespaced: true),
+            """
+            {
+              "metadata": {"name": "ledger", "namespace": "default"},
+              "spec": {"nodeName": "node-a", "containers": [{"name": "ledger", "image": "reg.test/ledger:1"}]}
+            }
+            """);
+
+        var output = (await Plugin.RunAsync(_scene.KubeConfig, agent.Folder, "peili", "pulls", "--pod", "ledger")).OutputOrThrow("pulls");
+
+        output.ShouldMatch(@"reg.test/ledger:1 on node-a, \w+ ago: nodes have the image, but the pull's credentials have no grant");
+        output.ShouldContain("What to do: Give the pod a pull secret");
+        output.ShouldNotContain("reg.test/other");
+        output.ShouldNotContain("no pull is recorded");
+    }
+
+    [Fact]
     public async Task A_bare_name_means_the_pod_in_default_and_its_namesake_in_the_context_is_mentioned()
     {
         using var agent = new AgentStandIn(status: s_status).Forwarding();

@@ -21,9 +21,9 @@ public sealed class ProblemFinderTests
     public void Where_everything_is_as_it_should_be_there_is_none() => Find(s_operator, [s_mirror], Node("a", Verdict.Compatible, "True", "Mirroring")).ShouldBeEmpty();
 
     [Theory]
-    [InlineData(PrivateImages.Serve, "Verified would refuse repositories without a grant: reg.test/app")]
+    [InlineData(PrivateImages.Serve, "without a grant: 1. In an outage privateImages: Verified would refuse them: reg.test/app")]
     [InlineData(PrivateImages.Serve, "served without a grant: 3")]
-    [InlineData(PrivateImages.Verified, "the nodes refuse repositories without a grant: reg.test/app")]
+    [InlineData(PrivateImages.Verified, "without a grant: 1. In an outage the nodes refuse them: reg.test/app")]
     public void What_Verified_refuses_is_named(PrivateImages value, string text)
     {
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
@@ -36,6 +36,31 @@ public sealed class ProblemFinderTests
 
         problems.ShouldContain(problem => problem.What.Contains(text, StringComparison.Ordinal));
         problems.ShouldNotContain(problem => problem.IsWrong);
+    }
+
+    [Fact]
+    public void Repositories_without_a_grant_are_counted_beyond_the_names_of_a_node()
+    {
+        var node = Node("a", Verdict.Compatible, "True", "Mirroring");
+        var grants = new GrantsStatus { None = 40, WithoutGrant = [.. Enumerable.Range(0, 10).Select(number => $"reg.test/app{number}")] };
+        var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants };
+
+        var problem = Find(s_operator, [s_mirror], node with { Status = status }).ShouldHaveSingleItem();
+
+        problem.What.ShouldContain("without a grant: at least 40.");
+        problem.Next.ShouldNotContain("nodeCredentials");
+    }
+
+    [Fact]
+    public void A_refused_image_is_named_with_its_node_and_a_remedy()
+    {
+        var node = Node("a", Verdict.Compatible, "True", "Mirroring");
+        var status = node.Status! with { Grants = new GrantsStatus { RefusedImages = ["reg.test/app:1"] } };
+
+        var problem = Find(s_operator, [s_mirror], node with { Status = status }).ShouldHaveSingleItem();
+
+        problem.What.ShouldBe("Nodes have reg.test/app:1, but refused it in an outage to pulls without a grant, on a.");
+        problem.Next.ShouldContain("pull secret");
     }
 
     [Theory]

@@ -18,18 +18,29 @@ public sealed class OutageReportTests
     {
         var time = new FakeTimeProvider();
         var damper = new OutageDamper(time);
-        damper.TryAnnounce([s_up], () => members).ShouldBeFalse();
+        damper.TryAnnounce([s_up], [], () => members).ShouldBeFalse();
 
         var announced = new List<int>();
         for (var tick = 0; tick < 300; tick++, time.Advance(TimeSpan.FromSeconds(2)))
         {
-            if (damper.TryAnnounce([tick % 2 == 0 ? s_down : s_up], () => members))
+            if (damper.TryAnnounce([tick % 2 == 0 ? s_down : s_up], [], () => members))
             {
                 announced.Add(tick);
             }
         }
 
         (announced[0], announced.Count).ShouldBe((0, announcements));
+    }
+
+    [Fact]
+    public void A_refusal_is_announced_once()
+    {
+        var time = new FakeTimeProvider();
+        var damper = new OutageDamper(time);
+        damper.TryAnnounce([s_down], [], () => 0).ShouldBeTrue();
+
+        damper.TryAnnounce([s_down], ["docker.io/team/app:1"], () => 0).ShouldBeTrue();
+        damper.TryAnnounce([s_down], ["docker.io/team/app:1"], () => 0).ShouldBeFalse();
     }
 
     [Fact]

@@ -44,7 +44,15 @@ internal static class FullStatus
         Agent = new AgentStatus { Version = "0.1.0", Ready = true, Since = s_time, Address = "10.0.0.5:29951", RegistryAuth = RegistryAuthentication.Header },
         Overlay = new OverlayStatus { Members = 3, Alive = 3, Suspect = 0, Digests = 812, Images = 96 },
         Bytes = new ByteCounters { FromPeers = 1234567, FromRelay = 0, ToPeers = 999, FromLocal = 1L << 60, FromUpstream = 5 },
-        Grants = new GrantsStatus { Everybody = 3, Credentials = 2, None = 1, WithoutGrant = ["registry.test/app"], UnverifiedPulls = 4 },
+        Grants = new GrantsStatus
+        {
+            Everybody = 3,
+            Credentials = 2,
+            None = 1,
+            WithoutGrant = ["registry.test/app"],
+            RefusedImages = ["registry.test/app:1"],
+            UnverifiedPulls = 4,
+        },
         RestartRequired = true,
         PendingChanges = ["a"],
         PendingSummary = "a",

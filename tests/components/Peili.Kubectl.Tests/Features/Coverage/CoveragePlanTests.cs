@@ -132,7 +132,7 @@ public sealed class CoveragePlanTests
     [InlineData("Credentials", true, true, "Safe")]
     public void The_grant_is_shown_and_counts(string grant, bool hasPullSecrets, bool hasPod, string expected)
     {
-        var workload = s_web with { HasPullSecrets = hasPullSecrets, PulledBy = hasPod ? "uid" : null };
+        var workload = s_web with { PullSecrets = hasPullSecrets ? ["login"] : [], Pulls = hasPod ? [new PodPull("uid", null)] : [] };
 
         var report = Evaluate(workload, s_nodes, Enum.Parse<ImageGrant>(grant));
 

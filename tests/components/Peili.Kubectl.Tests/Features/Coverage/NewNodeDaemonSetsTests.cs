@@ -82,7 +82,7 @@ public sealed class NewNodeDaemonSetsTests
     [InlineData(true, "None", "RefusedByPolicy")]
     public void A_pull_secret_is_assumed_to_work_if_pods_are_forbidden(bool arePodsForbidden, string grant, string verdict)
     {
-        var set = new CriticalDaemonSet(s_network with { HasPullSecrets = true }, arePodsForbidden);
+        var set = new CriticalDaemonSet(s_network with { PullSecrets = ["login"] }, arePodsForbidden);
 
         Judge(set, PullObstacle.None, Enum.Parse<ImageGrant>(grant)).Verdict.ToString().ShouldBe(verdict);
     }

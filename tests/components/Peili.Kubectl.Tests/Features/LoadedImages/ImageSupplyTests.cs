@@ -54,10 +54,21 @@ public sealed class ImageSupplyTests
         var set = new ImageSet { Status = new ImageSetStatus { Images = [new ImageStatus { Name = "site.invalid/listed:1" }] } };
         var supply = new ImageSupply(s_loaded, [.. awaited.Select(Pod), Pod("nginx:3") with { HasPulled = true }], []);
 
-        var problem = supply.FindMissing([set], ["docker.io"]).ShouldHaveSingleItem();
+        var problem = supply.FindMissing([set], ["docker.io"], refused: []).ShouldHaveSingleItem();
 
         problem.What.ShouldEndWith(": docker.io/library/nginx:2, local.peili.invalid/app:1, site.invalid/listed:1.");
         problem.Next.ShouldStartWith("kubectl peili load");
+    }
+
+    [Fact]
+    public void Load_is_no_remedy_for_an_image_that_the_nodes_refuse()
+    {
+        var digest = $"sha256:{new string('a', 64)}";
+        var supply = new ImageSupply(s_loaded, [Pod("nginx:2"), Pod($"nginx:3@{digest}"), Pod("nginx:4")], []);
+
+        var problems = supply.FindMissing([], ["docker.io"], ["docker.io/library/nginx:2", $"docker.io/library/nginx@{digest}"]);
+
+        problems.ShouldHaveSingleItem().What.ShouldEndWith(": docker.io/library/nginx:4.");
     }
 
     [Theory]

@@ -102,7 +102,9 @@ public sealed class DrawnClusterTests
         }
 
         await cluster.InstallAsync();
-        await cluster.ApplyMirrorAsync("default");
+
+        // The workloads have no pods before the outage. With grants, nothing would show that their pull secret has one.
+        await cluster.ApplyMirrorAsync("default", new JsonObject { ["privateImages"] = "Serve" });
         await cluster.KubectlAsync(
             "create", "secret", "docker-registry", AdmittedWorkload.Login, $"--docker-server={UpstreamRegistry.Host}",
             "--docker-username=node", "--docker-password=secret");

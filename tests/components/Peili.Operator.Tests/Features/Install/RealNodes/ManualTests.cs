@@ -91,6 +91,9 @@ public sealed class ManualTests
         await cluster.WaitAnnouncedAsync(1, report);
         await cluster.KubectlAsync("create", "deployment", "app", "--replicas=0", $"--image={reader.Names["redis:7"]}");
         await cluster.KubectlAsync("create", "cronjob", "report", "--schedule=0 0 29 2 *", $"--image={report.ByTag}");
+        await RealCluster.IsTrueAsync(
+            async () => !(await cluster.PluginAsync("coverage", "--all-namespaces")).Output.Contains("GRANT", StringComparison.Ordinal),
+            "every image has its grant");
 
         await reader.RunAsync(Outages, "coverage --all-namespaces");
 
