@@ -178,12 +178,16 @@ public sealed class Cluster : IAsyncDisposable
         ClusterNode holder, BuiltImage image, IReadOnlyList<ClusterNode> others, CancellationToken cancellationToken) =>
         WaitAnnouncedAsync(holder, [.. image.Blobs.Select(blob => blob.Digest)], others, cancellationToken);
 
-    /// <summary>The same for digests and names of images.</summary>
+    /// <summary>The same for digests and names of images. A name also gets its grant, which an outage needs.</summary>
     /// <exception cref="TimeoutException">It did not come to that; the message has what they wrote.</exception>
-    public Task WaitAnnouncedAsync(
+    public async Task WaitAnnouncedAsync(
         ClusterNode holder, IReadOnlyList<string> references, IReadOnlyList<ClusterNode> others, CancellationToken cancellationToken)
     {
-        return WaitAsync(FindMissingAsync, $"{holder.Name} is known to hold the image", cancellationToken);
+        await WaitAsync(FindMissingAsync, $"{holder.Name} is known to hold the image", cancellationToken);
+        foreach (var name in CopiesAnswer.NamesAmong(references))
+        {
+            await WaitForGrantAsync(holder, name, cancellationToken);
+        }
 
         async Task<string> FindMissingAsync()
         {
@@ -191,6 +195,13 @@ public sealed class Cluster : IAsyncDisposable
             return string.Join(' ', (await Task.WhenAll(lookups)).OfType<string>());
         }
     }
+
+    /// <summary>Waits until a node's agent finds a grant for an image, if pulls need one.</summary>
+    /// <exception cref="TimeoutException">It did not come to that; the message has what the agents wrote.</exception>
+    public Task WaitForGrantAsync(ClusterNode node, string image, CancellationToken cancellationToken) => WaitAsync(
+        async () => (await node.Agent.ReadAsync($"/copies?ref={image}", cancellationToken)).LacksGrant() ? image : "",
+        $"{node.Name} finds a grant",
+        cancellationToken);
 
     /// <summary>What every containerd and agent wrote last, for the message of a failed test.</summary>
     public string ReadLogs() =>

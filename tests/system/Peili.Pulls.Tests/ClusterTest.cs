@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Images;
@@ -39,9 +40,9 @@ public abstract class ClusterTest(MirroredCluster nodes)
     }
 
     /// <summary>One pull that must succeed.</summary>
-    protected async Task<TimeSpan> PullAsync(ClusterNode node, string reference)
+    protected async Task<TimeSpan> PullAsync(ClusterNode node, string reference, NetworkCredential? login = null)
     {
-        var result = await node.Containerd.PullAsync(reference, Patience, Cancelled);
+        var result = await node.Containerd.PullAsync(reference, login, Patience, Cancelled);
         result.Error.ShouldBeNull($"pull of {reference} on {node.Name}\n{nodes.ReadAgentLogs()}");
         return result.Elapsed;
     }
@@ -56,6 +57,10 @@ public abstract class ClusterTest(MirroredCluster nodes)
     /// <summary>Waits until <c>locate</c> on every other node names the holder, for the image's tag and each of its blobs.</summary>
     protected Task WaitAnnouncedAsync(ClusterNode holder, PushedImage image) => nodes.Cluster.WaitAnnouncedAsync(
         holder, image.References, [.. nodes.Cluster.Nodes.Where(node => node.Agent.IsRunning && node != holder)], Cancelled);
+
+    /// <summary>Waits until an image is open to a secret that has pulled it, and to nobody else.</summary>
+    protected Task WaitForSecretsGrantAsync(ClusterNode node, string image) =>
+        EventuallyAsync(async () => (await node.Agent.ReadAsync($"/copies?ref={image}", Cancelled)).ReadGrant() == "Credentials");
 
     /// <summary>
     /// A pull and, if containerd refused a blob, one more: for a damaged copy the manual promises only kubelet's retry.

@@ -89,7 +89,7 @@ public sealed class KubeletTests
     {
         var security = new SecurityFiles(Path.Combine(machines.Directory, "security"), authority);
         security.WriteKeys(SecurityFiles.NewKey());
-        var options = new AgentOptions { Security = security, WriteHosts = true, ExtraArguments = ["--private-images", "Verified"] };
+        var options = new AgentOptions { Security = security, WriteHosts = true };
         await Task.WhenAll(machines.Nodes.Select(node => node.Agent.StartAsync(options, Cancelled)));
         await machines.WaitJoinedAsync(Cancelled);
     }

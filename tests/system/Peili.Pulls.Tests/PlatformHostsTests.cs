@@ -39,10 +39,11 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
         (await Nodes.Second.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // By digest only where another image of this registry is.
+        await WaitForSecretsGrantAsync(Nodes.Second, old.ByTag);
         front.AnswerWith(503);
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.Second, moved, Cancelled);
-        await PullAsync(Nodes.Third, old.ByTag);
-        await PullAsync(Nodes.Third, old.ByDigest);
+        await PullAsync(Nodes.Third, old.ByTag, RegistryFront.Login);
+        await PullAsync(Nodes.Third, old.ByDigest, RegistryFront.Login);
     }
 
     [Fact]

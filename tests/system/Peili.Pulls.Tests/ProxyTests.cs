@@ -35,8 +35,9 @@ public abstract class ProxyTests(MirroredCluster nodes) : ClusterTest(nodes)
 
         // Without the proxy the registry is away, and the cluster answers.
         await WaitAnnouncedAsync(Nodes.Second, old with { Image = moved });
+        await WaitForSecretsGrantAsync(Nodes.Third, old.ByTag);
         proxy.AnswerWith(503);
-        await PullAsync(Nodes.Third, old.ByTag);
+        await PullAsync(Nodes.Third, old.ByTag, RegistryFront.Login);
     }
 
     /// <summary>Nodes whose containerd has the proxy.</summary>

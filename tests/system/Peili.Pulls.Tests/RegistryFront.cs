@@ -70,6 +70,8 @@ public sealed class RegistryFront : IAsyncDisposable
         return front;
     }
 
+    public static NetworkCredential Login => new(User, Secret);
+
     /// <summary>Answers everything with a status; 0 to answer as the registry does.</summary>
     public void AnswerWith(int status) => _status = status;
 

@@ -32,6 +32,7 @@ public sealed class TcpOnlyTests(Herd2_1 nodes) : ClusterTest(nodes), IClassFixt
         await Task.WhenAll(all.Select(node => PullAsync(node, image.ByTag)));
 
         (await UpstreamRatioAsync(image)).ShouldBeLessThanOrEqualTo(1.05, Nodes.ReadAgentLogs());
+        await Nodes.Cluster.WaitForGrantAsync(Nodes.First, image.ByTag, Cancelled);
         await Nodes.Cluster.Upstream.StopAsync();
         await PullAsync(Nodes.Second, held.ByDigest);
         await ShouldHoldAsync(Nodes.Second, held.Image);

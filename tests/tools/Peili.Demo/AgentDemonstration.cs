@@ -60,6 +60,7 @@ internal sealed class AgentDemonstration
         DemoImages.Describe(_image, _screen);
         await PullAsync(first, _image.ByTag, cancellationToken);
         await _cluster.WaitAnnouncedAsync(first, _image.References, [second, third], cancellationToken);
+        var privateImage = await PrivateImageStep.PrepareAsync(_cluster, cancellationToken);
 
         await _ledger.SwitchUpstreamOffAsync(cancellationToken);
         _screen.Step("upstream is switched off");
@@ -74,6 +75,7 @@ internal sealed class AgentDemonstration
         PullTable.Show(_screen, _ledger.Pulls, "CRI PullImage as kubelet calls it, unpacking included.");
         var promises = new Promises(_screen);
         await _ledger.CheckAsync(promises, cancellationToken);
+        await privateImage.CheckAsync(promises, cancellationToken);
         return promises.AllKept;
     }
 

@@ -77,8 +77,10 @@ internal sealed class ClusterDemonstration
         foreach (var image in new[] { shop, till })
         {
             await _cluster.Machines.WaitAnnouncedAsync(first, image.Image, [second, third], cancellationToken);
+            await _cluster.Machines.WaitForGrantAsync(first, image.ByDigest, cancellationToken);
         }
 
+        var privateImage = await PrivateImageStep.PrepareAsync(_cluster.Machines, cancellationToken);
         var coverage = new CoverageStep(_cluster, _kubectl, _screen);
         await coverage.PredictAsync(cancellationToken);
         await _ledger.SwitchUpstreamOffAsync(cancellationToken);
@@ -102,6 +104,7 @@ internal sealed class ClusterDemonstration
 
         PullTable.Show(_screen, _ledger.Pulls, "shop: from the pod's creation until it is ready; till: CRI PullImage as kubelet calls it.");
         await _ledger.CheckAsync(_promises, cancellationToken);
+        await privateImage.CheckAsync(_promises, cancellationToken);
         _promises.Check("kubectl peili coverage predicted which image could be pulled without upstream, and which not", mispredicted);
         _promises.Check("the API server was stopped during the last pull", answer.ExitCode == 0 ? ["it answers"] : []);
         return _promises.AllKept;

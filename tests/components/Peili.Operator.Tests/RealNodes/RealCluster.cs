@@ -145,16 +145,25 @@ internal sealed class RealCluster : IAsyncDisposable
     public Task WaitAnnouncedAsync(int node, PushedImage image, int? operationsPort = null) =>
         WaitAnnouncedAsync(node, Nodes[0].Name, image.References, operationsPort);
 
-    /// <summary>Waits until <c>locate</c> on a node names a holder, for each tag or digest.</summary>
+    /// <summary>Waits until <c>locate</c> on a node names a holder, for each tag or digest, and until each tag has its grant.</summary>
     public async Task WaitAnnouncedAsync(int node, string holder, IEnumerable<string> references, int? operationsPort = null)
     {
         using var client = Nodes[node].Machine.CreateHttpClient();
         foreach (var reference in references)
         {
-            var locate = new Uri($"http://127.0.0.1:{operationsPort ?? AgentProcess.OperationsEndpoint.Port}/locate?ref={reference}");
             await IsTrueAsync(
-                async () => JsonElement.Parse(await client.GetStringAsync(locate, Cancellation)).IsAnnouncedBy(holder),
-                $"{Nodes[node].Name} finds {reference}");
+                async () => (await ReadAsync($"locate?ref={reference}")).IsAnnouncedBy(holder), $"{Nodes[node].Name} finds {reference}");
+        }
+
+        foreach (var name in CopiesAnswer.NamesAmong(references))
+        {
+            await IsTrueAsync(async () => !(await ReadAsync($"copies?ref={name}")).LacksGrant(), $"{name} has a grant");
+        }
+
+        async Task<JsonElement> ReadAsync(string pathAndQuery)
+        {
+            var url = new Uri($"http://127.0.0.1:{operationsPort ?? AgentProcess.OperationsEndpoint.Port}/{pathAndQuery}");
+            return JsonElement.Parse(await client.GetStringAsync(url, Cancellation));
         }
     }
 

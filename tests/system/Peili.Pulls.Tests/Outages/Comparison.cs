@@ -182,6 +182,7 @@ internal sealed class Comparison
 
         var other = _registry.Push("team/other", await _nodes.BuildAsync());
         await HoldAsync(other);
+        await WaitForGrantAsync(other, "Everybody");
         if (_situation.History == History.PulledDuringFault)
         {
             _registry.Fault = _situation.Fault;

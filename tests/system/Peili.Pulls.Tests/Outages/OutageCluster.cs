@@ -122,7 +122,7 @@ public sealed class OutageCluster : IAsyncLifetime
 
     /// <summary>Returns who has a grant now, as a node with <c>Verified</c> reports it.</summary>
     public static async Task<string?> ReadGrantAsync(ClusterNode node, PushedImage image) =>
-        (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled)).GetProperty("images")[0].GetProperty("grant").GetString();
+        (await node.Agent.ReadAsync($"/copies?ref={image.ByTag}", Cancelled)).ReadGrant();
 
     /// <summary>Returns the bytes that a node has stored about a repository, as text; null if it has none.</summary>
     public static string? ReadGrants(ClusterNode node, FakeRegistry registry, string repository)
@@ -171,11 +171,13 @@ public sealed class OutageCluster : IAsyncLifetime
         return Cluster.BuildAsync(withIndex ? recipe.WithIndex() : recipe, Cancelled);
     }
 
-    /// <summary>Pushes a new image, and has the first holder pull and announce it.</summary>
+    /// <summary>Pushes a new image, and has the first holder pull it, announce it and record its grant.</summary>
     public async Task<PushedImage> PushHeldAsync(FakeRegistry registry, string repository, ClusterNode asker)
     {
         var image = registry.Push(repository, await BuildAsync());
         await HoldAsync(Holders[0], image, asker);
+        await EventuallyRecordedAsync(
+            async () => await ReadGrantAsync(Holders[0], image) != "None", () => $"{Holders[0].Name} has a grant for {image.ByTag}");
         return image;
     }
 

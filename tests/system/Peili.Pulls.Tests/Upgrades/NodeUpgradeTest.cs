@@ -122,7 +122,7 @@ public abstract class NodeUpgradeTest() : StagingTest(new DiscardingCluster2_1()
     {
         var asker = Nodes.First;
         await asker.Agent.StopAsync(Cancelled);
-        await asker.Agent.StartAsync(Nodes.OptionsOf("--private-images", "Verified"), Cancelled);
+        await asker.Agent.StartAsync(Nodes.OptionsOf(), Cancelled);
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
         await WaitAnnouncedAsync(Node, images.Public);
         await WaitAnnouncedAsync(Node, images.Private);

@@ -96,7 +96,7 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             cancellationToken);
     }
 
-    /// <summary>Waits until <c>locate</c> on this node names the holder, for the image's tag and each of its blobs.</summary>
+    /// <summary>Waits until <c>locate</c> on this node names the holder, for the image's tag and each of its blobs, and finds its grant.</summary>
     public async Task WaitAnnouncedAsync(LoopbackNode holder, PushedImage image, CancellationToken cancellationToken)
     {
         foreach (var reference in image.References)
@@ -106,6 +106,11 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
                 () => $"{name} finds {reference} on {holder.Name}\n{File.ReadAllText(PathOf("agent.log"))}",
                 cancellationToken);
         }
+
+        await s_poll.UntilAsync(
+            async () => !(await ReadAsync($"/copies?ref={image.ByTag}", cancellationToken)).LacksGrant(),
+            () => $"{name} finds a grant for {image.ByTag}",
+            cancellationToken);
     }
 
     public async Task<PullResult> PullAsync(string reference, CancellationToken cancellationToken)

@@ -47,6 +47,7 @@ public sealed class ModelTests(ModelTests.DiscardingNodes nodes) : StagingTest(n
         await Node.Agent.StartAsync(Nodes.OptionsOf(), Cancelled);
         await Nodes.Cluster.WaitJoinedAsync(Cancelled);
         await Nodes.Cluster.WaitAnnouncedAsync(Node, model.Image, Cancelled);
+        await Nodes.Cluster.WaitForGrantAsync(Node, model.ByDigest, Cancelled);
         Nodes.Cluster.Upstream.Refuse(500, isRefusing: true);
         await WatchAsync(third, model.ByTag);
         await PullAsync(third, model.ByTag);

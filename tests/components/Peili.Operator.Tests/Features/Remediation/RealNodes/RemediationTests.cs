@@ -173,6 +173,7 @@ public sealed class RemediationTests(ITestOutputHelper output)
         };
         var image = await cluster.Machines.PublishAsync(recipe, "team/app", "v1", Cancellation);
         await cluster.PullAsync(0, image.ByTag);
+        await cluster.Machines.WaitForGrantAsync(cluster.Machines.Nodes[0], image.ByTag, Cancellation);
         await cluster.Machines.Upstream.StopAsync();
         var placement = $$$"""--overrides={"apiVersion": "v1", "spec": {"nodeName": "{{{cluster.Nodes[1].Name}}}"}}""";
         await cluster.KubectlAsync("run", "app", $"--image={image.ByTag}", placement);
