@@ -19,7 +19,7 @@ public sealed class ResolutionTableTests
             .Single(line => line.StartsWith($"| {start}", StringComparison.Ordinal))
             .Split('|', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         var evidence = new Evidence(Enum.Parse<RegistryVerdict>(row), IsTag: true, Access.Unknown) { IsKept = isKept };
-        PrivateImages[] columns = [PrivateImages.Serve, PrivateImages.Verified, PrivateImages.Refuse];
+        PrivateImages[] columns = [PrivateImages.Verified, PrivateImages.Serve, PrivateImages.Refuse];
 
         cells[1..].ShouldBe(columns.Select(column => Describe(new ResolutionPolicy(TagResolution.WhenUpstreamDown, column), evidence)));
     }
