@@ -318,7 +318,7 @@ spec:
                 properties:
                   everybody:
                     description: >-
-                      Number of repositories that are public, or that publicImages or upstream.nodeCredentials lists.
+                      Number of repositories that a pod on this node gets without a pull secret.
                     type: integer
                     format: int32
                     minimum: 0
@@ -338,6 +338,15 @@ spec:
                   withoutGrant:
                     description: >-
                       Names of repositories without any grant, except that of the sandbox image. At most 10.
+                    type: array
+                    maxItems: 10
+                    x-kubernetes-list-type: atomic
+                    items:
+                      type: string
+                      maxLength: 512
+                  refusedImages:
+                    description: >-
+                      Images that nodes hold, but refused to a pull on this node in the last ten minutes, because it had no grant. At most 10.
                     type: array
                     maxItems: 10
                     x-kubernetes-list-type: atomic

@@ -5,7 +5,6 @@ using Peili.Containerd.Cri;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
-using Peili.Oci;
 using Peili.TestSupport.Agent;
 using Peili.TestSupport.Files;
 

@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Names.Grants;
-using Peili.Oci;
 
 namespace Peili.NodeAgent.Tests.Grants;
 

@@ -2,12 +2,10 @@ using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
 using Peili.AgentApi;
 using Peili.AgentApi.Reports.Coverage;
-using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Features.Coverage;
 using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Tests.Support;
-using Peili.Oci;
 
 namespace Peili.NodeAgent.Tests.Features.Coverage;
 
