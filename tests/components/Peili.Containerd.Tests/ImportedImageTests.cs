@@ -1,5 +1,4 @@
 using Peili.Containerd.Tests.Support;
-using Peili.TestSupport;
 using Peili.TestSupport.Containerd;
 
 namespace Peili.Containerd.Tests;

@@ -22,7 +22,7 @@ internal sealed class NameResolution(
     AdoptedTags adopted)
 {
     /// <summary>Returns a request as it is meant: among the blobs, containerd looks for a manifest that no host gave it.</summary>
-    public MirrorRequest Read(MirrorRequest request) => IsSecondQuestion(request)
+    public static MirrorRequest Read(MirrorRequest request) => IsSecondQuestion(request)
         ? request with { Content = request.Content with { Path = request.Content.Path with { Kind = ContentKind.Manifest } } }
         : request;
 
@@ -156,6 +156,6 @@ internal sealed class NameResolution(
         return isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null;
     }
 
-    private bool IsSecondQuestion(MirrorRequest request) => policy.IsShared && request.IsHead
+    private static bool IsSecondQuestion(MirrorRequest request) => request.IsHead
         && request.Http.Request.Path.Value!.Contains("/blobs/", StringComparison.Ordinal) && RegistryAccess.IsContainerd(request.Http.Request);
 }

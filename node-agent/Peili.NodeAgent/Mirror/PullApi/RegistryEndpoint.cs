@@ -98,7 +98,7 @@ internal sealed class RegistryEndpoint(
             return Answer.Missing(request.Content.Path, "this name belongs to peili-agent check --probe");
         }
 
-        request = names.Read(request);
+        request = NameResolution.Read(request);
         if (named.RefusePod(request) is { } misnamed)
         {
             return misnamed;

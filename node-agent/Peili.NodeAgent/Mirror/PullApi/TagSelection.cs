@@ -113,7 +113,8 @@ internal sealed class TagSelection(
         var wait = timeout * 0.75;
         if (tracker == options.NodeName)
         {
-            return await arbiter.FindAsync(question, wait, cancellationToken);
+            // Other pulls share the poll, so no holder may stay out of it because this one has no grant.
+            return await arbiter.FindAsync(question with { Tag = question.Tag with { HasNoGrant = false } }, wait, cancellationToken);
         }
 
         if (tracker is null || overlay.Node?.FindMember(tracker) is not { } member)

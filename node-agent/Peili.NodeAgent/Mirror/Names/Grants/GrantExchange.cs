@@ -105,15 +105,15 @@ internal sealed partial class GrantExchange(
         IEnumerable<Peer> holders, GrantList list, bool waitsForAll, CancellationToken cancellationToken)
     {
         var asked = holders.Select(holder => AskAsync(holder, list, cancellationToken)).ToList();
-        Task all = Task.WhenAll(asked);
+        Task ended = Task.WhenAll(asked);
         if (waitsForAll)
         {
-            await all;
+            await ended;
         }
         else
         {
             await (store.Holds(list.Repository) ? Task.CompletedTask : WaitForReplyAsync(asked));
-            await all.WaitAsync(s_grace, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ended.WaitAsync(s_grace, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         var replies = await Task.WhenAll(asked.Where(reply => reply.IsCompleted));
