@@ -11,22 +11,25 @@ public static class ImportedImage
     /// <summary>k3s and RKE2 give the images of their archives a source, and one of these labels. A pull removes it.</summary>
     private static readonly string[] s_archiveLabels = ["io.cattle.k3s.pinned", "io.cattle.rke2.pinned"];
 
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+
     /// <summary>Returns true if a name has the given target, and no pull has brought that target.</summary>
     /// <exception cref="Grpc.Core.RpcException">containerd fails.</exception>
     public static async Task<bool> IsImportAsync(ContainerdClient client, string name, Digest target, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
-        if (await client.GetImageLabelsAsync(name, target, cancellationToken) is not { } labels || labels.ContainsKey(ConvertedLabel))
+        var record = await client.GetImageAsync(name, s_timeout, cancellationToken);
+        if (record is not { } image || image.Target != target || image.Labels.ContainsKey(ConvertedLabel))
         {
             return false;
         }
 
-        if (Array.Exists(s_archiveLabels, labels.ContainsKey))
+        if (Array.Exists(s_archiveLabels, image.Labels.ContainsKey))
         {
             return true;
         }
 
-        var content = await client.GetContentInfoAsync(target, cancellationToken);
+        var content = await client.GetContentInfoAsync(target, s_timeout, cancellationToken);
         return content is not null && !content.Labels.Keys.Any(label => label.StartsWith(SourcePrefix, StringComparison.Ordinal));
     }
 }
