@@ -9,8 +9,6 @@ metadata:
 spec:
   upstreamFallback: false
   existingHosts: Replace
-  # Resolve tags by the nodes, because there is no upstream registry.
-  resolveTags: Always
   additionalMirrors:
   - url: https://registry.internal.example:5000
     caSecretRef:

@@ -143,8 +143,9 @@ spec:
               resolveTags:
                 description: >-
                   How tags are resolved to digests. WhenUpstreamDown uses the upstream registry, and the nodes of the cluster only while it does
-                  not respond. Always prefers the nodes of the cluster, which is faster but may return an outdated digest. Never uses only the
-                  upstream registry. Layers are served by the nodes in each mode. Defaults to WhenUpstreamDown.
+                  not respond. Always prefers the nodes of the cluster, which is faster but may return an outdated digest. It also opens the private
+                  images on these nodes to pods without the pull secret. Never uses only the upstream registry. Layers are served by the nodes
+                  in each mode. Defaults to WhenUpstreamDown.
                 type: string
                 enum:
                 - WhenUpstreamDown
@@ -153,21 +154,21 @@ spec:
                 default: WhenUpstreamDown
               privateImages:
                 description: >-
-                  How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that
-                  they store to every pod, including private images to pods without the pull secret. Refuse lets them serve only the images in
-                  publicImages, so that new pulls of all other images fail. Verified lets them serve an image only to credentials that its registry
-                  has accepted before, and public images to every pod. Defaults to Serve.
+                  How images that need credentials are handled while their registry does not respond. Verified lets nodes serve an image only
+                  to pods that its registry would have served, judged by earlier pulls. Serve lets them serve every image that they store to every
+                  pod, including private images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that
+                  new pulls of all other images fail. If unset, Verified applies, or Serve with resolveTags Always or upstream.pullCredentials
+                  Ignore.
                 type: string
                 enum:
                 - Serve
                 - Refuse
                 - Verified
-                default: Serve
               publicImages:
                 description: >-
-                  Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images are public. If privateImages
-                  is Refuse, nodes serve only these while the registry does not respond. A repository includes all repositories below it. With
-                  Verified they need no grant. At most 32, each of at most 260 characters.
+                  Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images every pod gets in an outage.
+                  A repository includes all repositories below it. If privateImages is Refuse, nodes serve only these. Verified needs no list,
+                  because agents detect public images; it skips that check for listed ones. At most 32, each of at most 260 characters.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -188,7 +189,8 @@ spec:
                   pullCredentials:
                     description: >-
                       Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
-                      memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
+                      memory. With Ignore the agent never sees them, and asks anonymously. Unless privateImages is Refuse, Ignore opens the private
+                      images on these nodes to every pod in an outage. Defaults to Use.
                     type: string
                     enum:
                     - Use
@@ -210,8 +212,9 @@ spec:
                     default: "30s"
                   nodeCredentials:
                     description: >-
-                      Registries and repositories whose credentials belong to the node, such as ECR, ACR, Artifact Registry, or those in registries.yaml.
-                      Every pod has access to them already, so privateImages Verified asks for no grant. At most 32, each of at most 260 characters.
+                      Registries and repositories that every pod can pull with the node's own credentials. The list is optional, because Peili
+                      detects them. With privateImages Verified, every pod gets a listed image in an outage, even from a repository that needs
+                      a pull secret. At most 32, each of at most 260 characters.
                     type: array
                     maxItems: 32
                     x-kubernetes-list-type: set
@@ -1167,11 +1170,13 @@ spec:
                 self.upstreamFallback || self.resolveTags != 'Never' || (has(self.additionalMirrors) && self.additionalMirrors.size() > 0)
               message: >-
                 must not have resolveTags Never together with upstreamFallback false and no additionalMirrors: tags could not be resolved
-            - rule: "self.privateImages != 'Refuse' || self.resolveTags != 'Always'"
+            - rule: >-
+                !has(self.privateImages) || self.privateImages != 'Refuse' || self.resolveTags != 'Always'
               message: >-
                 must not have privateImages Refuse together with resolveTags Always: the registry could not check access
             - rule: >-
-                self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')
+                !has(self.privateImages) || self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials
+                == 'Use')
               message: >-
                 must not have privateImages Verified together with resolveTags Always or upstream.pullCredentials Ignore: no pull would get a
                 grant
@@ -1187,7 +1192,6 @@ spec:
             default:
               mode: Mirror
               resolveTags: WhenUpstreamDown
-              privateImages: Serve
               upstream:
                 pullCredentials: Use
                 silenceTimeout: "30s"
@@ -1652,8 +1656,9 @@ spec:
               resolveTags:
                 description: >-
                   How tags are resolved to digests. WhenUpstreamDown uses the upstream registry, and the nodes of the cluster only while it does
-                  not respond. Always prefers the nodes of the cluster, which is faster but may return an outdated digest. Never uses only the
-                  upstream registry. Layers are served by the nodes in each mode. Defaults to WhenUpstreamDown.
+                  not respond. Always prefers the nodes of the cluster, which is faster but may return an outdated digest. It also opens the private
+                  images on these nodes to pods without the pull secret. Never uses only the upstream registry. Layers are served by the nodes
+                  in each mode. Defaults to WhenUpstreamDown.
                 type: string
                 enum:
                 - WhenUpstreamDown
@@ -1662,21 +1667,21 @@ spec:
                 default: WhenUpstreamDown
               privateImages:
                 description: >-
-                  How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that
-                  they store to every pod, including private images to pods without the pull secret. Refuse lets them serve only the images in
-                  publicImages, so that new pulls of all other images fail. Verified lets them serve an image only to credentials that its registry
-                  has accepted before, and public images to every pod. Defaults to Serve.
+                  How images that need credentials are handled while their registry does not respond. Verified lets nodes serve an image only
+                  to pods that its registry would have served, judged by earlier pulls. Serve lets them serve every image that they store to every
+                  pod, including private images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that
+                  new pulls of all other images fail. If unset, Verified applies, or Serve with resolveTags Always or upstream.pullCredentials
+                  Ignore.
                 type: string
                 enum:
                 - Serve
                 - Refuse
                 - Verified
-                default: Serve
               publicImages:
                 description: >-
-                  Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images are public. If privateImages
-                  is Refuse, nodes serve only these while the registry does not respond. A repository includes all repositories below it. With
-                  Verified they need no grant. At most 32, each of at most 260 characters.
+                  Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images every pod gets in an outage.
+                  A repository includes all repositories below it. If privateImages is Refuse, nodes serve only these. Verified needs no list,
+                  because agents detect public images; it skips that check for listed ones. At most 32, each of at most 260 characters.
                 type: array
                 maxItems: 32
                 x-kubernetes-list-type: set
@@ -1694,7 +1699,8 @@ spec:
                   pullCredentials:
                     description: >-
                       Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
-                      memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
+                      memory. With Ignore the agent never sees them, and asks anonymously. Unless privateImages is Refuse, Ignore opens the private
+                      images on these nodes to every pod in an outage. Defaults to Use.
                     type: string
                     enum:
                     - Use
@@ -1711,8 +1717,9 @@ spec:
                     default: "30s"
                   nodeCredentials:
                     description: >-
-                      Registries and repositories whose credentials belong to the node, such as ECR, ACR, Artifact Registry, or those in registries.yaml.
-                      Every pod has access to them already, so privateImages Verified asks for no grant. At most 32, each of at most 260 characters.
+                      Registries and repositories that every pod can pull with the node's own credentials. The list is optional, because Peili
+                      detects them. With privateImages Verified, every pod gets a listed image in an outage, even from a repository that needs
+                      a pull secret. At most 32, each of at most 260 characters.
                     type: array
                     maxItems: 32
                     x-kubernetes-list-type: set
@@ -2486,7 +2493,6 @@ spec:
             default:
               mode: Mirror
               resolveTags: WhenUpstreamDown
-              privateImages: Serve
               upstream:
                 pullCredentials: Use
                 silenceTimeout: "30s"

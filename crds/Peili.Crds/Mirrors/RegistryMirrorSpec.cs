@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Peili.Crds.Schema;
 
 namespace Peili.Crds;
@@ -6,9 +7,11 @@ namespace Peili.Crds;
 [Rule(
     "self.upstreamFallback || self.resolveTags != 'Never' || (has(self.additionalMirrors) && self.additionalMirrors.size() > 0)",
     Messages.SomebodyResolves)]
-[Rule("self.privateImages != 'Refuse' || self.resolveTags != 'Always'", Messages.RegistriesAreAsked)]
+[Rule("!has(self.privateImages) || self.privateImages != 'Refuse' || self.resolveTags != 'Always'", Messages.RegistriesAreAsked)]
 [Rule(
-    "self.privateImages != 'Verified' || (self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')", Messages.GrantsNeeded)]
+    "!has(self.privateImages) || self.privateImages != 'Verified' || "
+    + "(self.resolveTags != 'Always' && self.upstream.pullCredentials == 'Use')",
+    Messages.GrantsNeeded)]
 [Rule(
     "!has(self.registries) || self.registries.size() == 0 || !has(self.additionalMirrors) || "
     + "self.additionalMirrors.all(mirror, !has(mirror.registries) || mirror.registries.all(host, host in self.registries))",
@@ -47,25 +50,33 @@ public sealed record RegistryMirrorSpec
     public IReadOnlyList<string> Filters { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// How tags are resolved to digests. WhenUpstreamDown uses the upstream registry, and the nodes of the cluster only while it does not respond. Always prefers the nodes of the
-    /// cluster, which is faster but may return an outdated digest. Never uses only the upstream registry. Layers are served by the nodes in each mode. Defaults to
-    /// WhenUpstreamDown.
+    /// How tags are resolved to digests. WhenUpstreamDown uses the upstream registry, and the nodes of the cluster only while it does not
+    /// respond. Always prefers the nodes of the cluster, which is faster but may return an outdated digest. It also opens the private
+    /// images on these nodes to pods without the pull secret. Never uses only the upstream registry. Layers are served by the nodes in each
+    /// mode. Defaults to WhenUpstreamDown.
     /// </summary>
     public ResolveTags ResolveTags { get; init; }
 
     /// <summary>
-    /// How images that need credentials are handled while their registry does not respond. Serve lets nodes serve every image that they store to every pod, including private
-    /// images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls of all
-    /// other images fail.
-    /// Verified lets them serve an image only to credentials that its registry has accepted before, and public images to every pod.
-    /// Defaults to Serve.
+    /// How images that need credentials are handled while their registry does not respond. Verified lets nodes serve an image only to
+    /// pods that its registry would have served, judged by earlier pulls. Serve lets them serve every image that they store to every pod,
+    /// including private images to pods without the pull secret. Refuse lets them serve only the images in publicImages, so that new pulls
+    /// of all other images fail. If unset, Verified applies, or Serve with resolveTags Always or upstream.pullCredentials Ignore.
     /// </summary>
-    public PrivateImages PrivateImages { get; init; }
+    public PrivateImages? PrivateImages { get; init; }
+
+    /// <summary>The value that applies. The schema has no default, because it depends on other fields.</summary>
+    [JsonIgnore]
+    public PrivateImages EffectivePrivateImages => PrivateImages ?? (UsesGrants ? Crds.PrivateImages.Verified : Crds.PrivateImages.Serve);
+
+    /// <summary>True if agents see the credentials of each pull, which they need to record and check grants.</summary>
+    [JsonIgnore]
+    public bool UsesGrants => ResolveTags != ResolveTags.Always && Upstream.PullCredentials == PullCredentialsMode.Use;
 
     /// <summary>
-    /// Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images are public. If privateImages is Refuse, nodes serve only these while the
-    /// registry does not respond. A repository includes all repositories below it.
-    /// With Verified they need no grant. At most 32, each of at most 260 characters.
+    /// Registries, such as registry.k8s.io, and repositories, such as docker.io/library, whose images every pod gets in an outage. A
+    /// repository includes all repositories below it. If privateImages is Refuse, nodes serve only these. Verified needs no list, because
+    /// agents detect public images; it skips that check for listed ones. At most 32, each of at most 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(260, Min = 1)]

@@ -9,7 +9,8 @@ public sealed record UpstreamSpec
 
     /// <summary>
     /// Use lets the agent obtain the credentials of a pull from containerd, and ask the registry with them. They stay in the agent's
-    /// memory. With Ignore the agent never sees them, and asks anonymously. Defaults to Use.
+    /// memory. With Ignore the agent never sees them, and asks anonymously. Unless privateImages is Refuse, Ignore opens the private
+    /// images on these nodes to every pod in an outage. Defaults to Use.
     /// </summary>
     public PullCredentialsMode PullCredentials { get; init; }
 
@@ -25,9 +26,9 @@ public sealed record UpstreamSpec
     public string SilenceTimeout { get; init => field = value ?? DefaultSilenceTimeout; } = DefaultSilenceTimeout;
 
     /// <summary>
-    /// Registries and repositories whose credentials belong to the node, such as ECR, ACR, Artifact Registry, or those in
-    /// registries.yaml. Every pod has access to them already, so privateImages Verified asks for no grant. At most 32, each of at most
-    /// 260 characters.
+    /// Registries and repositories that every pod can pull with the node's own credentials. The list is optional, because Peili detects
+    /// them. With privateImages Verified, every pod gets a listed image in an outage, even from a repository that needs a pull secret.
+    /// At most 32, each of at most 260 characters.
     /// </summary>
     [Items(32, Unique = true)]
     [Length(260, Min = 1)]

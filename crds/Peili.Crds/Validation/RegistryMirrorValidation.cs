@@ -33,8 +33,7 @@ public static class RegistryMirrorValidation
         check.Holds(
             "spec", spec.UpstreamFallback == true || spec.ResolveTags != ResolveTags.Never || spec.AdditionalMirrors.Count > 0, Messages.SomebodyResolves);
         check.Holds("spec", spec.PrivateImages != PrivateImages.Refuse || spec.ResolveTags != ResolveTags.Always, Messages.RegistriesAreAsked);
-        var makesGrants = spec.ResolveTags != ResolveTags.Always && spec.Upstream.PullCredentials == PullCredentialsMode.Use;
-        check.Holds("spec", spec.PrivateImages != PrivateImages.Verified || makesGrants, Messages.GrantsNeeded);
+        check.Holds("spec", spec.PrivateImages != PrivateImages.Verified || spec.UsesGrants, Messages.GrantsNeeded);
         Check(check, spec.Upstream);
         check.AllMatch("spec.publicImages", spec.PublicImages, Patterns.Repository, Patterns.RepositoryMessage);
         check.Holds(

@@ -142,7 +142,7 @@ public sealed class PoolTests(SharedControlPlane shared)
         await AddGpuAsync(scene);
         await scene.ConditionAsync("Degraded", "False", "gpu");
 
-        await scene.ApplyAsync("default", new JsonObject { ["privateImages"] = "Verified" });
+        await scene.ApplyAsync("default", new JsonObject { ["privateImages"] = "Refuse" });
         (await scene.ConditionAsync("Degraded", "True", "gpu", "IneffectiveSetting")).Message.ShouldContain("gpu and default");
 
         await scene.KubectlAsync("delete", "registrymirror", "default");

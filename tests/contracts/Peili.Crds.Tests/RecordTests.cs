@@ -17,7 +17,8 @@ public sealed class RecordTests
 
         spec.UpstreamFallback.ShouldBe(true);
         spec.ResolveTags.ShouldBe(ResolveTags.WhenUpstreamDown);
-        (spec.PrivateImages, spec.PublicImages.Count).ShouldBe((PrivateImages.Serve, 0));
+        spec.PrivateImages.ShouldBeNull();
+        (spec.EffectivePrivateImages, spec.PublicImages.Count).ShouldBe((PrivateImages.Verified, 0));
         spec.ExistingHosts.ShouldBe(ExistingHosts.Keep);
         spec.Registries.ShouldBeEmpty();
         spec.Tolerations.ShouldBe([new Toleration { Operator = "Exists" }]);

@@ -44,9 +44,13 @@ internal sealed class SchemaComparison
 
         return Below(before, key) is { } old && Below(today, key) is { } now
             && schema is not null && Below(schema, "properties") is { } fields
-            && old.Children.Keys.All(name => HasSameValue(old, now, $"{name}", Below(fields, $"{name}")))
+            && old.Children.Keys.Select(name => $"{name}")
+                .All(name => HasSameValue(old, now, name, Below(fields, name)) || IsRemovedDefault(name, Text(now, name)))
             && now.Children.Keys.Except(old.Children.Keys).All(name => !fields.Children.ContainsKey(name));
     }
+
+    /// <summary>A correction: the default Serve opened private images in an outage. The changelog has the upgrade step.</summary>
+    private static bool IsRemovedDefault(string field, string? value) => field == "privateImages" && value is null;
 
     /// <summary>A correction: without a status, kstatus called a new object Current before the operator had seen it.</summary>
     private static bool IsUnreconciledStatus(YamlMappingNode before, YamlMappingNode today, string path) =>
@@ -56,7 +60,8 @@ internal sealed class SchemaComparison
     private void Compare(YamlMappingNode before, YamlMappingNode today, string path)
     {
         Expect(Text(today, "type") is not { } type || type == Text(before, "type"), path, "is of another type");
-        Expect(HasSameDefault(before, today) || IsUnreconciledStatus(before, today, path), path, "has another default");
+        var isCorrected = IsUnreconciledStatus(before, today, path) || IsRemovedDefault(path.Split('.')[^1], Text(today, "default"));
+        Expect(HasSameDefault(before, today) || isCorrected, path, "has another default");
         Expect(List(today, "required")?.Except(List(before, "required") ?? []).Any() != true, path, "has one more required field");
         Expect(List(today, "enum") is not { } words || (List(before, "enum") is { } all && !all.Except(words).Any()), path, "takes fewer words");
         foreach (var (bound, sign) in s_upperBounds.Select(bound => (bound, 1)).Concat(s_lowerBounds.Select(bound => (bound, -1))))

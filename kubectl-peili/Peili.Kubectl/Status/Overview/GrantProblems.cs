@@ -17,13 +17,13 @@ internal static class GrantProblems
     private static IEnumerable<Problem> Find(RegistryMirror mirror, NodeMirrorStatus[] nodes)
     {
         var name = $"RegistryMirror {mirror.Metadata.Name}";
-        var isVerified = mirror.Spec?.PrivateImages == PrivateImages.Verified;
+        var isVerified = mirror.Spec?.EffectivePrivateImages == PrivateImages.Verified;
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
 
         // The remedy is a pull, and the default names of Peili's own images have no registry.
         var ungranted = grants.SelectMany(node => node.WithoutGrant).Distinct(StringComparer.Ordinal)
             .Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, OwnImages.Registry], repository)).ToList();
-        if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
+        if (ungranted.Count > 0 && mirror.Spec?.EffectivePrivateImages != PrivateImages.Refuse)
         {
             var effect = isVerified ? "the nodes refuse" : "privateImages: Verified would refuse";
             yield return new(

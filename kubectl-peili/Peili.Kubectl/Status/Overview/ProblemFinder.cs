@@ -25,6 +25,7 @@ internal static class ProblemFinder
             .. IgnoredSpecs.Find(inNamespace, mirrors, now),
             .. OfOutages(mirrors, features, now), .. OfOutagesWithoutImages(mirrors), .. features.SelectMany(feature => feature.Problems),
             .. ofNodes.Find(isJoining[false]), .. JoiningNodes.Note(isJoining[true]), .. SideProblems.Find(mirrors, nodes),
+            .. OpenImageNotes.Find(mirrors),
             .. GrantProblems.Find(mirrors, nodes), .. SettingNotes.Find(mirrors), .. StartupTaintProblems.NoteUntaintedNodes(mirrors)];
         return [.. problems.OrderBy(problem => problem.IsWrong ? 0 : 1)];
     }

@@ -48,9 +48,13 @@ internal static class AgentArguments
         }
 
         yield return $"--resolve-tags={spec.ResolveTags}";
-        if (spec.PrivateImages != PrivateImages.Serve)
+        if (spec.PrivateImages is { } privateImages)
         {
-            yield return $"--private-images={spec.PrivateImages}";
+            yield return $"--private-images={privateImages}";
+        }
+
+        if (spec.EffectivePrivateImages != PrivateImages.Serve)
+        {
             foreach (var image in spec.PublicImages)
             {
                 yield return $"--public-image={image}";

@@ -64,6 +64,7 @@ internal static class AgentDaemonSet
         template["spec"]!["nodeSelector"] =
             new JsonObject { ["kubernetes.io/os"] = "linux", [Node.MirrorLabel] = name, [Node.FlavorLabel] = variant };
         FillPod(template["spec"]!.AsObject(), spec, flavor, paths, image, inNamespace, configuration is null ? null : MirrorConfiguration.NameOf(name));
+        SetPool(template["spec"]!["containers"]![0]!, name);
         foreach (var (index, folder) in NodeFolders.Of(flavor, unknown, hasPki, spec.Mode).Index())
         {
             MountReadOnly(template["spec"]!, $"node-{index}", folder, $"/host{folder}");
@@ -101,6 +102,10 @@ internal static class AgentDaemonSet
     /// <summary>Takes out what servers before 1.21 refuse: there the pod's grace period counts for a hung agent, too.</summary>
     public static void LeaveOutProbeGrace(JsonObject rendered) =>
         rendered["spec"]!["template"]!["spec"]!["containers"]![0]!["livenessProbe"]!.AsObject().Remove(ProbeGrace);
+
+    /// <summary>Uses a variable, because spec.agent.image may name an agent that rejects the option <c>--pool</c>.</summary>
+    private static void SetPool(JsonNode container, string name) =>
+        container["env"]!.AsArray().Add((JsonNode)new JsonObject { ["name"] = "PEILI_POOL", ["value"] = name });
 
     /// <summary>A new node cannot resolve a tag without the registry, so the pod gets the digest too.</summary>
     private static void ServeNewNodes(JsonNode container, RegistryMirrorSpec spec, string image, BootstrapStatus? found)

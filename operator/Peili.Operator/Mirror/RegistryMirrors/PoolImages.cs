@@ -47,10 +47,19 @@ internal static class PoolImages
             yield return new("spec.upstream.reportPulls", effect, add);
         }
 
-        if (other.PrivateImages == PrivateImages.Verified && own.Upstream.PullCredentials == PullCredentialsMode.Ignore)
+        if (other.EffectivePrivateImages == PrivateImages.Verified && own.Upstream.PullCredentials == PullCredentialsMode.Ignore)
         {
             var effect = $"{name} records no grants, so in an outage the other pods are refused the images that only its nodes have";
             yield return new("spec.upstream.pullCredentials", effect, $"Set it to Use in {name}");
+        }
+
+        var showsNoSecret = own is { EffectivePrivateImages: PrivateImages.Serve, UsesGrants: false };
+        if (showsNoSecret && other.EffectivePrivateImages != PrivateImages.Serve)
+        {
+            var effect = $"in an outage, pods of {name} get no private image from the other nodes, even with its pull secret";
+            yield return own.ResolveTags == ResolveTags.Always
+                ? new("spec.resolveTags", effect, $"Set it to {other.ResolveTags} in {name}")
+                : new("spec.upstream.pullCredentials", effect, $"Set it to Use in {name}");
         }
 
         if (other.KeepLayers.Mode == KeepLayersMode.Enabled && own.KeepLayers.Mode == KeepLayersMode.Disabled)

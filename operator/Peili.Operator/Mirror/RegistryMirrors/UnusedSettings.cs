@@ -12,7 +12,7 @@ internal static class UnusedSettings
     [
         .. Check(
             "spec.privateImages: Refuse or Verified",
-            isOn: spec.PrivateImages != PrivateImages.Serve,
+            isOn: spec.EffectivePrivateImages != PrivateImages.Serve,
             ("spec.publicImages", spec.PublicImages.Count > 0)),
         .. Check(
             "spec.metrics.mode: Node",

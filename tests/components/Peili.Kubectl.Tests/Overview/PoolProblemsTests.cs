@@ -53,6 +53,27 @@ public sealed class PoolProblemsTests
     }
 
     [Theory]
+    [InlineData(ResolveTags.Always, PullCredentialsMode.Use, "spec.resolveTags: Always")]
+    [InlineData(ResolveTags.WhenUpstreamDown, PullCredentialsMode.Ignore, "spec.upstream.pullCredentials: Ignore")]
+    public void Setting_that_opens_private_images_is_a_note(ResolveTags tags, PullCredentialsMode credentials, string setting)
+    {
+        var spec = new RegistryMirrorSpec { ResolveTags = tags, Upstream = new() { PullCredentials = credentials } };
+
+        var note = Find(PoolOf("gpu", 1) with { Spec = spec }).ShouldHaveSingleItem();
+
+        note.IsWrong.ShouldBeFalse();
+        note.What.ShouldStartWith($"RegistryMirror gpu: {setting} opens private images");
+    }
+
+    [Fact]
+    public void Ignored_credentials_open_nothing_with_Refuse()
+    {
+        var upstream = new UpstreamSpec { PullCredentials = PullCredentialsMode.Ignore };
+
+        Find(PoolOf("gpu", 1) with { Spec = new() { PrivateImages = PrivateImages.Refuse, Upstream = upstream } }).ShouldBeEmpty();
+    }
+
+    [Theory]
     [InlineData("1 node(s) didn't have free ports for the requested pod ports.", 5, true)]
     [InlineData("1 node(s) didn't have free ports for the requested pod ports.", 100, false)]
     [InlineData("1 node(s) didn't match Pod's node affinity/selector.", 5, false)]

@@ -7,9 +7,6 @@ namespace Peili.Operator.Tests.RealNodes;
 /// <summary>The life of a cluster with three pools, on nodes that discard layers. Each step is followed by an outage.</summary>
 public sealed class PoolLifeTests
 {
-    private const string Verified = """{"privateImages":"Verified"}""";
-    private const string Warning = "IneffectiveSetting: spec.privateImages differs between RegistryMirror spot and gpu, system";
-
     [Fact]
     public async Task Pools_come_and_go_and_nodes_move_without_a_lost_or_silently_opened_image()
     {
@@ -20,24 +17,22 @@ public sealed class PoolLifeTests
         await LabelAsync("gpu", names[1], names[2]);
         await LabelAsync("spot", names[3]);
         await cluster.InstallAsync();
-        await PoolScene.ApplyPoolAsync(cluster, "system", Verified);
+        await PoolScene.ApplyPoolAsync(cluster, "system", "{}");
         await PoolScene.WaitForPoolsAsync(cluster, "system", "system", "system", "system");
         var scene = await PoolScene.FillAsync(cluster);
         var before = await scene.PullInOutageAsync();
         before.ShouldBe(names.SelectMany(node => new[] { $"{node}: public image", $"{node}: private image", $"{node}: loaded image" }));
 
-        // The holders move to a pool that repeats the setting.
-        await PoolScene.ApplyPoolAsync(cluster, "gpu", Verified);
+        // The holders move to another pool.
+        await PoolScene.ApplyPoolAsync(cluster, "gpu", "{}");
         await CheckAsync("system", "gpu", "gpu", "system");
 
-        // A pool without it opens the private image.
-        await PoolScene.ApplyPoolAsync(cluster, "spot", "{}");
-        await PoolScene.WaitForPoolsAsync(cluster, "system", "gpu", "gpu", "spot");
-        (await ReadStatusAsync()).ShouldContain(Warning);
-        (await scene.PullInOutageAsync()).ShouldBe([.. before, $"{names[3]}: {PoolScene.WithoutSecret}"], ignoreOrder: true);
+        // A pool that chooses Serve opens no image of the others, and still gets the private one with its secret.
+        await PoolScene.ApplyPoolAsync(cluster, "spot", """{"privateImages":"Serve"}""");
+        await CheckAsync("system", "gpu", "gpu", "spot");
 
-        // It is corrected, and gets the holder of the private image.
-        await PoolScene.ApplyPoolAsync(cluster, "spot", """{"privateImages":"Verified","upstreamFallback":false}""");
+        // It returns to the default, and gets the holder of the private image.
+        await PoolScene.ApplyPoolAsync(cluster, "spot", """{"upstreamFallback":false}""");
         await LabelAsync("spot", names[2]);
         await CheckAsync("system", "gpu", "spot", "spot");
 
@@ -49,7 +44,7 @@ public sealed class PoolLifeTests
         await CheckAsync("system", "system", "system", "system");
         var warnings = await cluster.KubectlAsync(
             "get", "events", "-A", "--field-selector=involvedObject.kind=RegistryMirror,type=Warning", "-o", "jsonpath={.items[*].reason}");
-        warnings.Split(' ').Except(["UpstreamDown"]).ShouldBe(["IneffectiveSetting"]);
+        warnings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Except(["UpstreamDown"]).ShouldBeEmpty();
 
         // Peili is uninstalled while the holders move. It deletes spot before system, which can move them once more.
         await LabelAsync("spot", names[1], names[2], names[3]);

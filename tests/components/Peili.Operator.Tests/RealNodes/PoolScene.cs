@@ -13,7 +13,7 @@ namespace Peili.Operator.Tests.RealNodes;
 /// <summary>A cluster with pools, and three images: a public and a private one with one holder each, and a loaded one with two.</summary>
 internal sealed class PoolScene(RealCluster cluster, PoolScene.Held app, PoolScene.Held secret, PoolScene.Held model)
 {
-    public const string WithoutSecret = "private image without its secret";
+    private const string WithoutSecret = "private image without its secret";
 
     private static readonly NetworkCredential s_login = new("node", "secret");
 

@@ -109,8 +109,29 @@ public sealed class AgentDaemonSetTests
         var pod = Pod(Render("kubeadm"));
 
         Arguments(pod).ShouldNotContain(argument => argument.StartsWith("--containerd-config", StringComparison.Ordinal));
-        Arguments(pod).ShouldNotContain(argument => argument.StartsWith("--private-images", StringComparison.Ordinal), "spec.agent.image may be an older release");
         pod["hostPID"]!.GetValue<bool>().ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(null, ResolveTags.WhenUpstreamDown, "--public-image=quay.io")]
+    [InlineData(null, ResolveTags.Always, "")]
+    [InlineData(PrivateImages.Serve, ResolveTags.WhenUpstreamDown, "--private-images=Serve")]
+    [InlineData(PrivateImages.Verified, ResolveTags.WhenUpstreamDown, "--private-images=Verified --public-image=quay.io")]
+    public void Private_images_are_passed_if_set_and_public_ones_if_effective(PrivateImages? value, ResolveTags tags, string expected)
+    {
+        var spec = new RegistryMirrorSpec { PrivateImages = value, ResolveTags = tags, PublicImages = ["quay.io"] };
+
+        var arguments = Arguments(Pod(Render("kubeadm", spec))).Where(one => one.Split('=')[0] is "--private-images" or "--public-image");
+
+        string.Join(' ', arguments).ShouldBe(expected);
+    }
+
+    [Fact]
+    public void Agent_gets_the_name_of_its_pool_as_a_variable()
+    {
+        var variables = Container(Pod(Render("kubeadm")))["env"]!.AsArray();
+
+        ((string?)variables.Single(variable => (string?)variable!["name"] == "PEILI_POOL")!["value"]).ShouldBe("default");
     }
 
     [Fact]

@@ -10,38 +10,21 @@ namespace Peili.Operator.Tests.Settings;
 /// <summary>What the status of the pool <c>gpu</c> reports, given its spec and that of the pool <c>default</c>.</summary>
 public sealed class PoolComparisonTests
 {
-    private const string Verified = """{"privateImages":"Verified"}""";
+    private const string Serve = """{"privateImages":"Serve"}""";
+    private const string Always = """{"resolveTags":"Always"}""";
+    private const string Ignore = """{"upstream":{"pullCredentials":"Ignore"}}""";
     private const string Refuse = """{"privateImages":"Refuse"}""";
     private const string Cache = """{"additionalMirrors":[{"url":"https://cache.test"}]}""";
 
     [Theory]
-    [InlineData("{}", Verified, "spec.privateImages", "Set it to Verified in gpu.")]
     [InlineData("{}", Refuse, "spec.privateImages", "Set it to Refuse in gpu.")]
-    [InlineData(Verified, Refuse, "spec.privateImages", "a pull secret that may be revoked")]
-    [InlineData("""{"resolveTags":"Never"}""", Verified, "spec.privateImages", "without a pull secret")]
-    [InlineData("{}", """{"privateImages":"Refuse","publicImages":["quay.io"]}""", "spec.privateImages", "with the same publicImages")]
-    [InlineData("""{"privateImages":"Refuse","publicImages":["quay.io"]}""", Refuse, "spec.publicImages", "images of quay.io")]
+    [InlineData(Serve, Refuse, "spec.privateImages", "a pull secret that may be revoked")]
+    [InlineData(Always, Serve, "spec.resolveTags", "Set it to WhenUpstreamDown in gpu.")]
+    [InlineData(Always, Ignore, "spec.resolveTags", "even while the registry is up")]
+    [InlineData("""{"privateImages":"Serve","upstreamFallback":false}""", Serve, "spec.upstreamFallback", "spec.privateImages: Verified")]
     [InlineData(
-        """{"privateImages":"Verified","publicImages":["quay.io/a","quay.io/team"]}""",
-        """{"privateImages":"Verified","publicImages":["quay.io/a","quay.io/team/app"]}""",
-        "spec.publicImages",
-        "images of quay.io/team from")]
-    [InlineData(
-        """{"privateImages":"Refuse","publicImages":["ecr.test"]}""",
-        """{"privateImages":"Refuse","upstream":{"nodeCredentials":["ecr.test"]}}""",
-        "spec.publicImages",
-        "ecr.test")]
-    [InlineData(
-        """{"privateImages":"Verified","upstream":{"nodeCredentials":["ecr.test"]}}""",
-        Verified,
-        "spec.upstream.nodeCredentials",
-        "ecr.test")]
-    [InlineData("""{"resolveTags":"Always"}""", "{}", "spec.resolveTags", "Set it to WhenUpstreamDown in gpu.")]
-    [InlineData("""{"resolveTags":"Always"}""", Verified, "spec.privateImages spec.resolveTags", "even while the registry is up")]
-    [InlineData("""{"upstreamFallback":false}""", "{}", "spec.upstreamFallback", "spec.privateImages: Verified")]
-    [InlineData(
-        """{"upstreamFallback":false,"additionalMirrors":[{"url":"https://cache.test","registries":["quay.io"]}]}""",
-        "{}",
+        """{"privateImages":"Serve","upstreamFallback":false,"additionalMirrors":[{"url":"https://a.test","registries":["quay.io"]}]}""",
+        Serve,
         "spec.upstreamFallback",
         "even while the registry is up")]
     public void Pool_that_opens_private_images_is_degraded(string gpu, string other, string fields, string text)
@@ -64,7 +47,9 @@ public sealed class PoolComparisonTests
         """{"additionalMirrors":[{"url":"https://cache.test","registries":["quay.io"]}]}""", Cache, "spec.additionalMirrors", "cache")]
     [InlineData("{}", """{"upstream":{"reportPulls":["harbor.test"]}}""", "spec.upstream.reportPulls", "harbor.test")]
     [InlineData(
-        """{"privateImages":"Refuse","upstream":{"pullCredentials":"Ignore"}}""", Verified, "spec.upstream.pullCredentials", "to Use")]
+        """{"privateImages":"Refuse","upstream":{"pullCredentials":"Ignore"}}""", "{}", "spec.upstream.pullCredentials", "to Use")]
+    [InlineData(Ignore, Refuse, "spec.upstream.pullCredentials", "get no private image from the other nodes")]
+    [InlineData(Always, "{}", "spec.resolveTags", "get no private image from the other nodes")]
     [InlineData("""{"keepLayers":{"mode":"Disabled"}}""", "{}", "spec.keepLayers.mode", "to Enabled")]
     [InlineData("{}", """{"loadedImages":{"prefixes":["corp.test/team"]}}""", "spec.loadedImages.prefixes", "corp.test/team")]
     [InlineData("{}", """{"loadedImages":{"maxSize":"100Gi"}}""", "spec.loadedImages.maxSize", "Set it to 100Gi")]
@@ -80,18 +65,18 @@ public sealed class PoolComparisonTests
     }
 
     [Theory]
-    [InlineData(Verified, Verified)]
-    [InlineData(Verified, "{}")]
-    [InlineData("""{"mode":"Inspect"}""", Verified)]
-    [InlineData("{}", """{"mode":"Inspect","privateImages":"Verified"}""")]
+    [InlineData(Serve, "{}")]
+    [InlineData("{}", Serve)]
+    [InlineData(Refuse, "{}")]
+    [InlineData("""{"mode":"Inspect"}""", Refuse)]
+    [InlineData("{}", """{"mode":"Inspect","privateImages":"Refuse"}""")]
     [InlineData("""{"resolveTags":"Never"}""", "{}")]
-    [InlineData("""{"resolveTags":"Always"}""", """{"upstreamFallback":false}""")]
-    [InlineData("""{"privateImages":"Verified","upstreamFallback":false}""", Verified)]
+    [InlineData(Always, """{"privateImages":"Serve","upstreamFallback":false}""")]
+    [InlineData("""{"upstreamFallback":false}""", Serve)]
+    [InlineData("""{"privateImages":"Serve","upstreamFallback":false}""", "{}")]
     [InlineData("""{"upstreamFallback":false,"additionalMirrors":[{"url":"https://Cache.test/"}]}""", Cache)]
-    [InlineData(
-        """{"privateImages":"Verified","publicImages":["library/redis","Quay.io/team","ecr.test/team"]}""",
-        """{"privateImages":"Verified","publicImages":["docker.io/library","quay.io"],"upstream":{"nodeCredentials":["ecr.test"]}}""")]
-    [InlineData("""{"privateImages":"Refuse","upstream":{"nodeCredentials":["ecr.test"]}}""", Refuse)]
+    [InlineData("""{"publicImages":["quay.io"],"upstream":{"nodeCredentials":["ecr.test"]}}""", "{}")]
+    [InlineData("""{"privateImages":"Refuse","publicImages":["quay.io"]}""", Refuse)]
     [InlineData("""{"loadedImages":{"maxSize":"20480Mi","drainTimeout":"1h"}}""", "{}")]
     [InlineData(
         """{"uploads":{"concurrent":32},"ports":{"peer":28951},"relay":{"mode":"Disabled"},"keepLayers":{"maxPercent":30}}""", "{}")]
@@ -108,7 +93,7 @@ public sealed class PoolComparisonTests
     {
         var node = (new Node(), FlavorCatalog.BuiltIn.Unknown, new NodeMirrorStatusStatus { Verdict = Verdict.NeedsConfiguration });
 
-        var degraded = DegradedOf("{}", Verified, node);
+        var degraded = DegradedOf("{}", Refuse, node);
 
         degraded.Reason.ShouldBe("IneffectiveSetting");
         degraded.Message.ShouldMatch("containerd needs configuration.*spec.privateImages");
@@ -117,7 +102,7 @@ public sealed class PoolComparisonTests
     [Fact]
     public void Pool_that_is_being_deleted_makes_no_promise()
     {
-        var deleted = MirrorOf("default", Verified);
+        var deleted = MirrorOf("default", Refuse);
         deleted = deleted with { Metadata = deleted.Metadata with { DeletionTimestamp = DateTimeOffset.UnixEpoch } };
 
         PoolComparison.Of(MirrorOf("gpu", "{}"), [deleted]).LostProtection.ShouldBeEmpty();
@@ -126,11 +111,11 @@ public sealed class PoolComparisonTests
     [Fact]
     public void Pools_with_the_same_setting_share_one_sentence()
     {
-        var others = Enumerable.Range(1, 7).Select(number => MirrorOf($"p{number}", Verified));
+        var others = Enumerable.Range(1, 7).Select(number => MirrorOf($"p{number}", Refuse));
 
         PoolComparison.Of(MirrorOf("gpu", "{}"), others).LostProtection.ShouldHaveSingleItem().ShouldBe(
             "spec.privateImages differs between RegistryMirror gpu and p1, p2, p3, p4, p5 and 2 more: in an outage, pods of gpu get the "
-            + "private images of all nodes without a pull secret. Set it to Verified in gpu.");
+            + "private images of all nodes with a pull secret that may be revoked. Set it to Refuse in gpu.");
     }
 
     private static string FieldsOf(IEnumerable<string> texts) => string.Join(' ', texts.Select(text => text.Split(' ')[0]));

@@ -28,7 +28,8 @@ public sealed class SettingsWithoutEffectTests
     }
 
     [Theory]
-    [InlineData("""{"publicImages":["quay.io"]}""", "spec.publicImages has no effect without spec.privateImages")]
+    [InlineData("""{"privateImages":"Serve","publicImages":["quay.io"]}""", "spec.publicImages has no effect without spec.privateImages")]
+    [InlineData("""{"resolveTags":"Always","publicImages":["quay.io"]}""", "spec.publicImages has no effect without spec.privateImages")]
     [InlineData("""{"mode":"Inspect","containerd":{"remediation":"Restart"}}""", "spec.containerd.remediation has no effect")]
     public void Field_of_a_feature_that_is_off_is_only_named(string spec, string text)
     {
@@ -43,6 +44,7 @@ public sealed class SettingsWithoutEffectTests
     [InlineData("""{"additionalMirrors":[{"url":"http://v2/hub"},{"url":"http://a/v2/"},{"url":"http://a/v2/hub/v2"}]}""")]
     [InlineData("""{"additionalMirrors":[{"url":"http://a/v2/hub","overridePath":true},{"url":"http://a/hub","overridePath":true}]}""")]
     [InlineData("""{"privateImages":"Refuse","publicImages":["Quay.io/team","library/redis"]}""")]
+    [InlineData("""{"publicImages":["quay.io"]}""")]
     [InlineData("""{"ports":{"metrics":28953},"metrics":{"mode":"Node"}}""")]
     public void Setting_that_can_work_is_not_reported(string spec) => DegradedOf(spec).Reason.ShouldBe("AsExpected");
 

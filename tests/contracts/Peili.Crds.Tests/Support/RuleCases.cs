@@ -28,7 +28,11 @@ public static class RuleCases
             ["""{"privateImages":"Refuse","resolveTags":"Always"}"""]),
         new(
             Messages.GrantsNeeded,
-            ["""{"privateImages":"Verified","resolveTags":"Never"}""", """{"upstream":{"pullCredentials":"Ignore"}}"""],
+            [
+                """{"privateImages":"Verified","resolveTags":"Never"}""",
+                """{"resolveTags":"Always"}""",
+                """{"upstream":{"pullCredentials":"Ignore"}}""",
+            ],
             [
                 """{"privateImages":"Verified","resolveTags":"Always"}""",
                 """{"privateImages":"Verified","upstream":{"pullCredentials":"Ignore"}}""",
