@@ -10,6 +10,11 @@ rules:
 - apiGroups: [peili.dev]
   resources: [registrymirrors/status]
   verbs: [patch]
+# The time of the schema's last change shows whether privateImages: Serve can be a stored default.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames: [registrymirrors.peili.dev]
+  verbs: [get]
 - apiGroups: [peili.dev]
   resources: [nodemirrorstatuses]
   verbs: [get, list, watch, create, patch, delete]

@@ -28,6 +28,14 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - registrymirrors.peili.dev
+  verbs:
+  - get
+- apiGroups:
   - peili.dev
   resources:
   - nodemirrorstatuses

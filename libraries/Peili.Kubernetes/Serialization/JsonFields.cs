@@ -17,6 +17,10 @@ public static class JsonFields
     public static JsonElement Field(this ApiObject item, string name) =>
         item?.Unknown is { } fields && fields.TryGetValue(name, out var field) ? field : default;
 
+    /// <summary>The entries of <c>managedFields</c>; none if a cache has dropped them.</summary>
+    public static IEnumerable<JsonElement> ManagedFields(this ObjectMeta metadata) =>
+        metadata?.Unknown is { } fields && fields.TryGetValue("managedFields", out var entries) ? entries.Items() : [];
+
     /// <summary>The items of an array field; none if it is missing or no array.</summary>
     public static IEnumerable<JsonElement> Items(this JsonElement element, string name) => element.Field(name).Items();
 

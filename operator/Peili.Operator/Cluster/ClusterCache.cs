@@ -25,7 +25,7 @@ internal sealed class ClusterCache
     {
         var ours = new ListOptions { Namespace = options.Namespace, LabelSelector = AgentSelector };
         var replicas = new ListOptions { Namespace = options.Namespace, LabelSelector = OperatorSelector };
-        Mirrors = Add(new Informer<RegistryMirror>(client, CrdKinds.RegistryMirror, Of(new ListOptions()), Trim));
+        Mirrors = Add(new Informer<RegistryMirror>(client, CrdKinds.RegistryMirror, Of(new ListOptions()), TrimMirror));
         Nodes = Add(new Informer<Node>(client, Kinds.Node, Of(new ListOptions()), TrimNode));
         Statuses = Add(new Informer<NodeMirrorStatus>(client, CrdKinds.NodeMirrorStatus, Of(new ListOptions()), Trim));
         DaemonSets = Add(new Informer<DaemonSet>(client, Kinds.DaemonSet, Of(ours), Trim));
@@ -121,6 +121,9 @@ internal sealed class ClusterCache
     /// <summary>The affinity only names the node of a pod that is not scheduled.</summary>
     private static Pod TrimPod(Pod pod) =>
         Trim(AgentFlags.DropOthers(pod.Spec is { NodeName: not null } spec ? pod with { Spec = spec with { Affinity = null } } : pod));
+
+    /// <summary>The managed fields show whether a value was chosen, or is a default.</summary>
+    private static RegistryMirror TrimMirror(RegistryMirror mirror) => mirror with { Unknown = null };
 
     private static Node TrimNode(Node node) => Trim(node with { FieldManagers = node.FieldManagers });
 

@@ -12,6 +12,12 @@ internal static class EventReasons
     /// <remarks>Apply the manifests of this version, or repair the webhook in the message.</remarks>
     public const string StatusRefused = nameof(StatusRefused);
 
+    /// <summary>
+    /// On a RegistryMirror: the operator removed <c>privateImages: Serve</c>, which the API server had stored as a default.
+    /// </summary>
+    /// <remarks>To keep private images open to every pod in an outage, set the field again.</remarks>
+    public const string DefaultRemoved = nameof(DefaultRemoved);
+
     /// <summary>On an ImageSet: a tag has a new digest, which the nodes now pull.</summary>
     public const string TagMoved = nameof(TagMoved);
 

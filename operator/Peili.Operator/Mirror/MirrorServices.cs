@@ -24,6 +24,8 @@ internal static class MirrorServices
         services.AddSingleton<Remediation>();
         services.AddSingleton<MissingPods>();
         services.AddSingleton<MirrorAgents>();
+        services.AddSingleton<MirrorDefinition>();
+        services.AddSingleton<ServeMigration>();
         services.AddSingleton<MirrorObserver>();
         services.AddSingleton<MirrorStatusWriter>();
         services.AddController<MirrorController, MirrorWatches>("mirror", workers: 1);

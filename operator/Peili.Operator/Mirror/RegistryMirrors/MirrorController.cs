@@ -9,6 +9,7 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 internal sealed partial class MirrorController(
     ClusterWriter writer,
     MirrorObserver observer,
+    ServeMigration migration,
     MirrorAgents agents,
     Remediation remediation,
     MirrorStatusWriter statuses,
@@ -37,7 +38,7 @@ internal sealed partial class MirrorController(
         {
             await pass.TryAsync(AddFinalizerAsync, cancellationToken);
         }
-        else if (MirrorState.MayChange(mirror))
+        else if (MirrorState.MayChange(mirror) && await pass.TryAsync(migration.RunAsync, cancellationToken))
         {
             await pass.TryAsync(agents.ApplyAsync, cancellationToken);
             await pass.TryAsync(RemediateAsync, cancellationToken);

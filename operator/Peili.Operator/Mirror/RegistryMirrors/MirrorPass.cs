@@ -9,7 +9,7 @@ namespace Peili.Operator.Mirror.RegistryMirrors;
 /// <summary>One reconcile of a RegistryMirror: the inputs of its steps, and the results that they leave for the status.</summary>
 internal sealed class MirrorPass
 {
-    public required RegistryMirror Mirror { get; init; }
+    public required RegistryMirror Mirror { get; set; }
 
     public string Name => Mirror.Key.Name;
 

@@ -25,6 +25,9 @@ public sealed class SharedControlPlane : IAsyncLifetime
         return _starting ??= StartAsync(server);
     }
 
+    /// <summary>The server behind the API, for clients that send protobuf, such as Helm. The front forwards only text.</summary>
+    public Task<ControlPlane> GetServerAsync() => _server.GetAsync();
+
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
