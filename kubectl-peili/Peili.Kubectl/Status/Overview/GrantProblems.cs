@@ -19,11 +19,11 @@ internal static class GrantProblems
     private static IEnumerable<Problem> Find(RegistryMirror mirror, NodeMirrorStatus[] nodes)
     {
         var name = $"RegistryMirror {mirror.Metadata.Name}";
-        var isVerified = mirror.Spec?.PrivateImages == PrivateImages.Verified;
+        var isVerified = mirror.Spec?.EffectivePrivateImages == PrivateImages.Verified;
         var grants = nodes.Select(node => node.Status?.Grants).OfType<GrantsStatus>().ToList();
 
         var ungranted = grants.SelectMany(ListUngranted).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
-        if (ungranted.Count > 0 && mirror.Spec?.PrivateImages != PrivateImages.Refuse)
+        if (ungranted.Count > 0 && mirror.Spec?.EffectivePrivateImages != PrivateImages.Refuse)
         {
             var names = string.Join(", ", ungranted.Take(MaxNames)) + (ungranted.Count > MaxNames ? " and others" : "");
             var effect = isVerified ? "the nodes refuse them" : "privateImages: Verified would refuse them";
