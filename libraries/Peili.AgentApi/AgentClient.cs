@@ -95,6 +95,16 @@ public sealed class AgentClient : IDisposable
     public Task LoadAsync(AgentEndpoint agent, LoadRequest request, CancellationToken cancellationToken) =>
         CallAsync(agent, AgentMethods.Load, request, LoadReply.Parser, cancellationToken);
 
+    /// <summary>Begins the provider check of a repository that the agent's status lists.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
+    public Task<BeginCheckReply> BeginCheckAsync(AgentEndpoint agent, BeginCheckRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.BeginCheck, request, BeginCheckReply.Parser, cancellationToken);
+
+    /// <summary>Sends the result of a provider check.</summary>
+    /// <exception cref="AgentUnreachableException">It does not answer, or refuses the request.</exception>
+    public Task<EndCheckReply> EndCheckAsync(AgentEndpoint agent, EndCheckRequest request, CancellationToken cancellationToken) =>
+        CallAsync(agent, AgentMethods.EndCheck, request, EndCheckReply.Parser, cancellationToken);
+
     /// <inheritdoc/>
     public void Dispose() => _current?.Http.Dispose();
 

@@ -27,6 +27,12 @@ public static class AgentMethods
     /// <summary>Of <see cref="LoadRequest"/>.</summary>
     public const string Load = "/peili/v1/Load";
 
+    /// <summary>Of <see cref="BeginCheckRequest"/>.</summary>
+    public const string BeginCheck = "/peili/v1/BeginCheck";
+
+    /// <summary>Of <see cref="EndCheckRequest"/>.</summary>
+    public const string EndCheck = "/peili/v1/EndCheck";
+
     /// <summary>
     /// The header that names the node which a call is for. The agent of another node answers 409, with its own name in this header.
     /// The name is percent-encoded.

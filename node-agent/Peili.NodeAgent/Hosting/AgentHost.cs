@@ -8,6 +8,7 @@ using Peili.NodeAgent.Features.ImageSets;
 using Peili.NodeAgent.Features.LoadedImages;
 using Peili.NodeAgent.Features.Page;
 using Peili.NodeAgent.Features.Placing;
+using Peili.NodeAgent.Features.ProviderChecks;
 using Peili.NodeAgent.Mirror;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
 using Peili.NodeAgent.Status;
@@ -31,6 +32,7 @@ internal static class AgentHost
         services.AddBootstrap(options.Bootstrap);
         services.AddPage();
         services.AddCoverage();
+        services.AddProviderChecks(options);
         replace?.Invoke(services);
     });
 
