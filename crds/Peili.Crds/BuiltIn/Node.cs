@@ -88,6 +88,11 @@ internal sealed record Node : ApiObject
     /// <summary>Whether its kubelet does not answer, so that no pod would start there.</summary>
     public bool IsUnreachable => Taints.Any(taint => taint.Key == "node.kubernetes.io/unreachable");
 
+    /// <summary>True if the arguments of k3s name a credential provider. Its kubelet has no command line of its own.</summary>
+    [JsonIgnore]
+    public bool NamesCredentialProvider => Metadata.Annotations?.GetValueOrDefault("k3s.io/node-args")
+        ?.Contains("image-credential-provider-", StringComparison.Ordinal) == true;
+
     /// <summary>True until a cloud controller, Karpenter or Cluster API has set its labels. Each removes its taint in that write.</summary>
     [JsonIgnore]
     public bool AwaitsLabels => Taints.Any(taint => taint.Key

@@ -60,6 +60,13 @@ internal static class EventReasons
     /// <remarks>Bring its nodes back, or load it again. If nothing needs it, run <c>kubectl peili unload IMAGE</c>.</remarks>
     public const string ImageLost = nameof(ImageLost);
 
+    /// <summary>
+    /// On a RegistryMirror: admission rejects or changes the pod that tests whether kubelet's credential provider can pull a repository.
+    /// In an outage, pods without secrets do not get that repository from the nodes.
+    /// </summary>
+    /// <remarks>Exempt the pods with the label <c>peili.dev/provider-check</c> from the policy. The operator retries.</remarks>
+    public const string ProviderCheckBlocked = nameof(ProviderCheckBlocked);
+
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
     public const string CleanedUp = nameof(CleanedUp);
 

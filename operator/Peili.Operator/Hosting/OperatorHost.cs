@@ -10,6 +10,7 @@ using Peili.Operator.Features.Delivery;
 using Peili.Operator.Features.ImageSets;
 using Peili.Operator.Features.LoadedImages;
 using Peili.Operator.Features.Page;
+using Peili.Operator.Features.ProviderChecks;
 using Peili.Operator.Mirror;
 
 namespace Peili.Operator.Hosting;
@@ -50,6 +51,7 @@ internal static class OperatorHost
         builder.Services.AddDelivery();
         builder.Services.AddImageSets();
         builder.Services.AddLoadedImages();
+        builder.Services.AddProviderChecks();
         builder.Services.AddPage(options);
 
         // Services stop in reverse order, so the controllers end before the informers that they read.

@@ -88,6 +88,14 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
     /// <summary>Its last list of loaded images. It holds each copy that it is to keep at once.</summary>
     public LoadRequest LoadList { get; private set; } = new();
 
+    /// <summary>The repositories that need a provider check. The holders of a pool share one instance, as they share results.</summary>
+    public ConcurrentDictionary<string, bool> DueChecks { get; set; } = new();
+
+    public ConcurrentQueue<EndCheckRequest> EndedChecks { get; } = [];
+
+    /// <summary>That of the last query.</summary>
+    public bool NamesProvider { get; private set; }
+
     /// <summary>Goes up when the members would hear of a change.</summary>
     public uint StatusVersion => (uint)_version;
 
@@ -149,10 +157,25 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
         Loading = new LoadingStatus { Version = request.Version, Copies = { copies } };
     }
 
+    public BeginCheckReply BeginCheck(BeginCheckRequest request) =>
+        new() { Image = DueChecks.ContainsKey(request.Repository) ? $"{request.Repository}@sha256:{new string('1', 64)}" : "" };
+
+    public EndCheckReply EndCheck(EndCheckRequest request)
+    {
+        if (request.Result != CheckResult.Void)
+        {
+            DueChecks.TryRemove(request.Image.Split('@')[0], out _);
+        }
+
+        EndedChecks.Enqueue(request);
+        return new EndCheckReply();
+    }
+
     public StatusReply Answer(StatusRequest request, Loaded loaded, int alive)
     {
         Asked++;
         Seeds = request.Seeds;
+        NamesProvider = request.NamesProvider;
         var reply = new StatusReply
         {
             Version = OperatorVersion.Current,
@@ -164,6 +187,7 @@ internal sealed class SimulatedAgent(string node, IPAddress address)
             HandsOver = HandsOver,
             Loaded = loaded,
             Loading = Loading,
+            ProviderChecks = { DueChecks.Keys },
             Zone = Zone,
             Address = $"{address}:29951",
             Check = new Check { Flavor = Flavor, Verdict = Verdict, ContainerdVersion = "1.7.24" },

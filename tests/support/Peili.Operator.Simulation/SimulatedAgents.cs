@@ -213,6 +213,10 @@ internal sealed class SimulatedAgents : IAsyncDisposable
             case AgentMethods.Load:
                 agent.Change(each => each.Load(LoadRequest.Parser.ParseFrom(body)));
                 return new LoadReply();
+            case AgentMethods.BeginCheck:
+                return agent.BeginCheck(BeginCheckRequest.Parser.ParseFrom(body));
+            case AgentMethods.EndCheck:
+                return agent.EndCheck(EndCheckRequest.Parser.ParseFrom(body));
             case AgentMethods.Acquire:
                 agent.Orders.Add("Acquire");
                 agent.HandsOver = false;

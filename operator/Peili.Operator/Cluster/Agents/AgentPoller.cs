@@ -132,6 +132,7 @@ internal sealed partial class AgentPoller(
         }
 
         var node = cache.Nodes.Items.GetValueOrDefault(new NamespacedName(null, agent.Node));
+        request.NamesProvider = node?.NamesCredentialProvider == true;
         var report = new AgentReport
         {
             Sequence = Interlocked.Increment(ref _queries),

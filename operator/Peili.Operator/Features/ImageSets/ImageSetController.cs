@@ -76,7 +76,8 @@ internal sealed class ImageSetController(
         registryOnly.Expire((set, node) => cache.Pods.Items.ContainsKey(new NamespacedName(options.Namespace, PullPod.NameOf(set, node))));
         var retryAfter = await staging.SendAsync(cancellationToken);
         var program = new NamespacedName(options.Namespace, PullPod.ProgramName);
-        if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program))
+        if (cache.ImageSets.Items.Count == 0 && cache.ConfigMaps.Items.ContainsKey(program)
+            && !cache.Pods.Items.Values.Any(PullPod.UsesProgram))
         {
             await writer.DeleteAsync(Kinds.ConfigMap, program, cancellationToken);
         }

@@ -27,7 +27,12 @@ internal sealed class ImageSetWatches(
         });
         cache.Pods.Subscribe(key =>
         {
-            if (cache.Pods.Items.GetValueOrDefault(key)?.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) is { } set)
+            if (cache.Pods.Items.GetValueOrDefault(key) is not { } pod)
+            {
+                // It may have been the last one that mounted the ConfigMap.
+                EnqueueShared();
+            }
+            else if (pod.Metadata.Labels?.GetValueOrDefault(PullPod.SetLabel) is { } set)
             {
                 queue.AddSoon(set);
             }

@@ -4,11 +4,12 @@ using System.Text.Json.Nodes;
 using Peili.Crds;
 using Peili.Crds.BuiltIn;
 using Peili.Kubernetes.Models;
+using Peili.Kubernetes.Rest;
 using Peili.Operator.Cluster.Manifests;
 
 namespace Peili.Operator.Features.ImageSets;
 
-/// <summary>The pod that has one node's kubelet pull images of an ImageSet.</summary>
+/// <summary>The pod that has one node's kubelet pull images, for an ImageSet or a provider check.</summary>
 internal static class PullPod
 {
     /// <summary>Names the ImageSet of a pod.</summary>
@@ -17,6 +18,7 @@ internal static class PullPod
     /// <summary>The ConfigMap with <see cref="ExitProgram"/>.</summary>
     public const string ProgramName = "peili-pull";
 
+    private const string NameLabel = "app.kubernetes.io/name";
     private const string Program = "exit";
     private const string ContainerPrefix = "image-";
 
@@ -47,10 +49,10 @@ internal static class PullPod
     /// <summary>The name of a pod's node.</summary>
     public static string NodeOf(Pod pod) => pod.Spec?.NodeName ?? "";
 
-    /// <summary>
-    /// Renders a pod. It goes with its ImageSet. The images are those of containers: admission policies do not see image volumes, and
-    /// kubelet pulls them all at once.
-    /// </summary>
+    /// <summary>Returns true for a pod that mounts the ConfigMap.</summary>
+    public static bool UsesProgram(Pod pod) => pod.Metadata.Labels?.GetValueOrDefault(NameLabel) == ProgramName;
+
+    /// <summary>Renders the pod of a set. It goes with its ImageSet.</summary>
     /// <param name="set">The ImageSet.</param>
     /// <param name="node">The node.</param>
     /// <param name="pulls">The images to pull, and how.</param>
@@ -58,42 +60,63 @@ internal static class PullPod
     /// <param name="agent">Settings of the node's agent pod: its labels and annotations, which policies may require.</param>
     public static JsonObject Render(ImageSet set, Node node, PodProgress pulls, string inNamespace, AgentSpec agent)
     {
-        var pod = Manifest.Read("imagepull.yaml").Named(inNamespace, NameOf(set.Metadata.Name!, node.Name), (SetLabel, set.Metadata.Name!));
-        var metadata = pod["metadata"]!;
-        metadata["labels"]!["app.kubernetes.io/name"] = ProgramName;
-
-        // kubectl drain and Cluster Autoscaler stop at pods that nobody would create again.
-        metadata["annotations"] = new JsonObject { ["cluster-autoscaler.kubernetes.io/safe-to-evict"] = "true" };
-        AgentPod.Mark(pod, agent);
-        metadata["ownerReferences"] = new JsonArray(new JsonObject
-        {
-            ["apiVersion"] = CrdKinds.ImageSet.ApiVersion,
-            ["kind"] = CrdKinds.ImageSet.Kind,
-            ["name"] = set.Metadata.Name,
-            ["uid"] = set.Metadata.Uid,
-            ["controller"] = true,
-        });
-        var spec = pod["spec"]!;
-        spec["nodeName"] = node.Name;
-        var container = spec["containers"]![0]!;
-        spec["containers"] = new JsonArray([.. pulls.Images.Select(image =>
-        {
-            var asksRegistry = ImageReferences.MayMove(set.Spec, image) || pulls.Checks.Contains(image) || pulls.Verifies.Contains(image);
-            var pulled = container.DeepClone();
-            pulled["name"] = ContainerOf(image);
-            pulled["image"] = pulls.ByDigest.GetValueOrDefault(image, image);
-            pulled["imagePullPolicy"] = asksRegistry ? "Always" : "IfNotPresent";
-            return pulled;
-        })]);
-        spec["volumes"]![0]!["configMap"]!["items"] = new JsonArray(new JsonObject { ["key"] = node.Architecture, ["path"] = Program });
+        var containers = pulls.Images.Select(image => (
+            Name: ContainerOf(image),
+            Image: pulls.ByDigest.GetValueOrDefault(image, image),
+            AsksRegistry: ImageReferences.MayMove(set.Spec, image) || pulls.Checks.Contains(image) || pulls.Verifies.Contains(image)));
+        var key = new NamespacedName(inNamespace, NameOf(set.Key.Name, node.Name));
+        var pod = Render(key, (SetLabel, set.Key.Name), node, containers, agent);
+        SetOwner(pod, CrdKinds.ImageSet, set);
         string[] secrets = [.. set.Spec.ImagePullSecrets.Select(secret => secret.Name)];
         if (secrets.Length > 0)
         {
-            spec["imagePullSecrets"] = new JsonArray([.. secrets.Select(secret => new JsonObject { ["name"] = secret })]);
+            pod["spec"]!["imagePullSecrets"] = new JsonArray([.. secrets.Select(secret => new JsonObject { ["name"] = secret })]);
         }
 
         return pod;
     }
+
+    /// <summary>
+    /// Renders a pod without secrets. The images are those of containers: admission policies do not see image volumes, and kubelet pulls
+    /// them all at once.
+    /// </summary>
+    public static JsonObject Render(
+        NamespacedName key,
+        (string Key, string Value) label,
+        Node node,
+        IEnumerable<(string Name, string Image, bool AsksRegistry)> containers,
+        AgentSpec agent)
+    {
+        var pod = Manifest.Read("imagepull.yaml").Named(key.Namespace!, key.Name, label, (NameLabel, ProgramName));
+
+        // kubectl drain and Cluster Autoscaler stop at pods that nobody would create again.
+        pod["metadata"]!["annotations"] = new JsonObject { ["cluster-autoscaler.kubernetes.io/safe-to-evict"] = "true" };
+        AgentPod.Mark(pod, agent);
+        var spec = pod["spec"]!;
+        spec["nodeName"] = node.Name;
+        var template = spec["containers"]![0]!;
+        spec["containers"] = new JsonArray([.. containers.Select(container =>
+        {
+            var pulled = template.DeepClone();
+            pulled["name"] = container.Name;
+            pulled["image"] = container.Image;
+            pulled["imagePullPolicy"] = container.AsksRegistry ? "Always" : "IfNotPresent";
+            return pulled;
+        })]);
+        spec["volumes"]![0]!["configMap"]!["items"] = new JsonArray(new JsonObject { ["key"] = node.Architecture, ["path"] = Program });
+        return pod;
+    }
+
+    /// <summary>Has Kubernetes delete a rendered pod with its owner.</summary>
+    public static void SetOwner<T>(JsonObject pod, ResourceKind<T> kind, T owner)
+        where T : ApiObject => pod["metadata"]!["ownerReferences"] = new JsonArray(new JsonObject
+        {
+            ["apiVersion"] = kind.ApiVersion,
+            ["kind"] = kind.Kind,
+            ["name"] = owner.Metadata.Name,
+            ["uid"] = owner.Metadata.Uid,
+            ["controller"] = true,
+        });
 
     /// <summary>Reads the reference that a pod was admitted with for an image; empty if it is the one in the spec.</summary>
     /// <param name="pod">The whole pod.</param>
