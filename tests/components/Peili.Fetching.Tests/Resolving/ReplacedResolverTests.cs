@@ -32,7 +32,8 @@ public sealed class ReplacedResolverTests
         });
 
     [Fact]
-    public Task Without_the_files_and_without_probes_a_failure_is_no_outage() => ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
+    public Task Without_the_files_and_without_probes_a_failure_is_no_outage() =>
+        ResolutionScene.WithoutGrants(Url).RunAsync(async (scene, node, _) =>
     {
         node.ResolverMounts = MountState.Detached;
         node.ReadsNodeFiles = false;

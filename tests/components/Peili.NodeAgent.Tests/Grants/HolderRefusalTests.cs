@@ -3,7 +3,7 @@ using Peili.NodeAgent.Tests.Support;
 
 namespace Peili.NodeAgent.Tests.Grants;
 
-/// <summary>Unless it has <c>Serve</c>, a holder refuses a pull without a grant. Here it has no grant of its own, not even for imports.</summary>
+/// <summary>Unless it has <c>Serve</c>, a holder refuses a pull without a grant. This one records none, not even for imports.</summary>
 public sealed class HolderRefusalTests(Nodes nodes)
 {
     [Fact]

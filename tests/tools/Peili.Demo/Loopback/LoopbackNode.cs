@@ -96,7 +96,7 @@ internal sealed class LoopbackNode(string name, Workspace workspace, ContainerdI
             cancellationToken);
     }
 
-    /// <summary>Waits until <c>locate</c> on this node names the holder, for the image's tag and each of its blobs, and finds its grant.</summary>
+    /// <summary>Waits until this node finds the image's tag and each of its blobs at the holder, and finds its grant.</summary>
     public async Task WaitAnnouncedAsync(LoopbackNode holder, PushedImage image, CancellationToken cancellationToken)
     {
         foreach (var reference in image.References)

@@ -27,7 +27,7 @@ internal sealed partial class GrantExchange(
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>A pull waits for a few holders. It gives the others this long once it has the list of one, which may be this node.</summary>
+    /// <summary>Of a few holders, the others get this long once one has given its list. That may be this node.</summary>
     private static readonly TimeSpan s_grace = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the name under which the directory has the holders of a repository. No image has such a name.</summary>

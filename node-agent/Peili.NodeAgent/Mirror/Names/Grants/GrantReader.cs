@@ -12,7 +12,7 @@ internal sealed class GrantReader(
 {
     /// <summary>Returns what the grants say of a request's credentials. The lists in the options do not count.</summary>
     /// <param name="request">The pull's request.</param>
-    /// <param name="findDigest">Returns the image that the nodes would serve. Called only if the pull's grants are for single images.</param>
+    /// <param name="findDigest">Returns the image that the nodes would serve. Called only for grants of single images.</param>
     /// <param name="isThorough">True if the pull fails without a grant.</param>
     /// <param name="cancellationToken">Ends the requests to other holders.</param>
     public async Task<Permit> CheckAsync(
