@@ -12,6 +12,12 @@ internal static class EventReasons
     /// <remarks>Apply the manifests of this version, or repair the webhook in the message.</remarks>
     public const string StatusRefused = nameof(StatusRefused);
 
+    /// <summary>
+    /// On a RegistryMirror: the operator removed <c>privateImages: Serve</c>, which the API server had stored as a default.
+    /// </summary>
+    /// <remarks>To keep private images open to every pod in an outage, set the field again.</remarks>
+    public const string DefaultRemoved = nameof(DefaultRemoved);
+
     /// <summary>On an ImageSet: a tag has a new digest, which the nodes now pull.</summary>
     public const string TagMoved = nameof(TagMoved);
 
@@ -59,6 +65,13 @@ internal static class EventReasons
     /// <summary>On a LoadedImage: for 30 seconds, no node whose agent responds has had a copy.</summary>
     /// <remarks>Bring its nodes back, or load it again. If nothing needs it, run <c>kubectl peili unload IMAGE</c>.</remarks>
     public const string ImageLost = nameof(ImageLost);
+
+    /// <summary>
+    /// On a RegistryMirror: admission rejects or changes the pod that tests whether kubelet's credential provider can pull a repository.
+    /// In an outage, pods without secrets do not get that repository from the nodes.
+    /// </summary>
+    /// <remarks>Exempt the pods with the label <c>peili.dev/provider-check</c> from the policy. The operator retries.</remarks>
+    public const string ProviderCheckBlocked = nameof(ProviderCheckBlocked);
 
     /// <summary>On a Node: its agent was gone when the node was released, so a pod restored the hosts files.</summary>
     public const string CleanedUp = nameof(CleanedUp);

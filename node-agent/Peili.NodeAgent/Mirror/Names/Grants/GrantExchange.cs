@@ -27,7 +27,7 @@ internal sealed partial class GrantExchange(
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>A pull waits for a few holders. It gives the others this long once it has the list of one, which may be this node.</summary>
+    /// <summary>Of a few holders, the others get this long once one has given its list. That may be this node.</summary>
     private static readonly TimeSpan s_grace = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns the name under which the directory has the holders of a repository. No image has such a name.</summary>
@@ -105,15 +105,15 @@ internal sealed partial class GrantExchange(
         IEnumerable<Peer> holders, GrantList list, bool waitsForAll, CancellationToken cancellationToken)
     {
         var asked = holders.Select(holder => AskAsync(holder, list, cancellationToken)).ToList();
-        Task all = Task.WhenAll(asked);
+        Task ended = Task.WhenAll(asked);
         if (waitsForAll)
         {
-            await all;
+            await ended;
         }
         else
         {
             await (store.Holds(list.Repository) ? Task.CompletedTask : WaitForReplyAsync(asked));
-            await all.WaitAsync(s_grace, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ended.WaitAsync(s_grace, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         var replies = await Task.WhenAll(asked.Where(reply => reply.IsCompleted));
