@@ -29,7 +29,7 @@ public sealed partial class ReasonTests
 
         // Kinds and values of Kubernetes
         "ConfigMap", "DaemonSet", "Event", "Namespace", "Node", "NodeMirrorStatus", "Pod", "Secret", "Service", "ServiceAccount",
-        "PodDisruptionBudget",
+        "PodDisruptionBudget", "CustomResourceDefinition",
         "Job", "ReplicaSet", "StatefulSet", "OutOf",
         "Always", "IfNotPresent", "Never", "InternalIP", "ExternalIP", "Opaque", "Helm", "ToBeDeletedByClusterAutoscaler",
 
