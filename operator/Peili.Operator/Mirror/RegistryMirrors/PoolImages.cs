@@ -47,16 +47,9 @@ internal static class PoolImages
             yield return new("spec.upstream.reportPulls", effect, add);
         }
 
-        if (other.EffectivePrivateImages == PrivateImages.Verified && own.Upstream.PullCredentials == PullCredentialsMode.Ignore)
+        if (!own.UsesGrants && ListEffectsOfNoGrants(pools).ToList() is [_, ..] effects)
         {
-            var effect = $"{name} records no grants, so in an outage the other pods are refused the images that only its nodes have";
-            yield return new("spec.upstream.pullCredentials", effect, $"Set it to Use in {name}");
-        }
-
-        var showsNoSecret = own is { EffectivePrivateImages: PrivateImages.Serve, UsesGrants: false };
-        if (showsNoSecret && other.EffectivePrivateImages != PrivateImages.Serve)
-        {
-            var effect = $"in an outage, pods of {name} get no private image from the other nodes, even with its pull secret";
+            var effect = $"in an outage, {string.Join(", and ", effects)}";
             yield return own.ResolveTags == ResolveTags.Always
                 ? new("spec.resolveTags", effect, $"Set it to {other.ResolveTags} in {name}")
                 : new("spec.upstream.pullCredentials", effect, $"Set it to Use in {name}");
@@ -100,6 +93,20 @@ internal static class PoolImages
         {
             var effect = $"a drain in {name} takes the last copy of a loaded image after {own.DrainTimeout}";
             yield return new("spec.loadedImages.drainTimeout", effect, $"Set it to {other.DrainTimeout} in {name}");
+        }
+    }
+
+    private static IEnumerable<string> ListEffectsOfNoGrants(PoolPair pools)
+    {
+        var (name, own, other) = pools;
+        if (own.EffectivePrivateImages == PrivateImages.Serve && other.EffectivePrivateImages != PrivateImages.Serve)
+        {
+            yield return $"pods of {name} get no private image from the other nodes, even with its pull secret";
+        }
+
+        if (other.EffectivePrivateImages == PrivateImages.Verified)
+        {
+            yield return $"the other pods are refused the images that only {name} has, because it records no grants";
         }
     }
 }

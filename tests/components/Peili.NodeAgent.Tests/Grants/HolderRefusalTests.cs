@@ -16,7 +16,7 @@ public sealed class HolderRefusalTests(Nodes nodes)
             {
                 PrivateImages = PrivateImages.Refuse,
                 ResolveTags = TagResolution.WhenUpstreamDown,
-                Upstream = new() { UsesPullCredentials = false },
+                Upstream = new() { UsesPullCredentials = false, NodeCredentials = ["registry.test"] },
             });
         const string Tag = "/v2/team/app/manifests/1?ns=registry.test";
 

@@ -50,6 +50,7 @@ public sealed class PoolComparisonTests
         """{"privateImages":"Refuse","upstream":{"pullCredentials":"Ignore"}}""", "{}", "spec.upstream.pullCredentials", "to Use")]
     [InlineData(Ignore, Refuse, "spec.upstream.pullCredentials", "get no private image from the other nodes")]
     [InlineData(Always, "{}", "spec.resolveTags", "get no private image from the other nodes")]
+    [InlineData(Always, "{}", "spec.resolveTags", "it records no grants")]
     [InlineData("""{"keepLayers":{"mode":"Disabled"}}""", "{}", "spec.keepLayers.mode", "to Enabled")]
     [InlineData("{}", """{"loadedImages":{"prefixes":["corp.test/team"]}}""", "spec.loadedImages.prefixes", "corp.test/team")]
     [InlineData("{}", """{"loadedImages":{"maxSize":"100Gi"}}""", "spec.loadedImages.maxSize", "Set it to 100Gi")]

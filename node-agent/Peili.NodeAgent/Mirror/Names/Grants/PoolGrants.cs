@@ -1,5 +1,6 @@
 using Peili.AgentApi;
 using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Mirror.Names.Grants;
 
@@ -15,9 +16,9 @@ internal sealed class PoolGrants(AgentOptions options, GrantUpdates updates, Tim
     /// <summary>The key of kubelet's credential providers.</summary>
     public GrantKey Provider { get; } = GrantKey.Of(GrantKind.Provider, options.Pool);
 
-    /// <summary>Returns true if the options let every pull have a repository.</summary>
+    /// <summary>Returns true if the options let every pull have a repository. With Refuse, only the public images count.</summary>
     public bool IsListed(string repository) => RepositoryPrefix.AnyMatches(options.PublicImages, repository)
-        || RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, repository);
+        || (options.PrivateImages != PrivateImages.Refuse && RepositoryPrefix.AnyMatches(options.Upstream.NodeCredentials, repository));
 
     /// <summary>Returns true if a repository is public, listed, or open through containerd's own credentials.</summary>
     public bool IsOpen(GrantList list) => list.IsPublic() || IsListed(list.Repository) || list.FindValid(NodeAccount.Id) is not null;
