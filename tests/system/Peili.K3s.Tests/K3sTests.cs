@@ -197,6 +197,7 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
         var image = await PublishAsync();
         await _cluster.PullAsync(Server, image, Cancellation);
         await WaitUntilMirroredAsync(node);
+        await _cluster.WaitForGrantAsync(image, Cancellation);
         await _cluster.Upstream.Container.StopAsync(Cancellation);
         try
         {
@@ -211,7 +212,8 @@ public sealed class K3sTests(SharedK3s shared) : IClassFixture<SharedK3s>, IAsyn
     private async Task<string> PublishAsync(string registry = K3sRegistry.Name)
     {
         var seed = Interlocked.Increment(ref s_images);
-        return $"{registry}/{await _cluster.PublishAsync(new ImageRecipe { Seed = seed }, $"team/app{seed}", Cancellation)}";
+        var image = await _cluster.PublishAsync(new ImageRecipe { Seed = seed }, K3sRegistry.Name, $"team/app{seed}", Cancellation);
+        return $"{registry}/{image}";
     }
 
     private async Task RestartServerAsync(string edit)

@@ -11,7 +11,7 @@ using Testcontainers.K3s;
 
 namespace Peili.Demo.K3s;
 
-/// <summary>k3s in containers: a server, agents that joined it, and an upstream registry. Disposing removes all of them.</summary>
+/// <summary>k3s in containers: a server, agents that joined it, and upstream registries. Disposing removes all of them.</summary>
 internal sealed class K3sCluster : IAsyncDisposable
 {
     /// <summary>A second name of upstream, by a mirror in registries.yaml. k3s writes a hosts file for it at each start.</summary>
@@ -63,7 +63,7 @@ internal sealed class K3sCluster : IAsyncDisposable
         {
             await cluster._network.CreateAsync(cancellationToken);
             await cluster._pluginVolume.CreateAsync(cancellationToken);
-            await cluster.Upstream.Container.StartAsync(cancellationToken);
+            await Task.WhenAll(cluster.Upstream.Containers.Select(registry => registry.StartAsync(cancellationToken)));
             await cluster.StartServerAsync(cancellationToken);
             await cluster.ProvidePluginAsync(cancellationToken);
             await Task.WhenAll(Enumerable.Range(2, nodes - 1)
@@ -110,10 +110,10 @@ internal sealed class K3sCluster : IAsyncDisposable
     internal Task<string> KubectlAsync(string arguments, CancellationToken cancellationToken) =>
         _nodes[0].RunAsync(cancellationToken, ["kubectl", .. arguments.Split(' ')]);
 
-    /// <summary>Builds an image and pushes it to upstream. Returns its reference without the registry. No node keeps it.</summary>
-    internal async Task<string> PublishAsync(ImageRecipe recipe, string repository, CancellationToken cancellationToken)
+    /// <summary>Builds an image and pushes it to a registry. Returns its reference without the registry. No node keeps it.</summary>
+    internal async Task<string> PublishAsync(ImageRecipe recipe, string registry, string repository, CancellationToken cancellationToken)
     {
-        var (server, reference) = (_nodes[0], $"{K3sRegistry.Name}/{repository}:1.0");
+        var (server, reference) = (_nodes[0], $"{registry}/{repository}:1.0");
         var folder = Directory.CreateTempSubdirectory("peili-demo-");
         try
         {
@@ -127,7 +127,7 @@ internal sealed class K3sCluster : IAsyncDisposable
             folder.Delete(recursive: true);
         }
 
-        // In a namespace of containerd that the agent does not serve.
+        // In a namespace of containerd that the agent does not serve. The public registry never asks for the login.
         await server.RunAsync(
             cancellationToken,
             "sh",
@@ -135,7 +135,7 @@ internal sealed class K3sCluster : IAsyncDisposable
             $"""
             set -e
             ctr --namespace=publish images import --no-unpack /image.tar
-            ctr --namespace=publish images push {reference}
+            ctr --namespace=publish images push --user={K3sRegistry.User}:{K3sRegistry.Password} {reference}
             ctr --namespace=publish images remove --sync {reference}
             rm /image.tar
             """);
@@ -144,7 +144,7 @@ internal sealed class K3sCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Select(node => node.Container).Append(Upstream.Container).Select(one => one.DisposeAsync().AsTask()));
+        await Task.WhenAll(_nodes.Select(node => node.Container).Concat(Upstream.Containers).Select(one => one.DisposeAsync().AsTask()));
         await _pluginVolume.DisposeAsync();
         await _network.DisposeAsync();
         await Images.DisposeAsync();
@@ -178,6 +178,7 @@ internal sealed class K3sCluster : IAsyncDisposable
             .WithResourceMapping(Encoding.UTF8.GetBytes(Registries), FilePath.Of("/etc/rancher/k3s/registries.yaml"))
             .WithResourceMapping(Encoding.UTF8.GetBytes(Upstream.Authority), FilePath.Of("/etc/ssl/certs/upstream.crt"))
             .WithExtraHost(K3sRegistry.Host, Upstream.Container.IpAddress) // the cluster's DNS does not resolve Docker's names
+            .WithExtraHost(K3sRegistry.PrivateHost, Upstream.PrivateContainer.IpAddress)
             .WithCreateParameterModifier(UseOwnCgroups)
             .WithCreateParameterModifier(_engine.Adapt);
 

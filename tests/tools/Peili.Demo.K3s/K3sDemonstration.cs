@@ -28,7 +28,7 @@ internal static class K3sDemonstration
         }
 
         var starting = K3sCluster.StartAsync(engine, Nodes, cancellationToken);
-        await screen.FollowAsync($"starting k3s in {Nodes} containers, and a registry that stands for upstream", starting);
+        await screen.FollowAsync($"starting k3s in {Nodes} containers, and registries that stand for upstream", starting);
         await using var cluster = await starting;
         if (cluster.Images.IsStandIn)
         {
@@ -48,7 +48,7 @@ internal static class K3sDemonstration
     /// <exception cref="InvalidOperationException">Something did not work; the message has what it said.</exception>
     private static async Task ShowAsync(K3sCluster cluster, Screen screen, CancellationToken cancellationToken)
     {
-        var publishing = cluster.PublishAsync(Shop, "demo/shop", cancellationToken);
+        var publishing = cluster.PublishAsync(Shop, K3sRegistry.Name, "demo/shop", cancellationToken);
         await screen.FollowAsync("the nodes are Ready; pushing an image of 117 MB to upstream", publishing);
         var image = $"{K3sRegistry.Name}/{await publishing}";
         var installing = cluster.PluginAsync("install", cancellationToken);
@@ -57,8 +57,11 @@ internal static class K3sDemonstration
         var first = cluster.Nodes[0];
         await screen.FollowAsync($"a pod on {first.Name} needs {image}", cluster.PullAsync(first, image, cancellationToken));
         screen.Step($"{first.Name} pulled it from upstream");
+        var granting = Task.WhenAll(
+            cluster.WaitForGrantAsync(image, cancellationToken), PrivateImageStep.PrepareAsync(cluster, cancellationToken));
+        await screen.FollowAsync($"a pod on {first.Name} pulls a private image with its pull secret", granting);
         await ShowCoverageAsync(cluster, image, screen, cancellationToken);
-        await cluster.Upstream.Container.StopAsync(cancellationToken);
+        await Task.WhenAll(cluster.Upstream.Containers.Select(registry => registry.StopAsync(cancellationToken)));
         screen.Step("upstream is switched off");
         foreach (var node in cluster.Nodes.Skip(1))
         {
@@ -66,6 +69,7 @@ internal static class K3sDemonstration
             screen.Step($"{node.Name} pulled it from other nodes");
         }
 
+        await PrivateImageStep.ShowAsync(cluster, screen, cancellationToken);
         const string build = "local.peili.invalid/report:dev";
         var loading = cluster.LoadAsync(new ImageRecipe { Seed = 21 }, build, cancellationToken);
         await screen.FollowAsync($"kubectl peili load: no registry has {build}", loading);

@@ -9,10 +9,27 @@ internal static class K3sPulls
 
     /// <summary>Pulls an image on a node. The first attempt must succeed.</summary>
     /// <exception cref="InvalidOperationException">It failed; the message has kubelet's error.</exception>
-    internal static async Task PullAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken)
+    internal static Task PullAsync(this K3sCluster cluster, K3sNode node, string image, CancellationToken cancellationToken) =>
+        cluster.PullAsync(node, image, secret: null, cancellationToken);
+
+    /// <summary>The same for a pod with the pull secret of this name.</summary>
+    internal static async Task PullAsync(
+        this K3sCluster cluster, K3sNode node, string image, string? secret, CancellationToken cancellationToken)
+    {
+        if (await cluster.TryPullAsync(node, image, secret, cancellationToken) is { } error)
+        {
+            throw new InvalidOperationException($"{node.Name} did not pull {image}: {error}");
+        }
+    }
+
+    /// <summary>Returns kubelet's error if its first attempt fails, or null.</summary>
+    internal static async Task<string?> TryPullAsync(
+        this K3sCluster cluster, K3sNode node, string image, string? secret, CancellationToken cancellationToken)
     {
         var pod = $"pull-{RandomNumberGenerator.GetHexString(6, lowercase: true)}";
-        var overrides = $$$"""{"apiVersion":"v1","spec":{"nodeName":"{{{node.Name}}}","automountServiceAccountToken":false}}""";
+        var secrets = secret is null ? "[]" : $$"""[{"name":"{{secret}}"}]""";
+        var spec = $$"""{"nodeName":"{{node.Name}}","automountServiceAccountToken":false,"imagePullSecrets":{{secrets}}}""";
+        var overrides = $$"""{"apiVersion":"v1","spec":{{spec}}}""";
         await cluster.KubectlAsync($"run {pod} --image={image} --restart=Never --overrides={overrides}", cancellationToken);
         var state = await ClusterState.UntilAsync(
             $"{node.Name} has pulled {image}",
@@ -20,10 +37,7 @@ internal static class K3sPulls
             seen => IsPulled(seen) || HasFailed(seen),
             cancellationToken);
         await cluster.KubectlAsync($"delete pod {pod} --wait=false", cancellationToken);
-        if (!IsPulled(state))
-        {
-            throw new InvalidOperationException($"{node.Name} did not pull {image}: {state[1..]}");
-        }
+        return IsPulled(state) ? null : state[1..];
     }
 
     private static bool IsPulled(string state) => !state.StartsWith('|');
