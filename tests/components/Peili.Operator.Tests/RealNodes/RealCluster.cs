@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -132,9 +133,9 @@ internal sealed class RealCluster : IAsyncDisposable
         (await Command.RunAsync(KubernetesCluster.OldKubectl, [$"--kubeconfig={Kubernetes.KubeConfig}", .. arguments], input, Cancellation)).OutputOrThrow($"kubectl {string.Join(' ', arguments)}");
 
     /// <summary>Has a node's containerd pull an image. The first attempt must succeed.</summary>
-    public async Task PullAsync(int node, string reference)
+    public async Task PullAsync(int node, string reference, NetworkCredential? login = null)
     {
-        var pull = await Nodes[node].Containerd.PullAsync(reference, cancellationToken: Cancellation);
+        var pull = await Nodes[node].Containerd.PullAsync(reference, login, timeout: null, Cancellation);
         if (!pull.Succeeded)
         {
             Assert.Fail($"{reference} on {Nodes[node].Name}: {pull.Error}\n{await DescribeAsync()}");

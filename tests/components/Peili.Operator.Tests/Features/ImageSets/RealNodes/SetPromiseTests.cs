@@ -1,3 +1,4 @@
+using System.Net;
 using Peili.LocalCluster.Upstream;
 using Peili.Operator.Tests.RealNodes;
 
@@ -29,14 +30,14 @@ public sealed class SetPromiseTests(SharedRealCluster shared)
         var waiting = await scene.WaitForSetAsync(status => status is { ObservedGeneration: 1, Images.Count: 1 }, "the set has a status");
         waiting.Images[0].Reason.ShouldBe("AwaitingPod");
 
-        // In an outage the borrower's own pull would succeed.
+        // The borrower's pod must not find the image that the next pull brings.
         await cluster.KubectlAsync("delete", "deployment", "-n", "private", "borrower", "--cascade=foreground");
         await cluster.WaitAnnouncedAsync(cluster.Nodes.Count - 1, image);
         await cluster.Machines.Upstream.StopAsync();
         try
         {
             // Such a pull shows that the node's agent has noticed the outage.
-            await cluster.PullAsync(cluster.Nodes.Count - 1, image.ByDigest);
+            await cluster.PullAsync(cluster.Nodes.Count - 1, image.ByDigest, new NetworkCredential("node", "secret"));
             await other.Containerd.RemoveImageAsync(image.ByDigest, Cancellation);
             await scene.ApplySetAsync(SpecOf("owner", secret: ""));
             var held = await scene.WaitForSetAsync(
