@@ -9,11 +9,11 @@ public sealed class ImportedImageTests
     private const string Name = "example.com/app:1";
 
     [Theory]
-    [InlineData(false, null, true)]
-    [InlineData(true, null, false)]
-    [InlineData(true, "io.cattle.k3s.pinned=pinned", true)]
-    [InlineData(false, "io.containerd.image/converted-docker-schema1=sha256:1", false)]
-    public async Task Labels_tell_an_import_from_a_pull(bool hasSource, string? imageLabel, bool isImport)
+    [InlineData(false, null, null, true)]
+    [InlineData(true, null, null, false)]
+    [InlineData(true, "io.cattle.k3s.pinned=pinned", null, true)]
+    [InlineData(false, null, "containerd.io/docker.schema1.empty-layer=false", false)]
+    public async Task Labels_tell_an_import_from_a_pull(bool hasSource, string? imageLabel, string? layerLabel, bool isImport)
     {
         await using var containerd = await ContainerdProcess.StartAsync();
         using var client = containerd.CreateClient();
@@ -27,6 +27,11 @@ public sealed class ImportedImageTests
         if (imageLabel is not null)
         {
             await containerd.CtrAsync("images", "label", Name, imageLabel);
+        }
+
+        if (layerLabel is not null)
+        {
+            await containerd.CtrAsync("content", "label", $"{image.Layers[0]}", layerLabel);
         }
 
         (await ImportedImage.IsImportAsync(client, Name, image.Target, TestContext.Current.CancellationToken)).ShouldBe(isImport);
