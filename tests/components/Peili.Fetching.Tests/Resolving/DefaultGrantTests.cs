@@ -50,6 +50,25 @@ public sealed class DefaultGrantTests
         });
 
     [Fact]
+    public Task Secret_that_came_with_the_nodes_header_counts_and_ends_in_its_pool_only() =>
+        new ResolutionScene(Url) { ServerSettings = "[header]\nX-Gate = \"open\"\n" }.RunAsync(async (scene, node, other) =>
+        {
+            await other.RestartAsync(options => options with { Pool = "gpu" });
+            await node.PullAsync(Private, s_owner);
+            (await PullInOutageAsync(scene, other, s_owner)).LacksGrant.ShouldBeTrue();
+
+            scene.Last.Failure = 403;
+            await other.PullAsync(Private, s_owner);
+            scene.Last.Failure = null;
+            (await PullInOutageAsync(scene, node, s_owner)).Outcome.ShouldBe(ResolutionOutcome.Nodes);
+
+            scene.Last.Failure = 403;
+            await node.PullAsync(Private, s_owner);
+            await scene.Clock.DelayAsync(TimeSpan.FromMinutes(2));
+            (await PullInOutageAsync(scene, node, s_owner)).LacksGrant.ShouldBeTrue();
+        });
+
+    [Fact]
     public Task Containerd_without_credentials_is_not_asked() => new ResolutionScene(Url).RunAsync(async (scene, node, _) =>
     {
         await node.PullAsync(Private, s_owner);

@@ -26,6 +26,9 @@ internal sealed class ResolutionScene(params string[] urls)
     /// <summary>The grants on the holders.</summary>
     public Dictionary<string, GrantList> Grants { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>More lines for the server in hosts.toml.</summary>
+    public string ServerSettings { get; init; } = "";
+
     public ScriptedHost First => Find(new Uri(urls[0]));
 
     public ScriptedHost Last => Find(new Uri(urls[^1]));
@@ -50,7 +53,7 @@ internal sealed class ResolutionScene(params string[] urls)
         using var directory = new TestDirectory();
         Directory.CreateDirectory(directory.PathOf($"certs.d/{Registry}"));
         var tables = urls.SkipLast(1).Prepend($"http://{Agent}").Select(url => $"[host.\"{url}\"]\n");
-        directory.Write($"certs.d/{Registry}/hosts.toml", $"server = \"{urls[^1]}\"\n{string.Concat(tables)}");
+        directory.Write($"certs.d/{Registry}/hosts.toml", $"server = \"{urls[^1]}\"\n{ServerSettings}{string.Concat(tables)}");
         await Clock.RunAsync(
             async () =>
             {

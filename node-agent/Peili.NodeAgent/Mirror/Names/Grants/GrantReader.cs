@@ -65,14 +65,15 @@ internal sealed class GrantReader(
             return new Permit(Access.Granted) { Key = ofPool };
         }
 
-        var key = list.HasAnySecret() ? await hashes.ComputeAsync(request, list, cancellationToken) : GrantKey.Public;
-        if (list.FindValid(key.Id) is not null)
+        var keys = pool.KeysOf(list.HasAnySecret() ? await hashes.ComputeAsync(request, list, cancellationToken) : GrantKey.Public);
+        if (Array.Find(keys, key => list.FindValid(key.Id) is not null) is { } valid)
         {
-            return new Permit(Access.Granted) { Key = key };
+            return new Permit(Access.Granted) { Key = valid };
         }
 
-        var hasImages = list.ImagesOf(key).Count > 0 || list.ImagesOf(GrantKey.Import).Count > 0;
-        if (hasImages && await findDigest.Value is { } digest && (list.IsImported(digest) || list.HasPulled(key, request.Path!, digest)))
+        var hasImages = keys.Append(GrantKey.Import).Any(key => list.ImagesOf(key).Count > 0);
+        if (hasImages && await findDigest.Value is { } digest
+            && (list.IsImported(digest) || Array.Exists(keys, key => list.HasPulled(key, request.Path!, digest))))
         {
             return new Permit(Access.Granted) { Image = digest };
         }

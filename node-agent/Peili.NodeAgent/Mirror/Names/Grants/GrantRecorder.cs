@@ -191,45 +191,24 @@ internal sealed partial class GrantRecorder(
         // Another holder's grant spares this node a slow hash.
         var known = await updates.ReadAsync(request.Repository, GrantLists.HasCredentials, cancellationToken);
         var key = await hashes.ComputeAsync(request, known, cancellationToken);
-        if (answer?.ServedBy is null && !known.NeedsProof(key, Now))
+        if (answer?.ServedBy is null && Array.Find(pool.KeysOf(key), each => !known.NeedsProof(each, Now)) is { } fresh)
         {
-            await updates.ApplyAsync(request.Repository, AddingImage(request, answer, key), cancellationToken);
+            await updates.ApplyAsync(request.Repository, AddingImage(request, answer, fresh), cancellationToken);
             return;
         }
 
         var proof = answer?.ServedBy is null ? await AskAsync(request, cancellationToken) : answer;
-        if (await ProvesSecretAsync(request, proof, cancellationToken))
+        if (proof.ServedBy is not null)
         {
-            var addImage = AddingImage(request, proof, key);
+            var accepted = proof.IsProof ? key : pool.Restrict(key);
+            var addImage = AddingImage(request, proof, accepted);
             await updates.ApplyAsync(
-                request.Repository, list => addImage(list.WithUse(key, Now)).WithHost(proof.ServedBy, Now), cancellationToken);
+                request.Repository, list => addImage(list.WithUse(accepted, Now)).WithHost(proof.ServedBy, Now), cancellationToken);
         }
         else if (proof.RevokesGrant)
         {
             await RemoveAsync(request, cancellationToken);
         }
-        else
-        {
-            await updates.ApplyAsync(request.Repository, list => list.WithHost(proof.ServedBy, Now), cancellationToken);
-        }
-    }
-
-    /// <summary>
-    /// A host that gets the node's headers or certificate may ignore the secret. Its answer counts if it refuses those alone.
-    /// </summary>
-    private async Task<bool> ProvesSecretAsync(ProbeRequest request, HostAnswer answer, CancellationToken cancellationToken)
-    {
-        if (answer.IsProof || answer.ServedBy is null)
-        {
-            return answer.IsProof;
-        }
-
-        if (IsNodeAccountDue(store.Get(request.Repository), request))
-        {
-            await CheckNodeAccountAsync(request, cancellationToken);
-        }
-
-        return store.Get(request.Repository).Find(pool.NodeAccount.Id) is { Revoked: true };
     }
 
     /// <summary>Returns the change that adds a pull's image to its grant. An image whose digest is unknown is added on arrival.</summary>
@@ -254,8 +233,9 @@ internal sealed partial class GrantRecorder(
             return list;
         }
 
-        var key = await hashes.ComputeAsync(request, list, cancellationToken);
-        if (list.Find(key.Id) is null or { Revoked: true })
+        var keys = pool.KeysOf(await hashes.ComputeAsync(request, list, cancellationToken));
+        var granted = Array.FindAll(keys, key => list.Find(key.Id) is { Revoked: false });
+        if (granted.Length == 0)
         {
             return list;
         }
@@ -263,7 +243,8 @@ internal sealed partial class GrantRecorder(
         // The refusal may concern one image alone, so the next pull that succeeds checks again.
         _recentChecks.Remove(request.Repository);
         LogRevoked(request.Repository, request.Credentials.HasSecret ? "credentials that it accepted before" : "anonymous pulls");
-        return await updates.SendRevocationAsync(list.With(key.Id, isRevoked: true, Now), cancellationToken);
+        var revoked = granted.Aggregate(list, (rest, key) => rest.With(key.Id, isRevoked: true, Now));
+        return await updates.SendRevocationAsync(revoked, cancellationToken);
     }
 
     private async Task<HostAnswer> AskAsync(ProbeRequest request, CancellationToken cancellationToken)

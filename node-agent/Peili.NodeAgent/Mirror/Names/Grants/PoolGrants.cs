@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
 using Peili.AgentApi;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
@@ -29,6 +31,12 @@ internal sealed class PoolGrants(AgentOptions options, GrantUpdates updates, Tim
     /// <summary>Returns the key of a valid grant of this pool; null if there is none.</summary>
     public GrantKey? FindKey(GrantList list) => Array.Find([NodeAccount, Provider], key => list.FindValid(key.Id) is not null);
 
+    /// <summary>Returns the key of a secret that counts in this pool only, because the node added headers or a certificate.</summary>
+    public GrantKey Restrict(GrantKey secret) => secret with { Id = Restrict(secret.Id), Alias = Restrict(secret.Alias) };
+
+    /// <summary>Returns the keys under which a pull of this pool can have a grant for its credentials.</summary>
+    public GrantKey[] KeysOf(GrantKey credentials) => credentials == GrantKey.Public ? [credentials] : [credentials, Restrict(credentials)];
+
     /// <summary>Returns true if only a pod can tell whether a repository needs a secret, and none has tried in the last day.</summary>
     public bool NeedsProviderCheck(GrantList list) => !IsOpen(list) && list.CheckedAt > 0 && list.NeedsResult(Provider, time.GetUtcNow());
 
@@ -49,4 +57,6 @@ internal sealed class PoolGrants(AgentOptions options, GrantUpdates updates, Tim
         bool HasResult(GrantList known) => !known.NeedsResult(key, now) && known.Find(key.Id)!.IsValid() == isAccepted;
         await updates.ApplyAsync(repository, known => HasResult(known) ? known : known.WithResult(key, isAccepted, now), cancellationToken);
     }
+
+    private ByteString Restrict(ByteString hash) => ByteString.CopyFrom(HMACSHA256.HashData(NodeAccount.Id.Span, hash.Span));
 }
