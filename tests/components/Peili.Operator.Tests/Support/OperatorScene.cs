@@ -84,7 +84,9 @@ internal sealed class OperatorScene : IAsyncDisposable
     public static async Task<OperatorScene> StartAsync(SharedControlPlane shared)
     {
         var api = await shared.GetAsync();
-        var client = new ApiClient(Configuration(shared.KubeConfig));
+
+        // With Peili's own user agent, its writes would count as those of the chart's Jobs.
+        var client = new ApiClient(Configuration(shared.KubeConfig), new ApiClientOptions { UserAgent = "administrator" });
         var scene = new OperatorScene(api, shared.KubeConfig, client, await SimulatedAgents.StartAsync(client, Namespace));
         scene.Agents.Time = scene.Time;
         scene._background.Add(scene.DaemonSets.RunAsync(scene._stopping.Token));
