@@ -7,7 +7,8 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// <summary>Status lines, headers and error bodies of the pull API.</summary>
 internal static class RegistryResponses
 {
-    private const int MaxHeaderText = 300;
+    /// <summary>Room for a refusal's explanation, and for a registry's error, whose status follows a long URL.</summary>
+    private const int MaxHeaderText = 500;
 
     /// <summary>Returns a text that fits into a header or a status line.</summary>
     public static string ToHeaderText(string text) =>
