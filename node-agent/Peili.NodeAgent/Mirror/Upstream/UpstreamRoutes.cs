@@ -27,19 +27,29 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
     public IReadOnlyList<UpstreamHost> Of(string registry, bool isForTag = true)
     {
         var hosts = new List<UpstreamHost>();
-        var schemes = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var plainPorts = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         var inForce = Read(registry).Hosts;
         var isCertain = inForce.Any(host => IsAgent(host, registry));
         foreach (var host in inForce.Where(host => Serves(host, isForTag)).Select(host => UpstreamHost.Of(host, registry, isCertain)))
         {
-            if (!Uri.TryCreate(host.Url, UriKind.Absolute, out var url)
-                || (!IsAgent(url) && (schemes.TryAdd($"{url.Host}:{url.Port}", url.Scheme) || schemes[$"{url.Host}:{url.Port}"] == url.Scheme)))
+            if (!Uri.TryCreate(host.Url, UriKind.Absolute, out var url) || (!IsAgent(url) && MayAnswer(url)))
             {
                 hosts.Add(host);
             }
         }
 
         return hosts;
+
+        bool MayAnswer(Uri url)
+        {
+            var port = $"{url.Host}:{url.Port}";
+            if (url.Scheme == Uri.UriSchemeHttp)
+            {
+                plainPorts.Add(port);
+            }
+
+            return url.Scheme == Uri.UriSchemeHttp || !plainPorts.Contains(port);
+        }
     }
 
     private static bool Serves(RegistryHost host, bool isForTag) => isForTag ? host.Resolves : host.Pulls;
