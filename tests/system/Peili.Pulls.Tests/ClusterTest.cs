@@ -58,9 +58,9 @@ public abstract class ClusterTest(MirroredCluster nodes)
     protected Task WaitAnnouncedAsync(ClusterNode holder, PushedImage image) => nodes.Cluster.WaitAnnouncedAsync(
         holder, image.References, [.. nodes.Cluster.Nodes.Where(node => node.Agent.IsRunning && node != holder)], Cancelled);
 
-    /// <summary>Waits until an image is open to a secret that has pulled it, and to nobody else.</summary>
-    protected Task WaitForSecretsGrantAsync(ClusterNode node, string image) =>
-        EventuallyAsync(async () => (await node.Agent.ReadAsync($"/copies?ref={image}", Cancelled)).ReadGrant() == "Credentials");
+    /// <summary>Waits until a node reports that "Everybody", "Credentials" or "None" has a grant for an image.</summary>
+    protected Task WaitForGrantAsync(ClusterNode node, string image, string grant) =>
+        EventuallyAsync(async () => (await node.Agent.ReadAsync($"/copies?ref={image}", Cancelled)).ReadGrant() == grant);
 
     /// <summary>
     /// A pull and, if containerd refused a blob, one more: for a damaged copy the manual promises only kubelet's retry.

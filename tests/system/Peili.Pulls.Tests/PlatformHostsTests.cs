@@ -36,10 +36,11 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
         front.IsPrivate = true;
         (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull()
             .ShouldContain("pull access denied");
+        await WaitForGrantAsync(Nodes.Second, old.ByTag, "None");
         (await Nodes.Second.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // By digest only where another image of this registry is.
-        await WaitForSecretsGrantAsync(Nodes.Second, old.ByTag);
+        await WaitForGrantAsync(Nodes.Second, old.ByTag, "Credentials");
         front.AnswerWith(503);
         await Nodes.Cluster.WaitAnnouncedAsync(Nodes.Second, moved, Cancelled);
         await PullAsync(Nodes.Third, old.ByTag, RegistryFront.Login);

@@ -31,11 +31,12 @@ public abstract class ProxyTests(MirroredCluster nodes) : ClusterTest(nodes)
 
         proxy.IsPrivate = true;
         (await Nodes.Third.Containerd.PullAsync(old.ByDigest, Patience, Cancelled)).Error.ShouldNotBeNull().ShouldContain("pull access denied");
+        await WaitForGrantAsync(Nodes.Third, old.ByTag, "None");
         (await Nodes.Third.Containerd.PullAsync(old.ByDigest, new NetworkCredential(RegistryFront.User, RegistryFront.Secret), Patience, Cancelled)).Error.ShouldBeNull(Nodes.ReadAgentLogs());
 
         // Without the proxy the registry is away, and the cluster answers.
         await WaitAnnouncedAsync(Nodes.Second, old with { Image = moved });
-        await WaitForSecretsGrantAsync(Nodes.Third, old.ByTag);
+        await WaitForGrantAsync(Nodes.Third, old.ByTag, "Credentials");
         proxy.AnswerWith(503);
         await PullAsync(Nodes.Third, old.ByTag, RegistryFront.Login);
     }

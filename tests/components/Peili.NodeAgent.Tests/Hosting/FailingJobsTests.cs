@@ -22,7 +22,8 @@ public sealed class FailingJobsTests(Nodes nodes)
         await using var containerd = await ContainerdProcess.StartAsync();
         var hosts = Directory.CreateDirectory(files.PathOf("certs.d/registry.test")).Parent!.FullName;
         files.Write("certs.d/registry.test/hosts.toml", $"server = \"http://{FreePort.Find()}\"\n[host]\n");
-        await using var holder = await TestAgent.StartInOverlayAsync(await nodes.HoldingAsync(), "holder", []);
+        await using var holder = await TestAgent.StartInOverlayAsync(
+            await nodes.HoldingAsync(), "holder", [], options => options with { ResolveTags = TagResolution.WhenUpstreamDown });
         await using var agent = await TestAgent.StartInOverlayAsync(
             containerd,
             "unwell",

@@ -16,6 +16,7 @@ using Peili.NodeAgent.Hosting;
 using Peili.NodeAgent.Mirror.Blobs.Fetching;
 using Peili.NodeAgent.Mirror.Blobs.Pulls;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
+using Peili.NodeAgent.Mirror.Names.Grants;
 using Peili.NodeAgent.Mirror.Peers.Client;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Upstream.Probes;
@@ -197,12 +198,35 @@ internal sealed class TestAgent : IAsyncDisposable
             await agent._agent.StartAsync(TestContext.Current.CancellationToken);
             await agent.Services.GetRequiredService<ReadyAnnouncement>()
                 .WaitUntilReadyAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
+            await agent.WaitForImportsAsync();
             return agent;
         }
         catch
         {
             state.Delete(recursive: true);
             throw;
+        }
+    }
+
+    /// <summary>The tests' images are imported. An outage needs their grants, which follow the start by a moment.</summary>
+    private async Task WaitForImportsAsync()
+    {
+        var held = Services.GetRequiredService<ImageStoreWatcher>().Current;
+        if (held is null || !Services.GetRequiredService<AgentOptions>().UsesGrants)
+        {
+            return;
+        }
+
+        var containerd = Services.GetRequiredService<ContainerdClient>();
+        var policy = Services.GetRequiredService<RegistryPolicy>();
+        foreach (var (name, target) in held.Targets.Where(image => policy.Allows(image.Key, image.Value)))
+        {
+            if (ContentRequest.Parse(name) is { Registry: { } registry } image && !NamesWithoutRegistry.IsOwnDomain(registry)
+                && await ImportedImage.IsImportAsync(containerd, name, target, TestContext.Current.CancellationToken))
+            {
+                var grants = Services.GetRequiredService<GrantStore>();
+                await Eventually.IsTrueAsync(() => grants.Get(image.QualifiedRepository).IsImported(target), $"{name} has its grant");
+            }
         }
     }
 
