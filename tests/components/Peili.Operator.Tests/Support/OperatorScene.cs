@@ -94,6 +94,9 @@ internal sealed class OperatorScene : IAsyncDisposable
         return scene;
     }
 
+    /// <summary>A client with Peili's own user agent, as the chart's Jobs have.</summary>
+    public ApiClient CreateJobClient() => new(Configuration(_kubeConfig));
+
     /// <summary>Starts the operator; it leads when it is returned, unless another one does.</summary>
     public async Task StartOperatorAsync(Func<OperatorOptions, OperatorOptions>? change = null, Action<IServiceCollection>? replace = null)
     {

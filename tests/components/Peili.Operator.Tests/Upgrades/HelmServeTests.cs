@@ -56,6 +56,7 @@ public sealed class HelmServeTests(SharedControlPlane shared)
     public async Task Job_that_removes_a_value_does_not_choose_the_default()
     {
         await using var scene = await UpgradeScene.StartAsync(shared);
+        using var job = scene.Operator.CreateJobClient();
         await MirrorsOf("""{"removed":{"privateImages":"Verified"}}""").SyncAsync(createsMirrors: true, Cancellation);
 
         // Helm has stored the new values, and has left the field to the Job.
@@ -68,7 +69,7 @@ public sealed class HelmServeTests(SharedControlPlane shared)
         await scene.Operator.EventAsync("DefaultRemoved", "removed");
 
         HelmMirrors MirrorsOf(string specs) =>
-            new(scene.Operator.Client, new HelmValues(OperatorScene.Namespace, "peili", JsonElement.Parse(specs), null), TextWriter.Null);
+            new(job, new HelmValues(OperatorScene.Namespace, "peili", JsonElement.Parse(specs), null), TextWriter.Null);
     }
 
     /// <summary>The rest of the chart would collide with the scene's operator.</summary>
