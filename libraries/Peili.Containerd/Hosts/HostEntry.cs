@@ -1,7 +1,9 @@
+using System.Text.Json.Serialization;
+
 namespace Peili.Containerd.Hosts;
 
 /// <summary>A host that we put into a registry's hosts.toml: the agent's registry listener on this node, or another mirror.</summary>
-/// <param name="Url">As it stands in the file, <c>http://127.0.0.1:29950</c>; containerd appends <c>/v2</c> to its path unless told otherwise.</param>
+/// <param name="Url">As it stands in the file, <c>https://127.0.0.1:29950</c>; containerd appends <c>/v2</c> to its path unless told otherwise.</param>
 public sealed record HostEntry(string Url)
 {
     /// <summary>The agent listens on this node, so it accepts at once, or is not there.</summary>
@@ -21,6 +23,10 @@ public sealed record HostEntry(string Url)
 
     /// <summary>More of these CAs, as PEM text that <see cref="HostsDirectory"/> writes into a file and names; null for none.</summary>
     public string? AuthorityText { get; init; }
+
+    /// <inheritdoc cref="RegistryHost.InlineCertificate"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InlineCertificate { get; init; }
 
     /// <summary>PEM file of the client certificate, which may hold its key too.</summary>
     public string? ClientCertificate { get; init; }
@@ -54,6 +60,7 @@ public sealed record HostEntry(string Url)
         OverridePath = OverridePath,
         SkipVerify = SkipVerify ? true : null,
         Authorities = Authorities,
+        InlineCertificate = InlineCertificate,
         Rewrites = Rewrites,
         Clients = ClientCertificate is null ? [] : [new ClientCertificate(ClientCertificate, ClientKey)],
         Headers = (Secret is null ? Headers : Headers.Append(KeyValuePair.Create(RegistrySecretFile.HeaderName, Secret)))

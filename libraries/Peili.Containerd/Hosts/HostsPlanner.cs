@@ -39,6 +39,7 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
         }
 
         var others = existing.IsMade ? null : Strip(existing);
+        ours = settings.ReplaceExisting ? ours : [.. ours.Select(host => AsNamedIn(found, host))];
         if (others is not null && HostsSettings.AllReleases.Select(release => withoutUs(registry, release).Ignored).ToArray() is var ignored && ignored.All(reason => reason is not null))
         {
             // The newest release has the reason that a host table does not remove.
@@ -141,6 +142,16 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
             new HostsWanted(release, list.Declared))], new HashSet<string>(), replacesServer: false, isUsable);
         var text = writer.Copy(source);
         return new HostsCopy($"{folder}/{HostsFolder.FileName}", source, HostsFile.Encoding.GetBytes(text), IsSecret(text) ? OwnerOnly : Everyone);
+    }
+
+    /// <summary>
+    /// Returns the agent by plain HTTP if the owner's hosts name it so. With a second entry, containerd would ask it twice for each miss.
+    /// </summary>
+    private static RegistryHost AsNamedIn(HostsInForce[] found, RegistryHost host)
+    {
+        var plain = host.Url.Replace("https://", "http://", StringComparison.Ordinal);
+        var isNamed = host.InlineCertificate is not null && found.SelectMany(list => list.Declared.SkipLast(1)).Any(other => other.Url == plain);
+        return isNamed ? host with { Url = plain, InlineCertificate = null } : host;
     }
 
     /// <summary>Headers carry secrets, ours and those that were copied.</summary>

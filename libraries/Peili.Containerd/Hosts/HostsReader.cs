@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Peili.Containerd.Configuration;
 using Peili.Containerd.Toml;
@@ -112,7 +113,7 @@ internal sealed partial class HostsReader
             throw new HostsRefusedException($"{_document.Place(table)}: \"{url}\" is not the URL of a host");
         }
 
-        return new RegistryHost(url)
+        var host = new RegistryHost(url)
         {
             Place = _document.Place(table),
             Capabilities = [.. Capabilities(table)],
@@ -142,6 +143,19 @@ internal sealed partial class HostsReader
                 var other => throw Wrong(other, "header", "a table"),
             },
         };
+        return WithInlineCertificate(host, table);
+    }
+
+    private RegistryHost WithInlineCertificate(RegistryHost host, TomlTable table)
+    {
+        var file = Absolute(HostsFolder.FileName);
+        if (!host.Authorities.Contains(file) || Find(table, HostsText.CertificateKey) is not TomlScalar { Value: string text }
+            || !PemEncoding.TryFind(text, out var pem))
+        {
+            return host;
+        }
+
+        return host with { Authorities = [.. host.Authorities.Where(other => other != file)], InlineCertificate = text[pem.Location] };
     }
 
     private IEnumerable<string> Capabilities(TomlTable table)

@@ -17,6 +17,9 @@ internal static class HostsText
     /// <summary>The start of a file that we made from what another folder has.</summary>
     public const string Copied = "# peili: copied from ";
 
+    /// <summary>The key of <see cref="RegistryHost.InlineCertificate"/>. containerd ignores it, and finds the PEM block by <c>ca</c>.</summary>
+    public const string CertificateKey = "peili_certificate";
+
     /// <summary>A line that containerd does not read until cleanup enables it again. A comment stays: k3s and RKE2 know the files that they may delete by it.</summary>
     public static string Disable(string line) => line.AsSpan().TrimStart() is { IsEmpty: false } text && text[0] != '#' ? Off + line : line;
 
@@ -108,9 +111,15 @@ internal static class HostsText
             yield return new("skip_verify", skip ? "true" : "false");
         }
 
-        if (host.Authorities.Count > 0)
+        var authorities = host.InlineCertificate is null ? host.Authorities : [.. host.Authorities, HostsFolder.FileName];
+        if (authorities.Count > 0)
         {
-            yield return new("ca", List(host.Authorities.Select(file => Quote(Name(file, folder)))));
+            yield return new("ca", List(authorities.Select(file => Quote(Name(file, folder)))));
+        }
+
+        if (host.InlineCertificate is { } inline)
+        {
+            yield return new(CertificateKey, $"'''\n{inline}\n'''");
         }
 
         if (host.Clients.Count > 0)

@@ -11,9 +11,10 @@ namespace Peili.Containerd.Hosts;
 /// <param name="files">The disk.</param>
 internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
 {
-    private readonly string _url = agent.GetLeftPart(UriPartial.Authority);
+    /// <summary>The agent's URL without its scheme, because an entry may have either.</summary>
+    private readonly string _url = $"://{agent.Authority}";
 
-    private string ClosedUrl => $"{agent.Scheme}://{agent.Host}:{new string('0', $"{agent.Port}".Length)}";
+    private string ClosedUrl => $"://{agent.Host}:{new string('0', $"{agent.Port}".Length)}";
 
     /// <summary>Returns true for a URL with port 0.</summary>
     public static bool IsClosed(string url) => ClosedPort().IsMatch($"{url}/");
@@ -73,8 +74,8 @@ internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
     {
         foreach (var (url, closed) in new[] { (_url, ClosedUrl), (HostsText.EscapeBrackets(_url), HostsText.EscapeBrackets(ClosedUrl)) })
         {
-            section = section.Replace($"\"{url}\"", $"\"{closed}\"", StringComparison.Ordinal);
-            section = section.Replace($"\"{url}/", $"\"{closed}/", StringComparison.Ordinal);
+            section = section.Replace($"{url}\"", $"{closed}\"", StringComparison.Ordinal);
+            section = section.Replace($"{url}/", $"{closed}/", StringComparison.Ordinal);
         }
 
         return section;
@@ -87,7 +88,7 @@ internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
         {
             if (existing.IsOurs)
             {
-                existing.Backup.SaveWritten(existing.Current!.Bytes, content, existing.Backup.Notes.Union([ClosedUrl]));
+                existing.Backup.SaveWritten(existing.Current!.Bytes, content, existing.Backup.Notes.Union([$"http{ClosedUrl}", $"https{ClosedUrl}"]));
             }
 
             return null;

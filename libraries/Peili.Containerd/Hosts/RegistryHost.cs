@@ -29,6 +29,12 @@ public sealed record RegistryHost(string Url)
     /// <summary>PEM files with CA certificates.</summary>
     public IReadOnlyList<string> Authorities { get; init; } = [];
 
+    /// <summary>
+    /// A certificate to trust, as PEM text that stands in hosts.toml itself. A missing <c>ca</c> file would fail all hosts of the
+    /// registry, and this one comes and goes with the entry that needs it.
+    /// </summary>
+    public string? InlineCertificate { get; init; }
+
     /// <summary>Client certificates.</summary>
     public IReadOnlyList<ClientCertificate> Clients { get; init; } = [];
 
@@ -45,7 +51,7 @@ public sealed record RegistryHost(string Url)
     internal bool IsImplied { get; init; }
 
     /// <summary>Whether containerd has settings of TLS for it. Then it is asked by https first, even if its URL begins with http.</summary>
-    public bool IsSecured => SkipVerify is not null || Authorities.Count + Clients.Count > 0;
+    public bool IsSecured => SkipVerify is not null || InlineCertificate is not null || Authorities.Count + Clients.Count > 0;
 
     /// <summary>Every file that containerd opens to ask this host.</summary>
     public IEnumerable<string> Files => Contents.Select(wanted => wanted.File).Distinct();
@@ -69,10 +75,11 @@ public sealed record RegistryHost(string Url)
     /// <param name="registry">The registry's name; <see cref="HostsDirectory.Default"/> for any.</param>
     public bool Is(string registry) => Url.Length == 0 || GoUrl.Authority(Url) is { } authority && AddressesOf(registry).Contains(authority, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns true if this host has the scheme, address and port of a listener, with whatever path.</summary>
+    /// <summary>Returns true if this host has the address and port of a listener, with whatever scheme and path.</summary>
     public bool IsAt(Uri listener) => Url.Length > 0
         && Uri.TryCreate(Endpoint(HostsDirectory.Default), UriKind.Absolute, out var url)
-        && url.GetLeftPart(UriPartial.Authority) == listener.GetLeftPart(UriPartial.Authority);
+        && url.Host == listener.Host
+        && url.Port == listener.Port;
 
     /// <summary>Returns true for a header that containerd drops when it follows a redirect to another host.</summary>
     public static bool IsCredential(string header) => s_credentials.Contains(header, StringComparer.OrdinalIgnoreCase);
@@ -99,6 +106,7 @@ public sealed record RegistryHost(string Url)
         && CapabilitySet.SetEquals(other.CapabilitySet)
         && (other.SkipVerify != true || SkipVerify == true)
         && other.Authorities.All(Authorities.Contains)
+        && (other.InlineCertificate is null || other.InlineCertificate == InlineCertificate)
         && other.Clients.All(Clients.Contains)
         && HasHeadersOf(other);
 

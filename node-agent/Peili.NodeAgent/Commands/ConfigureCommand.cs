@@ -74,12 +74,10 @@ internal static class ConfigureCommand
 
         var missing = new List<string>();
         wishes = wishes with { Registries = wishes.Registries?.Without(file => !File.Exists(root.At(file)), missing) };
-        var secret = !wishes.Agent || parsed.GetRequiredValue(CommonOptions.RegistryAuthentication).Value == RegistryAuthentication.None ? null
-            : dryRun && !RegistrySecretFile.Exists(root.At(statePath)) ? HostsPreview.Mask
-            : RegistrySecretFile.ReadOrCreate(root.At(statePath));
+        var agent = AgentEntry(parsed, wishes, root.At(statePath), dryRun);
         var hosts = new HostsDirectory(place.Folder, statePath, root);
         var reading = Read(parsed, root, place.Folder, parsed.GetValue(NodeOptions.ContainerdVersion));
-        var edits = hosts.Plan(HostsTarget.Settings(wishes, parsed.GetValue(CommonOptions.Registries) ?? [], parsed.GetRequiredValue(CommonOptions.RegistryAddress), secret, reading));
+        var edits = hosts.Plan(HostsTarget.Settings(wishes, parsed.GetValue(CommonOptions.Registries) ?? [], agent, reading));
         var dropIn = place.DropIn is null ? null : DropInEdits.PlanConfigPath(parsed, root, place.DropIn);
         conversions = [.. conversions.Where(edit => edit.Path != dropIn?.Path)];
         foreach (var warning in edits.Warnings)
@@ -125,6 +123,22 @@ internal static class ConfigureCommand
         return HostsReading.Find(
             root, startup?.ConfigFile ?? flavor.Paths.Config ?? flavors.Unknown.Paths.Config!, folder, release, flavor.MergedDropIns)
             .On(flavor.Name);
+    }
+
+    /// <summary>Stores the agent's secret and certificate if they are missing. A dry run stores nothing.</summary>
+    private static HostEntry AgentEntry(ParseResult parsed, HostsWishes wishes, string statePath, bool dryRun)
+    {
+        var address = parsed.GetRequiredValue(CommonOptions.RegistryAddress);
+        if (!wishes.Agent || parsed.GetRequiredValue(CommonOptions.RegistryAuthentication).Value == RegistryAuthentication.None)
+        {
+            return HostsTarget.Agent(address, secret: null, certificate: null);
+        }
+
+        var secret = dryRun && !RegistrySecretFile.Exists(statePath) ? HostsPreview.Mask : RegistrySecretFile.ReadOrCreate(statePath);
+        using var certificate = dryRun
+            ? RegistryCertificate.Read(statePath, address) ?? RegistryCertificate.Create(address)
+            : RegistryCertificate.ReadOrCreate(statePath, address);
+        return HostsTarget.Agent(address, secret, certificate.ExportCertificatePem());
     }
 
     private static IReadOnlyList<HostsChange> Apply(HostsDirectory hosts, HostsEdits edits)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -22,6 +23,9 @@ internal static class Listeners
     private const int MaxRequestHeaders = 16 * 1024;
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>As long as containerd itself waits. With less, a busy node would lose its mirror sooner than it has to.</summary>
+    private static readonly TimeSpan ContainerdHandshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>A transfer waits until the socket has taken its block. The kernel's buffer lets it run ahead of its client.</summary>
     private const int MaxResponseBuffer = MemoryBudget.MinBlock;
@@ -48,7 +52,10 @@ internal static class Listeners
         // A client that stops reading is the transfer's business, which knows how long is too long.
         kestrel.Limits.MinResponseDataRate = null;
 
-        Listen(kestrel, options.RegistryAddress, Listener.Registry);
+        var registryTls = kestrel.ApplicationServices.GetRequiredService<RegistryPortTls>().ServerOptions;
+        Listen(kestrel, options.RegistryAddress, Listener.Registry, registryTls is null
+            ? null
+            : endpoint => UseTls(endpoint, _ => registryTls, ContainerdHandshakeTimeout));
         var tls = kestrel.ApplicationServices.GetService<MutualTls>();
         Listen(
             kestrel, options.PeerAddress, Listener.Peer, tls is null ? null : endpoint => UseMutualTls(endpoint, tls, HandshakeTimeout));
@@ -76,6 +83,17 @@ internal static class Listeners
     /// <summary>Serves an endpoint under mutual TLS. A connection ends if its handshake fails or times out.</summary>
     public static void UseMutualTls(ListenOptions endpoint, MutualTls tls, TimeSpan handshakeTimeout)
     {
+        UseTls(endpoint, tls.ForServer, handshakeTimeout);
+        endpoint.Use(next => connection =>
+        {
+            tls.Remember(connection);
+            return next(connection);
+        });
+    }
+
+    private static void UseTls(
+        ListenOptions endpoint, Func<ConnectionContext, SslServerAuthenticationOptions> optionsFor, TimeSpan handshakeTimeout)
+    {
         endpoint.Use(next => connection =>
         {
             SocketOutput.Use(connection);
@@ -84,12 +102,7 @@ internal static class Listeners
         endpoint.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = handshakeTimeout,
-            OnConnection = handshake => new(tls.ForServer(handshake.Connection)),
-        });
-        endpoint.Use(next => connection =>
-        {
-            tls.Remember(connection);
-            return next(connection);
+            OnConnection = handshake => new(optionsFor(handshake.Connection)),
         });
     }
 
@@ -106,10 +119,13 @@ internal static class Listeners
 
             var members = listener == Listener.Peer ? kestrel.ApplicationServices.GetService<MemberAddresses>() : null;
             var handshakes = useTls is null ? null : new Handshakes(members is null ? null : members.Contains);
-            if (useTls is not null)
+            if (useTls is not null && listener == Listener.Registry)
             {
-                endpoint.Use(next => connection => ShakeHandsAsync(handshakes!, connection, next));
-                useTls(endpoint);
+                OptionalTls.Use(endpoint, UseLimitedTls, ContainerdHandshakeTimeout);
+            }
+            else if (useTls is not null)
+            {
+                UseLimitedTls(endpoint);
             }
 
             endpoint.Use(next => connection =>
@@ -118,6 +134,12 @@ internal static class Listeners
                 connection.Items[typeof(Listener)] = listener;
                 return next(connection);
             });
+
+            void UseLimitedTls(ListenOptions secured)
+            {
+                secured.Use(next => connection => ShakeHandsAsync(handshakes!, connection, next));
+                useTls(secured);
+            }
         });
 
     private static async Task ShakeHandsAsync(Handshakes handshakes, ConnectionContext connection, ConnectionDelegate next)

@@ -132,6 +132,31 @@ public sealed class OtherClientTests(Cluster1_6 nodes) : ClusterTest(nodes)
         (await File.ReadAllTextAsync(Path.Combine(Nodes.Second.Directory, "model.bin"), Cancelled)).ShouldBe("weights");
     }
 
+    /// <summary>The manual's commands. Each client verifies the node's certificate, and the other tests use the forms without it.</summary>
+    [Fact]
+    public async Task Skopeo_crane_oras_and_Helm_pull_over_verified_TLS()
+    {
+        SkipWithout(Helm.Four.WhyNot ?? Client.Crane.WhyNot ?? Client.Oras.WhyNot);
+        var folder = await FolderAsync("verified");
+        (await Helm.Four.RunAsync(["create", Path.Combine(folder, "web")], Cancelled)).OutputOrThrow("helm create");
+        (await Helm.Four.RunAsync(["package", Path.Combine(folder, "web"), "--destination", folder], Cancelled)).OutputOrThrow("helm package");
+        var archive = Path.Combine(folder, "web-0.1.0.tgz");
+        await PublishAsync("charts/web:0.1.0", Helm.Four.Program, "push", archive, "oci://127.0.0.1:5001/charts", "--plain-http");
+        var (state, secret, chart) = (Nodes.Second.Agent.StatePath, SecretOf(Nodes.Second), Mirrored("charts/web:0.1.0"));
+        var certificate = Path.Combine(state, "registry.crt");
+        string[] access = ["--ca-file", certificate, "--username", "node", "--password", secret];
+        string[] crane = [$"DOCKER_CONFIG={folder}", $"SSL_CERT_FILE={certificate}", Client.Crane.Program];
+
+        await RunOnSecondAsync(Helm.Four.Program, ["pull", $"oci://{chart}", "--destination", Nodes.Second.Directory, .. access]);
+        await RunOnSecondAsync(Client.Oras.Program, ["manifest", "fetch", chart, .. access]);
+        await RunOnSecondAsync("skopeo", ["inspect", "--raw", "--cert-dir", state, "--creds", $"node:{secret}", $"docker://{chart}"]);
+        await RunOnSecondAsync("env", [.. crane, "auth", "login", $"{AgentProcess.RegistryEndpoint}", "-u", "node", "-p", secret]);
+        var log = await Nodes.Second.Machine.RunAsync("env", [.. crane, "--verbose", "manifest", chart], Cancelled);
+
+        log.ExitCode.ShouldBe(0, log.Error);
+        log.Error.ShouldContain($"200 https://{AgentProcess.RegistryEndpoint}/v2/{Named(UpstreamRegistry.Host)}/charts/web/manifests/");
+    }
+
     [Fact]
     public async Task Flux_pulls_manifests_that_another_node_holds()
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
@@ -55,14 +56,14 @@ public abstract class RecordedCluster(ContainerdRelease release) : IAsyncLifetim
         {
             _cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = 1, Node = new NodeOptions { Containerd = release } });
             var image = await _cluster.BuildAsync(new ImageRecipe { Seed = MirroredCluster.NextSeed() });
-            _agent = await RecordingMirror.StartAsync(Node.Machine, AgentProcess.RegistryEndpoint.Port, image, null, CancellationToken.None);
+            _agent = await RecordingMirror.StartAsync(Node.Machine, AgentProcess.RegistryEndpoint.Port, image, PresentAgent, CancellationToken.None);
             _other = await RecordingMirror.StartAsync(Node.Machine, OtherPort, image, null, CancellationToken.None);
             var (certificate, key) = _authority.Issue(identity: null, address: IPAddress.Loopback, host: SecuredHost);
             await File.WriteAllTextAsync(AuthorityFile, _authority.Pem);
             await File.WriteAllTextAsync(CertificateFile, certificate);
             await File.WriteAllTextAsync(KeyFile, key);
             _certificate = X509Certificate2.CreateFromPem(certificate, key);
-            _secured = await RecordingMirror.StartAsync(Node.Machine, SecuredPort, image, _certificate, CancellationToken.None);
+            _secured = await RecordingMirror.StartAsync(Node.Machine, SecuredPort, image, RequireClient, CancellationToken.None);
         }
     }
 
@@ -109,5 +110,16 @@ public abstract class RecordedCluster(ContainerdRelease release) : IAsyncLifetim
     {
         var result = await AgentCommand.RunAsync(Node, [command, "--hosts-dir", Node.Containerd.HostsDirectory, "--state-path", StatePath, .. options], cancellationToken);
         result.Status.ShouldBe(0, result.Output + result.Error);
+    }
+
+    /// <summary>Presents the certificate that <c>configure</c> has stored for the agent.</summary>
+    private void PresentAgent(HttpsConnectionAdapterOptions https) =>
+        https.ServerCertificateSelector = (_, _) => X509Certificate2.CreateFromPemFile(Path.Combine(StatePath, "registry.pem"));
+
+    private void RequireClient(HttpsConnectionAdapterOptions https)
+    {
+        https.ServerCertificate = _certificate;
+        https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
+        https.ClientCertificateValidation = (client, _, _) => client.Thumbprint == _certificate!.Thumbprint;
     }
 }

@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.Extensions.DependencyInjection;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Network;
 
@@ -18,6 +17,7 @@ public sealed class RecordingMirror : IAsyncDisposable
     private readonly BuiltImage _image;
     private readonly Dictionary<string, BlobDescriptor> _blobs;
     private WebApplication? _server;
+    private Socket? _socket;
 
     private RecordingMirror(BuiltImage image)
     {
@@ -32,26 +32,22 @@ public sealed class RecordingMirror : IAsyncDisposable
     /// <param name="machine">The machine.</param>
     /// <param name="port">Its port.</param>
     /// <param name="image">What it has.</param>
-    /// <param name="certificate">Its certificate, which it wants of its clients too; null for plain HTTP.</param>
+    /// <param name="useTls">Sets its certificates; null for plain HTTP.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<RecordingMirror> StartAsync(Machine machine, int port, BuiltImage image, X509Certificate2? certificate, CancellationToken cancellationToken)
+    public static async Task<RecordingMirror> StartAsync(
+        Machine machine, int port, BuiltImage image, Action<HttpsConnectionAdapterOptions>? useTls, CancellationToken cancellationToken)
     {
         var mirror = new RecordingMirror(image);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var socket = machine.Listen(new IPEndPoint(IPAddress.Loopback, port));
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.ListenHandle((ulong)socket.Handle, listener =>
         {
-            if (certificate is not null)
+            if (useTls is not null)
             {
-                listener.UseHttps(https =>
-                {
-                    https.ServerCertificate = certificate;
-                    https.ClientCertificateMode = ClientCertificateMode.RequireCertificate;
-                    https.ClientCertificateValidation = (client, _, _) => client.Thumbprint == certificate.Thumbprint;
-                });
+                listener.UseHttps(useTls);
             }
         }));
-        builder.Services.AddSingleton(socket);
+        mirror._socket = socket;
         mirror._server = builder.Build();
         mirror._server.Run(mirror.AnswerAsync);
         await mirror._server.StartAsync(cancellationToken);
@@ -66,6 +62,8 @@ public sealed class RecordingMirror : IAsyncDisposable
         {
             await _server.DisposeAsync();
         }
+
+        _socket?.Dispose();
     }
 
     private async Task AnswerAsync(HttpContext context)

@@ -30,11 +30,10 @@ internal static class HostsTarget
     /// <summary>Everything that is to stand in certs.d.</summary>
     /// <param name="wishes">What was asked for.</param>
     /// <param name="registries">Those of <c>--registry</c>, by default every one.</param>
-    /// <param name="registryAddress">The registry listener.</param>
-    /// <param name="secret">What it wants of its clients; null for nothing.</param>
+    /// <param name="agent">The agent's entry, from <see cref="Agent"/>.</param>
     /// <param name="reading">How the node's containerd reads the files.</param>
     public static HostsSettings Settings(
-        HostsWishes wishes, IReadOnlyCollection<string> registries, IPEndPoint registryAddress, string? secret, HostsReading reading) => new()
+        HostsWishes wishes, IReadOnlyCollection<string> registries, HostEntry agent, HostsReading reading) => new()
         {
             Releases = reading.Releases,
             ReadFolders = reading.Folders,
@@ -43,7 +42,7 @@ internal static class HostsTarget
             Registries = registries.Count > 0 || !wishes.Agent && wishes.Mirrors.Count == 0 ? registries : [HostsDirectory.Default],
             Hosts =
         [
-            .. wishes.Agent ? [Agent(registryAddress, secret)] : (HostEntry[])[],
+            .. wishes.Agent ? [agent] : (HostEntry[])[],
             .. wishes.Mirrors.Select(mirror => mirror.ToEntry()),
             .. wishes.Registries?.HostsFor(registries) ?? [],
         ],
@@ -57,18 +56,33 @@ internal static class HostsTarget
     public static HostsSettings Nothing(HostsReading reading) =>
         new() { Registries = [], Hosts = [], ReadFolders = reading.Folders, FurtherFolders = reading.FurtherFolders };
 
-    /// <summary>The registry listener as this node's containerd reaches it.</summary>
-    public static Uri AgentUrl(IPEndPoint registryAddress)
-    {
-        // A listener on [::] takes IPv4 too, and containerd 1 cannot read a header with an IPv6 address.
-        var address = registryAddress.Address.Equals(IPAddress.Any) || registryAddress.Address.Equals(IPAddress.IPv6Any) ? IPAddress.Loopback : registryAddress.Address;
-        return new Uri($"http://{new IPEndPoint(address, registryAddress.Port)}");
-    }
+    /// <summary>The agent's entry in a hosts file.</summary>
+    /// <param name="registryAddress">The registry listener.</param>
+    /// <param name="secret">What it wants of its clients; null for nothing.</param>
+    /// <param name="certificate">Its certificate as PEM text; null for plain HTTP.</param>
+    public static HostEntry Agent(IPEndPoint registryAddress, string? secret, string? certificate) =>
+        new(EntryUrl(registryAddress, certificate))
+        {
+            IsAgent = true,
+            Secret = secret,
+            InlineCertificate = certificate,
+            DialTimeout = HostEntry.AgentDialTimeout,
+        };
 
-    private static string Authority(IPEndPoint registryAddress) => AgentUrl(registryAddress).GetLeftPart(UriPartial.Authority);
+    /// <summary>The URL of that entry.</summary>
+    public static string EntryUrl(IPEndPoint registryAddress, string? certificate) =>
+        $"{(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps)}://{AgentUrl(registryAddress).Authority}";
+
+    /// <summary>The registry listener by plain HTTP, as a platform's own settings name it.</summary>
+    public static Uri AgentUrl(IPEndPoint registryAddress) =>
+        new($"http://{new IPEndPoint(AgentAddress(registryAddress), registryAddress.Port)}");
+
+    /// <summary>The address at which this node's containerd reaches the registry listener.</summary>
+    /// <remarks>A listener on [::] takes IPv4 too, and containerd 1 cannot read a header with an IPv6 address.</remarks>
+    public static IPAddress AgentAddress(IPEndPoint registryAddress) =>
+        registryAddress.Address.Equals(IPAddress.Any) || registryAddress.Address.Equals(IPAddress.IPv6Any)
+            ? IPAddress.Loopback
+            : registryAddress.Address;
 
     private static string MarkOf(string statePath) => Path.Combine(statePath, Released);
-
-    private static HostEntry Agent(IPEndPoint registryAddress, string? secret) =>
-        new(Authority(registryAddress)) { IsAgent = true, Secret = secret, DialTimeout = HostEntry.AgentDialTimeout };
 }

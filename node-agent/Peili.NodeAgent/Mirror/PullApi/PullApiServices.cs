@@ -11,6 +11,7 @@ internal static class PullApiServices
     public static void AddPullApi(this IServiceCollection services, AgentOptions options)
     {
         services.AddRegistryAccess(options);
+        services.AddSingleton<RegistryPortTls>();
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<ContainerdAnswers>();
         services.AddSingleton<RefusedPulls>();

@@ -7,7 +7,12 @@ namespace Peili.Containerd.Tests.Hosts;
 internal sealed class CertsDirectory : IDisposable
 {
     public static readonly HostEntry Entry = new("http://127.0.0.1:29950") { IsAgent = true, DialTimeout = "1s" };
-    public static readonly HostEntry SecretEntry = Entry with { Secret = "c2VjcmV0" };
+    public static readonly HostEntry SecretEntry = Entry with
+    {
+        Url = "https://127.0.0.1:29950",
+        Secret = "c2VjcmV0",
+        InlineCertificate = TestCertificate.Pem.TrimEnd(),
+    };
 
     private const UnixFileMode Usual = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 

@@ -313,7 +313,7 @@ public sealed partial class HostsDirectoryTests : IDisposable
     private void ShouldBeOurs(string folder, string? before, bool secret)
     {
         var text = _certs.Read($"{folder}/hosts.toml");
-        TableHeader().Match(text).Groups["header"].Value.ShouldBe(OurHost);
+        TableHeader().Match(text).Groups["header"].Value.ShouldBe(secret ? $"[host.\"{CertsDirectory.SecretEntry.Url}\"]" : OurHost);
         OurTable().Count(text).ShouldBe(1);
         text.Contains("X-Peili-Node = \"c2VjcmV0\"", StringComparison.Ordinal).ShouldBe(secret);
         if (secret)

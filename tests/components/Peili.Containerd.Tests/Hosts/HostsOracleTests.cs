@@ -14,10 +14,14 @@ public sealed class HostsOracleTests
     /// <summary>With a path, for the CRI puts docker.io's others into <c>library</c>.</summary>
     private const string Repository = "team/app";
 
-    private const string Agent = $"http://127.0.0.1:29951/v2/{Repository}";
+    private const string Agent = $"https://127.0.0.1:29951/v2/{Repository}";
     private const int MaxShown = 12;
 
-    private static readonly HostEntry s_agent = new("http://127.0.0.1:29951") { DialTimeout = "1s" };
+    private static readonly HostEntry s_agent = new("https://127.0.0.1:29951")
+    {
+        DialTimeout = "1s",
+        InlineCertificate = CertsDirectory.SecretEntry.InlineCertificate,
+    };
 
     private static readonly int s_rounds = int.Parse(Environment.GetEnvironmentVariable("PEILI_HOSTS_ROUNDS") ?? "30", CultureInfo.InvariantCulture);
     private static readonly int s_seed = int.Parse(Environment.GetEnvironmentVariable("PEILI_FUZZ_SEED") ?? "1", CultureInfo.InvariantCulture);

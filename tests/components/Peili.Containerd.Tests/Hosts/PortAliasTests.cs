@@ -5,7 +5,7 @@ namespace Peili.Containerd.Tests.Hosts;
 /// <summary>nerdctl reads <c>HOST:443</c>, then <c>_default</c>, then <c>HOST</c>.</summary>
 public sealed class PortAliasTests : IDisposable
 {
-    private const string Agent = "http://127.0.0.1:29950";
+    private const string Agent = "https://127.0.0.1:29950";
     private const string Mirror = "https://mirror.test";
     private const string WithMirror = $"server = \"https://quay.test\"\n[host.\"{Mirror}\"]\n";
 

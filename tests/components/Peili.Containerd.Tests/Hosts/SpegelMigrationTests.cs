@@ -35,7 +35,7 @@ public sealed class SpegelMigrationTests
 
         Run(certs, order);
 
-        certs.Read("_default/hosts.toml").ShouldContain(CertsDirectory.Entry.Url);
+        certs.Read("_default/hosts.toml").ShouldContain(CertsDirectory.SecretEntry.Url);
         certs.Snapshot().ShouldBe(withoutSpegel);
         certs.Release();
         certs.Snapshot().ShouldBe(original);
@@ -52,7 +52,7 @@ public sealed class SpegelMigrationTests
 
         Run(certs, "spegel hook peili spegel peili hook peili");
 
-        files.ShouldAllBe(file => certs.Read(file).Contains(CertsDirectory.Entry.Url, StringComparison.Ordinal));
+        files.ShouldAllBe(file => certs.Read(file).Contains(CertsDirectory.SecretEntry.Url, StringComparison.Ordinal));
         certs.Release();
         certs.Snapshot().Keys.ShouldBe(paths);
         Array.ConvertAll(files, certs.Read).ShouldBe(texts);
@@ -77,7 +77,7 @@ public sealed class SpegelMigrationTests
         var original = certs.Snapshot();
         Run(certs, "spegel peili");
 
-        certs.Read("_default/hosts.toml").ShouldContain(CertsDirectory.Entry.Url);
+        certs.Read("_default/hosts.toml").ShouldContain(CertsDirectory.SecretEntry.Url);
         certs.Read("_default/hosts.toml").ShouldContain(SpegelStandIn.Mirror);
         certs.Release();
         Run(certs, "spegel hook");

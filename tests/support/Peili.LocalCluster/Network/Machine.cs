@@ -96,6 +96,9 @@ public sealed class Machine : IAsyncDisposable
         return socket;
     }
 
+    /// <summary>Opens a socket that receives every packet of this machine, as any process with NET_RAW can.</summary>
+    public Socket OpenPacketSocket() => _sockets.CreateForPackets();
+
     /// <summary>Binds a UDP socket here, for a server that runs in this process.</summary>
     public Socket BindUdp(IPEndPoint endpoint)
     {

@@ -25,8 +25,20 @@ internal sealed class NamespaceSockets(int processId) : IDisposable
     {
         const int internet = 2;
         const int internet6 = 10;
-        var domain = family == AddressFamily.InterNetworkV6 ? internet6 : internet;
-        var descriptor = RunInside(() => NativeMethods.CreateSocket(domain, type, 0) is var created and >= 0
+        return Create(family == AddressFamily.InterNetworkV6 ? internet6 : internet, type, protocol: 0);
+    }
+
+    /// <summary>Creates a socket that receives the packets of all devices.</summary>
+    internal Socket CreateForPackets()
+    {
+        const int packet = 17;
+        const short everyProtocol = 3;
+        return Create(packet, NativeMethods.DatagramSocketCloseOnExec, System.Net.IPAddress.HostToNetworkOrder(everyProtocol));
+    }
+
+    private Socket Create(int domain, int type, int protocol)
+    {
+        var descriptor = RunInside(() => NativeMethods.CreateSocket(domain, type, protocol) is var created and >= 0
             ? created
             : throw new Win32Exception(Marshal.GetLastPInvokeError(), "socket"));
         return new Socket(new SafeSocketHandle(descriptor, ownsHandle: true));

@@ -112,7 +112,7 @@ internal sealed class CredentialChallenge(AgentOptions options, TimeProvider tim
 
     private static void Challenge(HttpContext http, string? error)
     {
-        var challenge = $"{Scheme}realm=\"http://{http.Request.Host}{Path}\",service=\"peili-agent\"";
+        var challenge = $"{Scheme}realm=\"{http.Request.Scheme}://{http.Request.Host}{Path}\",service=\"peili-agent\"";
         http.Response.StatusCode = StatusCodes.Status401Unauthorized;
         http.Response.ContentLength = 0;
         http.Response.Headers.WWWAuthenticate = error is null ? challenge : $"{challenge},error=\"{error}\"";
@@ -122,7 +122,7 @@ internal sealed class CredentialChallenge(AgentOptions options, TimeProvider tim
     }
 
     /// <summary>
-    /// The credentials travel in the clear, so they must not leave the node. A client with the password has no room for a token.
+    /// The credentials must not leave the node, because plain HTTP may carry them. A client with the password has no room for a token.
     /// </summary>
     public bool CanChallenge(HttpContext http) => options.UsesGrants
         && RegistryAccess.IsContainerd(http.Request)

@@ -12,7 +12,8 @@ namespace Peili.NodeAgent.Mirror.Node.Hosts;
 
 /// <summary>Keeps our host in certs.d while the agent runs: some systems wipe the folder, and new registries get folders of their own.</summary>
 internal sealed class HostsKeeper(
-    AgentOptions options, RegistryAccess access, ImageStoreWatcher watcher, TimeProvider time, ILogger<HostsKeeper> logger)
+    AgentOptions options, RegistryAccess access, RegistryPortTls tls, ImageStoreWatcher watcher, TimeProvider time,
+    ILogger<HostsKeeper> logger)
 {
     /// <summary>Cheap when nothing changed: the times of a few files are compared.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
@@ -203,7 +204,8 @@ internal sealed class HostsKeeper(
 
     private HostsSettings SettingsFor(HostsReading reading)
     {
-        var settings = HostsTarget.Settings(options.Hosts, options.Registries, options.RegistryAddress, access.Secret, reading);
+        var agent = HostsTarget.Agent(options.RegistryAddress, access.Secret, tls.CertificateForHosts);
+        var settings = HostsTarget.Settings(options.Hosts, options.Registries, agent, reading);
         return settings with { Author = HostsAuthor.Serve, PlatformAgent = _platform.Agent };
     }
 

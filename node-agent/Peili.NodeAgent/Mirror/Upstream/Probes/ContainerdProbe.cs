@@ -20,6 +20,7 @@ namespace Peili.NodeAgent.Mirror.Upstream.Probes;
 internal sealed partial class ContainerdProbe(
     AgentOptions options,
     Common.Protocol.RegistryAccess access,
+    RegistryPortTls tls,
     ContainerdClient containerd,
     IngestLookup findIngest,
     ILogger<ContainerdProbe> logger) : IContainerdProbe, IDisposable
@@ -194,7 +195,8 @@ internal sealed partial class ContainerdProbe(
 
         try
         {
-            var agent = new RegistryHost(HostsTarget.AgentUrl(options.RegistryAddress).GetLeftPart(UriPartial.Authority));
+            // containerd uses the entry's settings on both sides of the redirect, so it has to trust the agent and the registry.
+            var agent = new RegistryHost(HostsTarget.EntryUrl(options.RegistryAddress, tls.Certificate)) { InlineCertificate = tls.Certificate };
             return ProbeFolder.Create(directory, agent.WithSettingsOf(host.Settings) with { Headers = host.ForwardedHeaders });
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

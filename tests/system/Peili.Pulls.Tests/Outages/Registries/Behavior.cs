@@ -89,6 +89,9 @@ public sealed record Behavior
 
     public Transport Transport { get; init; }
 
+    /// <summary>True if the handshake fails without <see cref="FakeInternet.ClientCertificateFile"/>.</summary>
+    public bool NeedsClientCertificate { get; init; }
+
     public Route Route { get; init; }
 
     /// <summary>The delay of every answer.</summary>

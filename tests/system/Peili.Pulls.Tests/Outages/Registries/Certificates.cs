@@ -19,7 +19,13 @@ internal sealed class Certificates : IDisposable
         (PublicCaFile, OwnCaFile) = (Path.Combine(directory, "public-ca.crt"), Path.Combine(directory, "own-ca.crt"));
         File.WriteAllText(PublicCaFile, _public.Pem);
         File.WriteAllText(OwnCaFile, _own.Pem);
+        var (certificate, key) = _own.Issue(identity: null, host: "node.test");
+        ClientCertificateFile = Path.Combine(directory, "client.pem");
+        File.WriteAllText(ClientCertificateFile, certificate + key);
     }
+
+    /// <summary>A node's certificate with its key.</summary>
+    public string ClientCertificateFile { get; }
 
     /// <summary>The CA in the nodes' system store.</summary>
     public string PublicCaFile { get; }

@@ -56,6 +56,9 @@ public sealed class FakeInternet : IAsyncDisposable
     /// <inheritdoc cref="Certificates.OwnCaFile"/>
     public string OwnCaFile => _certificates.OwnCaFile;
 
+    /// <inheritdoc cref="Certificates.ClientCertificateFile"/>
+    public string ClientCertificateFile => _certificates.ClientCertificateFile;
+
     /// <summary>The variables that make a program trust the public CA.</summary>
     public IReadOnlyDictionary<string, string> TrustEnvironment =>
         new Dictionary<string, string> { ["SSL_CERT_FILE"] = PublicCaFile, ["SSL_CERT_DIR"] = "/nonexistent" };
@@ -221,6 +224,11 @@ public sealed class FakeInternet : IAsyncDisposable
         // Kestrel closes the connection after an exception.
         return failure is Failure.HandshakeHangs or Failure.HandshakeReset or Failure.HandshakeClosed
             ? throw new IOException($"injected: {failure}")
-            : new() { ServerCertificateContext = _certificates.For(host, registry.Behavior.Transport, failure) };
+            : new()
+            {
+                ServerCertificateContext = _certificates.For(host, registry.Behavior.Transport, failure),
+                ClientCertificateRequired = registry.Behavior.NeedsClientCertificate,
+                RemoteCertificateValidationCallback = (_, client, _, _) => client is not null || !registry.Behavior.NeedsClientCertificate,
+            };
     }
 }
