@@ -52,7 +52,9 @@ internal static class BenchCommand
         whyNot ??= part is BenchPart.Burst && release == ContainerdRelease.V2_1
             ? "burst needs a containerd before 2.1 (make setup)"
             : null;
-        whyNot ??= part is BenchPart.Agent or BenchPart.Healthy or BenchPart.Busy ? Cluster.WhyNot(HealthyCluster.Release) : null;
+        whyNot ??= part is BenchPart.Agent or BenchPart.Healthy or BenchPart.Busy or BenchPart.Tls
+            ? Cluster.WhyNot(HealthyCluster.Release)
+            : null;
         if (whyNot is not null)
         {
             return Refuse(whyNot, Failure);
@@ -90,6 +92,7 @@ internal static class BenchCommand
             BenchPart.Burst => await BurstMeasurement.RunAsync(release, screen, cancellationToken),
             BenchPart.Healthy => await HealthyMeasurement.RunAsync(screen, cancellationToken),
             BenchPart.Busy => await BusyMeasurement.RunAsync(screen, cancellationToken),
+            BenchPart.Tls => await PortTlsMeasurement.RunAsync(screen, cancellationToken),
             _ =>
             [
                 .. await OnWorkbenchAsync(MeasureAgentAsync),

@@ -13,6 +13,7 @@ internal enum BenchPart
     Burst,
     Healthy,
     Busy,
+    Tls,
     Operator,
     Workloads,
 }

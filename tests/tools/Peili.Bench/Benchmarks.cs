@@ -39,6 +39,8 @@ internal static class Benchmarks
             arguments => BenchCommand.RunAsync(BenchPart.Healthy, arguments)),
         new("busy", "CI nodes that pull, cancel and delete builds, with and without agents",
             arguments => BenchCommand.RunAsync(BenchPart.Busy, arguments)),
+        new("tls", "The time, CPU time and memory that TLS between containerd and its agent adds to a pull from a peer",
+            arguments => BenchCommand.RunAsync(BenchPart.Tls, arguments)),
         new("herd", "Eight nodes pull one new image, with and without agents (--containerd 2.1 --pieces)",
             HerdCommand.RunAsync),
         new("many", "140 real nodes, with and without agents: idle cost, two rollouts and an outage (--nodes 40)",

@@ -4,6 +4,7 @@ using Peili.LocalCluster;
 using Peili.LocalCluster.Agents;
 using Peili.LocalCluster.Containerd;
 using Peili.LocalCluster.Images;
+using Peili.LocalCluster.Security;
 using Peili.LocalCluster.Upstream;
 
 namespace Peili.Bench.Herd;
@@ -53,7 +54,13 @@ internal sealed class HerdCluster : IAsyncDisposable
                 await node.Machine.LimitReceivingAsync(LinkBits, cancellationToken);
             }
 
-            await Task.WhenAll(cluster.Nodes.Select(node => node.Agent.StartAsync(new AgentOptions { ExtraArguments = ["--filter", $"/{Direct}/"] }, cancellationToken)));
+            using var authority = new CertificateAuthority();
+            var agent = new AgentOptions
+            {
+                Security = new SecurityFiles(Path.Combine(cluster.Directory, "security"), authority),
+                ExtraArguments = ["--filter", $"/{Direct}/"],
+            };
+            await Task.WhenAll(cluster.Nodes.Select(node => node.Agent.StartAsync(agent, cancellationToken)));
             await cluster.WaitJoinedAsync(cancellationToken);
             return new HerdCluster(cluster);
         }
