@@ -17,7 +17,8 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("registryMirrors", "RegistryMirrors to create, as a map from name to spec, such as `default: {}`. docs/reference/api.md lists the fields.", Schemas.Mirrors, new JsonObject()),
         Of("replicas", "Number of replicas of the operator. One of them is the leader.", Schemas.Whole(0)),
         Own("imageRegistry",
-            "Registry of the images peili-operator and peili-agent, such as `registry.example/team`. The project runs none at peili.dev.",
+            "Registry of the images peili-operator and peili-agent, such as `registry.example/team`. "
+                + "Without it, import them into every node.",
             Schemas.Text(Registry), ""),
         Of("image.repository", "Image of the operator. Another value than the default overrides imageRegistry.",
             Schemas.Text("^[^:@\\s]+(:[0-9]+/[^:@\\s]+)?$")),
@@ -25,7 +26,7 @@ internal sealed class ChartValues(IReadOnlyDictionary<string, JsonNode?> found)
         Own("image.digest", "Digest of the image, such as sha256:.... Can be combined with the tag.", Schemas.Text("^(sha256:[0-9a-f]{64})?$"), ""),
         Own(
             "image.pullPolicy",
-            "Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev, which is not a registry.",
+            "Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under placeholder.peili.invalid.",
             Schemas.OneOf("", "Always", "IfNotPresent", "Never"),
             ""),
         Of("agentImage.repository",

@@ -6,22 +6,22 @@ registryMirrors: {}
 # Number of replicas of the operator. One of them is the leader.
 replicas: 2
 
-# Registry of the images peili-operator and peili-agent, such as `registry.example/team`. The project runs none at peili.dev.
+# Registry of the images peili-operator and peili-agent, such as `registry.example/team`. Without it, import them into every node.
 imageRegistry: ""
 
 image:
   # Image of the operator. Another value than the default overrides imageRegistry.
-  repository: peili.dev/peili-operator
+  repository: placeholder.peili.invalid/peili-operator
   # Tag of the image. Defaults to the appVersion of the chart.
   tag: ""
   # Digest of the image, such as sha256:.... Can be combined with the tag.
   digest: ""
-  # Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under peili.dev, which is not a registry.
+  # Pull policy of the image. Defaults to IfNotPresent, or to Never for a repository under placeholder.peili.invalid.
   pullPolicy: ""
 
 agentImage:
   # Image of the agents, for RegistryMirrors without spec.agent.image. Another value than the default overrides imageRegistry.
-  repository: peili.dev/peili-agent
+  repository: placeholder.peili.invalid/peili-agent
   # Tag of the image. Defaults to the appVersion of the chart.
   tag: ""
   # Digest of the image, such as sha256:.... Can be combined with the tag.

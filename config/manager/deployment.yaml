@@ -40,13 +40,13 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: peili.dev/peili-operator:0.10.0
+        image: placeholder.peili.invalid/peili-operator:0.10.0
         imagePullPolicy: IfNotPresent
         terminationMessagePolicy: FallbackToLogsOnError
         args: [run]
         env:
         - name: PEILI_AGENT_IMAGE
-          value: peili.dev/peili-agent:0.10.0
+          value: placeholder.peili.invalid/peili-agent:0.10.0
         - name: POD_NAME
           valueFrom:
             fieldRef:

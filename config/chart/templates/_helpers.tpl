@@ -1,8 +1,13 @@
-{{/* The repository of an image: of a list of its values and the chart. imageRegistry moves only the two default repositories. */}}
+{{/*
+The repository of an image: of a list of its values and the chart. imageRegistry moves only the two default repositories.
+The defaults of 0.9.0 count as today's, because --reuse-values passes them on, and the project does not own their domain.
+*/}}
 {{- define "peili.repository" -}}
-{{- $repository := (index . 0).repository -}}
+{{- $former := "^peili[.]dev/peili-(operator|agent)$" -}}
+{{- $repository := regexReplaceAll $former (index . 0).repository "placeholder.peili.invalid/peili-${1}" -}}
 {{- $chart := index . 1 -}}
-{{- if and $chart.Values.imageRegistry (has $repository (list "peili.dev/peili-operator" "peili.dev/peili-agent")) -}}
+{{- $defaults := list "placeholder.peili.invalid/peili-operator" "placeholder.peili.invalid/peili-agent" -}}
+{{- if and $chart.Values.imageRegistry (has $repository $defaults) -}}
 {{- $chart.Values.imageRegistry }}/{{ base $repository }}
 {{- else -}}
 {{- $repository }}
@@ -15,10 +20,10 @@
 {{- include "peili.repository" . }}:{{ $image.tag | default (index . 1).Chart.AppVersion }}{{ with $image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
-{{/* Pull policy of the operator's image. peili.dev names images that were imported into the nodes; the project runs no registry there. */}}
+{{/* Pull policy of the operator's image. The placeholder names images that were imported into the nodes. */}}
 {{- define "peili.pullPolicy" -}}
 {{- $repository := include "peili.repository" (list .Values.image .) -}}
-{{- .Values.image.pullPolicy | default (ternary "Never" "IfNotPresent" (hasPrefix "peili.dev/" $repository)) }}
+{{- .Values.image.pullPolicy | default (ternary "Never" "IfNotPresent" (hasPrefix "placeholder.peili.invalid/" $repository)) }}
 {{- end }}
 
 {{/* The node affinity of the values, as JSON. Each of its required terms also demands an architecture that Peili has images for. */}}

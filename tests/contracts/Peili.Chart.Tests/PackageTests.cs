@@ -35,7 +35,7 @@ public sealed class PackageTests : IDisposable
         {
             text.ShouldContain("image: registry.example:5000/team/peili-operator:");
             text.ShouldContain("value: registry.example:5000/team/peili-agent:");
-            text.ShouldNotContain("peili.dev/peili-");
+            text.ShouldNotContain("placeholder.peili.invalid");
             text.ShouldContain("imagePullPolicy: IfNotPresent");
         }
 
@@ -79,7 +79,8 @@ public sealed class PackageTests : IDisposable
 
         var result = await Command.RunAsync("env", ["REGISTRY=", Checkout.PathOf("scripts", "release", "manifests")], "", Cancellation);
 
-        result.OutputOrThrow("scripts/release/manifests").ShouldMatch(@"image: peili\.dev/peili-operator:\S+\s+imagePullPolicy: Never");
+        result.OutputOrThrow("scripts/release/manifests")
+            .ShouldMatch(@"image: placeholder\.peili\.invalid/peili-operator:\S+\s+imagePullPolicy: Never");
     }
 
     [Theory]

@@ -42,7 +42,8 @@ public sealed class PublishRefusalTests : IDisposable
         var image = await ImageBuilder.BuildAsync(recipe, Path.Combine(folder, "layout"), Cancellation);
         foreach (var program in programs)
         {
-            await image.WriteOciArchiveAsync(Path.Combine(images, $"{program}.tar"), $"peili.dev/{program}:{tag}", Cancellation);
+            var name = $"placeholder.peili.invalid/{program}:{tag}";
+            await image.WriteOciArchiveAsync(Path.Combine(images, $"{program}.tar"), name, Cancellation);
         }
 
         var archive = _dist.PathOf($"kubectl-peili-{s_version}-linux-{machine}.tar.gz");

@@ -102,7 +102,7 @@ public sealed partial class ValueTests
     }
 
     [Theory]
-    [InlineData("peili.dev/peili-operator", "Never")]
+    [InlineData("placeholder.peili.invalid/peili-operator", "Never")]
     [InlineData("registry.example/peili-operator", "IfNotPresent")]
     public async Task Image_is_pulled_only_from_a_registry_that_the_user_named(string repository, string policy)
     {

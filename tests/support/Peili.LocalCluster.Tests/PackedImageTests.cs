@@ -33,7 +33,8 @@ public sealed class PackedImageTests : ClusterTest
             ContainerdInstallation.Find(ContainerdRelease.V1_6).Ctr,
             [
                 "--address", containerd.SocketPath, "--namespace", "k8s.io",
-                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run", "peili.dev/peili-agent:0.10.0", "run", program,
+                "run", "--rm", "--read-only", "--cgroup", $"/peili-{cluster.Id}-image/run",
+                "placeholder.peili.invalid/peili-agent:0.10.0", "run", program,
                 "version",
             ],
             cancellationToken: Cancellation);

@@ -30,7 +30,9 @@ internal sealed class K3sImages : IAsyncDisposable
 
     /// <summary>The images of agent and operator, as the manifests name them.</summary>
     internal static IReadOnlyList<string> Programs { get; } =
-        [.. new[] { "agent", "operator" }.Select(program => $"peili.dev/peili-{program}:{typeof(K3sImages).Assembly.GetName().Version!.ToString(3)}")];
+        [.. new[] { "agent", "operator" }.Select(program => $"placeholder.peili.invalid/peili-{program}:{Version}")];
+
+    private static string Version => typeof(K3sImages).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>True if the nodes run the stand-in.</summary>
     internal bool IsStandIn => _standIn is not null;

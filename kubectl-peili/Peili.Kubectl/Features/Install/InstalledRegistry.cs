@@ -1,7 +1,7 @@
 using Peili.Crds.BuiltIn;
 using Peili.Delivery;
+using Peili.Kubectl.Common;
 using Peili.Kubectl.Common.Api;
-using Peili.Kubectl.Status.Overview;
 using Peili.Kubernetes.Serialization;
 
 namespace Peili.Kubectl.Features.Install;
@@ -44,6 +44,6 @@ internal static class InstalledRegistry
     {
         var end = image.LastIndexOf($"/{OwnImages.Operator}:", StringComparison.Ordinal);
         var registry = end > 0 ? image[..end] : null;
-        return registry == PlaceholderImages.Registry ? null : registry;
+        return PlaceholderRegistries.All.Contains(registry) ? null : registry;
     }
 }

@@ -48,7 +48,7 @@ internal static class GrantProblems
 
     /// <summary>The remedy is a pull, and the default names of Peili's own images have no registry.</summary>
     private static IEnumerable<string> ListUngranted(GrantsStatus node) =>
-        node.WithoutGrant.Where(repository => !RepositoryPrefix.AnyMatches([PlaceholderImages.Registry, OwnImages.Registry], repository));
+        node.WithoutGrant.Where(name => !RepositoryPrefix.AnyMatches([.. PlaceholderRegistries.All, OwnImages.Registry], name));
 
     /// <summary>A node names only its first repositories. Its others may be the same as those of other nodes.</summary>
     private static string Count(List<string> named, List<GrantsStatus> nodes)

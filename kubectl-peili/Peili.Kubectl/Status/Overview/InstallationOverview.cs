@@ -83,7 +83,6 @@ internal sealed record InstallationOverview(
                 .. heldNodes,
                 .. ProblemFinder.Find(installation.Namespace, @operator, unread, mirrors, ofFeatures, nodes, now, agentPods),
                 .. AgentPullPolicy.ProblemsOf(agentPods ?? []),
-                .. PlaceholderImages.Find(deployment, [.. operatorPods ?? [], .. agentPods ?? []], mirrors),
             ],
             unread);
     }

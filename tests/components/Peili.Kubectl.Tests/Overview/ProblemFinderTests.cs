@@ -27,8 +27,9 @@ public sealed class ProblemFinderTests
     public void What_Verified_refuses_is_named(PrivateImages value, string text)
     {
         var node = Node("a", Verdict.Compatible, "True", "Mirroring");
-        string[] repositories = ["peili.dev/peili-agent", "install.peili.invalid/peili-agent", "reg.test/app"];
-        var grants = new GrantsStatus { None = 3, WithoutGrant = [.. repositories], UnverifiedPulls = 3 };
+        string[] repositories =
+            ["peili.dev/peili-agent", "placeholder.peili.invalid/peili-agent", "install.peili.invalid/peili-agent", "reg.test/app"];
+        var grants = new GrantsStatus { None = 4, WithoutGrant = [.. repositories], UnverifiedPulls = 3 };
         var status = node.Status! with { Mirror = s_mirror.Metadata.Name!, Grants = grants };
         var mirror = s_mirror with { Spec = new RegistryMirrorSpec { PrivateImages = value } };
 

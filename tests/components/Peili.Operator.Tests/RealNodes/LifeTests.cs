@@ -138,7 +138,8 @@ public sealed class LifeTests(SharedRealCluster shared, ITestOutputHelper output
         const string upgrade = "peili.test/peili-agent:next";
         foreach (var node in cluster.Nodes)
         {
-            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", "peili.dev/peili-agent:0.10.0", upgrade], Cancellation))
+            const string Imported = "placeholder.peili.invalid/peili-agent:0.10.0";
+            (await node.Containerd.RunCtrAsync(["images", "tag", "--force", Imported, upgrade], Cancellation))
                 .OutputOrThrow("ctr images tag");
         }
 

@@ -109,7 +109,7 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
 
     private static string ThisVersion { get; } = Common.OperatorVersion.Current.Split('+')[0];
 
-    private static string NewAgentImage => $"peili.dev/peili-agent:{ThisVersion}";
+    private static string NewAgentImage => $"placeholder.peili.invalid/peili-agent:{ThisVersion}";
 
     /// <summary>Many fields, but not the agents' image, by which the other RegistryMirror is pinned.</summary>
     private static JsonObject ManyFields() => JsonNode.Parse(

@@ -164,7 +164,8 @@ public sealed class RefusalTests : IDisposable
         var image = await ImageBuilder.BuildAsync(recipe, Path.Combine(folder, "layout"), Cancellation);
         foreach (var program in new[] { "peili-agent", "peili-operator" })
         {
-            await image.WriteOciArchiveAsync(Path.Combine(folder, $"{program}.tar"), $"peili.dev/{program}:{version}", Cancellation);
+            var name = $"placeholder.peili.invalid/{program}:{version}";
+            await image.WriteOciArchiveAsync(Path.Combine(folder, $"{program}.tar"), name, Cancellation);
         }
 
         return folder;

@@ -249,7 +249,8 @@ public sealed class PluginInstallTests(ITestOutputHelper output)
         var oldTag = await cluster.KubectlAsync(readTag);
         var recipe = new ImageRecipe { Seed = 1, Platforms = ["linux/riscv64"] };
         var image = await ImageBuilder.BuildAsync(recipe, Path.Combine(release.Images, "layout"), Cancellation);
-        await image.WriteOciArchiveAsync(Path.Combine(release.Images, "other.tar"), $"peili.dev/peili-agent:{s_version}", Cancellation);
+        var agentImage = $"placeholder.peili.invalid/peili-agent:{s_version}";
+        await image.WriteOciArchiveAsync(Path.Combine(release.Images, "other.tar"), agentImage, Cancellation);
 
         await InstallAsync(cluster, release);
 
