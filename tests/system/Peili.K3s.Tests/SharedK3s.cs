@@ -12,6 +12,7 @@ public sealed class SharedK3s : IAsyncDisposable
     private const int Unavailable = 69;
 
     private DockerEngine? _engine;
+    private RunReaper? _reaper;
     private K3sCluster? _cluster;
     private EndedPods? _endedPods;
     private Task? _starting;
@@ -43,6 +44,7 @@ public sealed class SharedK3s : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await using (_engine)
+        await using (_reaper)
         await using (_cluster)
         {
             await (_endedPods?.ReportAsync() ?? Task.CompletedTask);
@@ -65,6 +67,7 @@ public sealed class SharedK3s : IAsyncDisposable
         Assert.SkipWhen(building.ExitCode == Unavailable, building.Error);
         building.OutputOrThrow("docker-images");
 
+        _reaper = new RunReaper(_engine, K3sImages.Run);
         _cluster = await K3sCluster.StartAsync(_engine, nodes: 2, cancellationToken);
         _endedPods = new EndedPods(arguments => _cluster.Nodes[0].RunAsync(CancellationToken.None, ["kubectl", .. arguments]));
         var nodes = _cluster.Images.IsStandIn ? $"a stand-in, not on real k3s: {whyNotReal}" : K3sImages.K3s;

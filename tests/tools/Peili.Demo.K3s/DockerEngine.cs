@@ -73,6 +73,10 @@ internal sealed class DockerEngine : IAsyncDisposable
     {
         var engine = new DockerEngine();
         await engine.FindOrStartAsync();
+
+        // Testcontainers' reaper publishes a port on all interfaces, through which anyone can delete containers. Callers remove by label.
+        // The first use of these settings reads the API version, so it must follow the search.
+        TestcontainersSettings.ResourceReaperEnabled = false;
         return engine;
     }
 
@@ -106,9 +110,6 @@ internal sealed class DockerEngine : IAsyncDisposable
             () => AnswersAsync(Path.Combine(folder, "docker.sock")),
             () => $"dockerd starts:\n{string.Join('\n', File.ReadLines(Path.Combine(folder, "log")).TakeLast(20))}",
             CancellationToken.None);
-
-        // Nothing that Testcontainers would have to remove outlives this engine.
-        TestcontainersSettings.ResourceReaperEnabled = false;
     }
 
     public async ValueTask DisposeAsync()

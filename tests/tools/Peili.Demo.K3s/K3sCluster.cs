@@ -27,6 +27,7 @@ internal sealed class K3sCluster : IAsyncDisposable
 
         """;
 
+    private readonly K3sAccess _access = new();
     private readonly DockerEngine _engine;
     private readonly INetwork _network;
     private readonly IVolume _pluginVolume;
@@ -173,8 +174,7 @@ internal sealed class K3sCluster : IAsyncDisposable
         where TBuilder : ContainerBuilder<TBuilder, TContainer, TConfiguration>
         where TContainer : IContainer
         where TConfiguration : IContainerConfiguration =>
-        Images.Prepare(builder, _network, name)
-            .WithEnvironment("K3S_TOKEN", "peili")
+        _access.Restrict(Images.Prepare(builder, _network, name))
             .WithResourceMapping(Encoding.UTF8.GetBytes(Registries), FilePath.Of("/etc/rancher/k3s/registries.yaml"))
             .WithResourceMapping(Encoding.UTF8.GetBytes(Upstream.Authority), FilePath.Of("/etc/ssl/certs/upstream.crt"))
             .WithExtraHost(K3sRegistry.Host, Upstream.Container.IpAddress) // the cluster's DNS does not resolve Docker's names

@@ -25,8 +25,8 @@ internal sealed class K3sImages : IAsyncDisposable
 
     private K3sImages(DockerEngine engine, string? standIn) => (_engine, _standIn) = (engine, standIn);
 
-    /// <summary>Identifies this run, so that the calling script can clean up after a crash.</summary>
-    internal static string Run { get; } = Environment.GetEnvironmentVariable("PEILI_DEMO_RUN") ?? "";
+    /// <summary>Identifies this run, so that the calling script or test can clean up after a crash.</summary>
+    internal static string Run { get; } = Environment.GetEnvironmentVariable("PEILI_DEMO_RUN") ?? Guid.NewGuid().ToString("N");
 
     /// <summary>The images of agent and operator, as the manifests name them.</summary>
     internal static IReadOnlyList<string> Programs { get; } =

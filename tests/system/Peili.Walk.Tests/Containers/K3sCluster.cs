@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Peili.LocalCluster;
 using Peili.Walk.Tests.Support;
 
@@ -9,6 +10,8 @@ internal sealed class K3sCluster(Site site) : DockerCluster(site)
     private const string Image = "docker.io/rancher/k3s:v1.34.3-k3s1";
     private const string AddOns = "local-storage,metrics-server,servicelb,traefik";
     private const string KubeConfigFile = "/etc/rancher/k3s/k3s.yaml";
+
+    private readonly string _token = RandomNumberGenerator.GetHexString(64);
 
     public override string Flavor => "k3s";
 
@@ -40,7 +43,7 @@ internal sealed class K3sCluster(Site site) : DockerCluster(site)
         DockerAsync(
         [
             "run", "--detach", "--privileged", $"--name={node}", $"--hostname={node}", $"--network={Name}",
-            "--tmpfs=/run", "--tmpfs=/var/run", $"--env=K3S_TOKEN={Name}", $"--volume={Site.AuthorityFile}:{AuthorityPath}:ro",
+            "--tmpfs=/run", "--tmpfs=/var/run", $"--env=K3S_TOKEN={_token}", $"--volume={Site.AuthorityFile}:{AuthorityPath}:ro",
             .. arguments,
         ]);
 }
