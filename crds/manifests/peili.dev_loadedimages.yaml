@@ -338,5 +338,10 @@ spec:
                 description: "Node whose agent accepts the upload."
                 type: string
                 maxLength: 253
+              downloadToken:
+                description: >-
+                  Bearer token with which kubectl peili reads the image from the ops port of a node with a copy. The operator generates it once.
+                type: string
+                maxLength: 64
             default:
               observedGeneration: -1

@@ -51,6 +51,12 @@ public sealed record LoadedImageStatus
     [Length(253)]
     public string UploadNode { get; init => field = Bounded.Text(value, 253); } = "";
 
+    /// <summary>
+    /// Bearer token with which kubectl peili reads the image from the ops port of a node with a copy. The operator generates it once.
+    /// </summary>
+    [Length(64)]
+    public string DownloadToken { get; init => field = Bounded.Text(value, 64); } = "";
+
     /// <summary>Returns the condition of a type; null if there is none.</summary>
     public Condition? Find(string type) => Conditions.FirstOrDefault(condition => condition.Type == type);
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Peili.Crds;
 using Peili.Kubectl.Features.LoadedImages;
 using Peili.Terminal;
 
@@ -24,8 +25,12 @@ internal static class ImagesCommand
         using var installation = ClusterOptions.Connect(parsed);
         var images = await LoadedImages.ListAsync(installation, cancellationToken);
         return new Answer(
-            JsonSerializer.SerializeToUtf8Bytes(images, ImagesJson.Default.IReadOnlyListLoadedImage),
+            JsonSerializer.SerializeToUtf8Bytes([.. images.Select(WithoutToken)], ImagesJson.Default.IReadOnlyListLoadedImage),
             report => ImagesTable.Write(report, images),
             images.Any(ImagesTable.HasProblem) ? ExitStatus.Wrong : ExitStatus.Success);
     }
+
+    /// <summary>The output ends up in the logs of pipelines.</summary>
+    private static LoadedImage WithoutToken(LoadedImage image) =>
+        image.Status is { } status ? image with { Status = status with { DownloadToken = "" } } : image;
 }

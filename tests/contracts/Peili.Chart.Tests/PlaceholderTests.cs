@@ -46,9 +46,9 @@ public sealed partial class PlaceholderTests
         }
     }
 
-    private static string[] HostsIn(string text) => [.. ImageName().Matches(text).Select(name => name.Groups[1].Value).Distinct()];
+    private static string[] HostsIn(string text) => [.. ImageName().Matches(text).Select(name => name.Value).Distinct()];
 
     /// <summary>Skips the example in a CRD's description.</summary>
-    [GeneratedRegex(@"([a-z0-9.-]+)(?<!\.example\.com)/peili-(?:agent|operator)[:@]")]
+    [GeneratedRegex(@"[a-z0-9.-]+(?<!\.example\.com)(?=/peili-(agent|operator)[:@])", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex ImageName();
 }

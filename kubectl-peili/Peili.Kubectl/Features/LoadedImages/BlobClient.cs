@@ -5,6 +5,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Peili.AgentApi.Reports.LoadedImages;
+using Peili.Crds;
 using Peili.Kubectl.Common.Agents;
 using Peili.Kubectl.Common.Api;
 using Peili.Oci;
@@ -86,10 +87,10 @@ internal sealed class BlobClient : IAsyncDisposable
     }
 
     /// <summary>Reads a manifest, an index or a config of a loaded image.</summary>
-    public async Task<byte[]> ReadAsync(Descriptor blob, CancellationToken cancellationToken)
+    public async Task<byte[]> ReadAsync(LoadedImage image, Descriptor blob, CancellationToken cancellationToken)
     {
         byte[] bytes = [];
-        await GetAsync(blob, ReadBodyAsync, cancellationToken);
+        await GetAsync(image, blob, ReadBodyAsync, cancellationToken);
         return Digest.Compute(bytes) == blob.Digest ? bytes : throw new AgentException($"node {_node} has a corrupt copy of {blob.Digest}");
 
         async Task ReadBodyAsync(HttpContent body, CancellationToken token)
@@ -99,10 +100,12 @@ internal sealed class BlobClient : IAsyncDisposable
         }
     }
 
-    public async Task GetAsync(Descriptor blob, Func<HttpContent, CancellationToken, Task> consume, CancellationToken cancellationToken)
+    public async Task GetAsync(
+        LoadedImage image, Descriptor blob, Func<HttpContent, CancellationToken, Task> consume, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(s_stall + TimeSpan.FromSeconds(Math.Min(blob.Size / MinRate, 86_400)));
         using var request = new HttpRequestMessage(HttpMethod.Get, LoadRoutes.Blobs + blob.Digest);
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", image.Status?.DownloadToken);
         await CallAsync(request, consume, deadline, cancellationToken);
     }
 

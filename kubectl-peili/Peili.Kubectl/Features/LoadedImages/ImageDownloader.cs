@@ -15,20 +15,22 @@ internal sealed class ImageDownloader(AgentLinks links, ArchiveWriter archive, P
         var target = LoadedImages.TargetOf(content);
         progress.Say($"saving {image.Spec.Image}");
         var node = await FindHolderAsync(image, target, cancellationToken);
-        var manifest = await links.UseAsync(node, agent => AddBlobsAsync(agent, content, cancellationToken), cancellationToken)
+        var manifest = await links.UseAsync(node, agent => AddBlobsAsync(agent, image, cancellationToken), cancellationToken)
             ?? throw new LoadException($"{image.Spec.Image} has no manifest");
         archive.AddImage(image.Spec.Image, target, manifest, FormerDigests.TagOf(image));
     }
 
     /// <summary>Returns the first manifest.</summary>
-    private async Task<ManifestDocument?> AddBlobsAsync(BlobClient agent, LoadedContent content, CancellationToken cancellationToken)
+    private async Task<ManifestDocument?> AddBlobsAsync(BlobClient agent, LoadedImage image, CancellationToken cancellationToken)
     {
-        var manifests = await LoadedImages.FindManifestsAsync(content, blob => AddManifestAsync(agent, blob, cancellationToken));
+        var manifests = await LoadedImages.FindManifestsAsync(
+            image.Spec.Content!, blob => AddManifestAsync(agent, image, blob, cancellationToken));
         var parts = manifests.SelectMany(manifest => manifest.Document.Children).ToList();
         foreach (var (position, part) in parts.Index().Where(part => !archive.Contains(part.Item)))
         {
             progress.Count(position, parts.Count);
             await agent.GetAsync(
+                image,
                 part,
                 async (body, token) => await archive.AddBlobAsync(part, await body.ReadAsStreamAsync(token), token),
                 cancellationToken);
@@ -37,9 +39,10 @@ internal sealed class ImageDownloader(AgentLinks links, ArchiveWriter archive, P
         return manifests.Select(manifest => manifest.Document).FirstOrDefault(document => document.Config is not null);
     }
 
-    private async Task<ManifestDocument> AddManifestAsync(BlobClient agent, Descriptor manifest, CancellationToken cancellationToken)
+    private async Task<ManifestDocument> AddManifestAsync(
+        BlobClient agent, LoadedImage image, Descriptor manifest, CancellationToken cancellationToken)
     {
-        var bytes = await agent.ReadAsync(manifest, cancellationToken);
+        var bytes = await agent.ReadAsync(image, manifest, cancellationToken);
         if (!archive.Contains(manifest))
         {
             await archive.AddBlobAsync(manifest, new MemoryStream(bytes), cancellationToken);
@@ -56,7 +59,7 @@ internal sealed class ImageDownloader(AgentLinks links, ArchiveWriter archive, P
         {
             try
             {
-                await links.UseAsync(node, agent => agent.ReadAsync(target, cancellationToken), cancellationToken);
+                await links.UseAsync(node, agent => agent.ReadAsync(image, target, cancellationToken), cancellationToken);
                 return node;
             }
             catch (AgentException failure)

@@ -3,7 +3,7 @@ using Peili.Crds;
 
 namespace Peili.Kubectl.Features.LoadedImages;
 
-/// <summary>The loaded images for programs: as the API server has them.</summary>
+/// <summary>The loaded images for programs: as the API server has them, without their download tokens.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

@@ -58,7 +58,7 @@ internal sealed class LoadedBlobs
         {
             try
             {
-                return await _links.UseAsync(node, agent => agent.ReadAsync(blob, cancellationToken), cancellationToken);
+                return await _links.UseAsync(node, agent => agent.ReadAsync(image, blob, cancellationToken), cancellationToken);
             }
             catch (AgentException failure)
             {

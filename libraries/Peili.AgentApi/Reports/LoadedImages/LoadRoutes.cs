@@ -9,7 +9,10 @@ internal static class LoadRoutes
     /// </summary>
     public const string Missing = "/loaded/missing";
 
-    /// <summary>Followed by a digest. PUT, with the token, stores a blob of that list. GET returns a blob of a pinned image.</summary>
+    /// <summary>
+    /// Followed by a digest. PUT, with the upload's token, stores a blob of that list. GET, with the download token of a LoadedImage,
+    /// returns a blob of a pinned image.
+    /// </summary>
     public const string Blobs = "/loaded/blobs/";
 
     /// <summary>GET returns a <see cref="DiskRoom"/>.</summary>

@@ -31,7 +31,7 @@ internal sealed class HeldCopies
     /// <summary>Returns the blobs of a complete copy; null if there is none.</summary>
     public IReadOnlySet<Digest>? BlobsOf(Digest target) => _copies.GetValueOrDefault(target)?.Blobs;
 
-    public bool HasBlob(Digest blob) => _copies.Values.Any(copy => copy.Blobs?.Contains(blob) == true);
+    public bool HasBlob(Digest target, Digest blob) => BlobsOf(target)?.Contains(blob) == true;
 
     /// <summary>Returns true if the snapshot has the pin and all blobs of a copy with every listed manifest.</summary>
     public bool IsIntact(LoadedImage image, ImageStoreSnapshot snapshot) =>

@@ -11,9 +11,13 @@ using Peili.Hosting.Pages;
 namespace Peili.NodeAgent.Features.LoadedImages;
 
 /// <summary>Serves <see cref="LoadRoutes"/> on the operations listener.</summary>
-internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper, ImageCollector collector, HeldCopies copies)
+internal sealed class LoadEndpoint(
+    ImageStoreWatcher watcher, LoadKeeper keeper, LoadedNames names, ImageCollector collector, HeldCopies copies)
 {
     private const string Scheme = "Bearer ";
+
+    private const string DownloadRefusal = "image content needs the status.downloadToken of a LoadedImage that this node keeps. "
+        + "Use the plugin and the operator of this agent's version, and run the command again";
 
     public static bool Has(HttpRequest request) =>
         request.Path.Value is { } path && (path == LoadRoutes.Missing || path.StartsWith(LoadRoutes.Blobs, StringComparison.Ordinal));
@@ -91,10 +95,12 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
         return http.Response.Body.WriteAsync(body, http.RequestAborted).AsTask();
     }
 
-    private Upload? FindUpload(HttpRequest request) =>
+    private static string? TokenDigestOf(HttpRequest request) =>
         request.Headers.Authorization.ToString() is var header && header.StartsWith(Scheme, StringComparison.Ordinal)
-            ? keeper.FindUpload(Digest.Of(SHA256.HashData(Encoding.UTF8.GetBytes(header[Scheme.Length..]))).ToString())
+            ? Digest.Of(SHA256.HashData(Encoding.UTF8.GetBytes(header[Scheme.Length..]))).ToString()
             : null;
+
+    private Upload? FindUpload(HttpRequest request) => TokenDigestOf(request) is { } tokenDigest ? keeper.FindUpload(tokenDigest) : null;
 
     private async Task ListMissingAsync(HttpContext http, Upload upload, CancellationToken cancellationToken)
     {
@@ -140,10 +146,18 @@ internal sealed class LoadEndpoint(ImageStoreWatcher watcher, LoadKeeper keeper,
 
     private async Task SendBlobAsync(HttpContext http, Digest digest)
     {
-        using var blob = copies.HasBlob(digest) ? watcher.ContentStore?.TryOpenBlob(digest) : null;
+        var readable = TokenDigestOf(http.Request) is { } tokenDigest ? names.List.ListReadable(tokenDigest) : [];
+        if (readable.Count == 0)
+        {
+            await WriteAsync(http, HttpStatusCode.Forbidden, DownloadRefusal);
+            return;
+        }
+
+        var isHeld = readable.Any(image => copies.HasBlob(image.Digest, digest));
+        using var blob = isHeld ? watcher.ContentStore?.TryOpenBlob(digest) : null;
         if (blob is null)
         {
-            await WriteAsync(http, HttpStatusCode.NotFound, $"no loaded image on this node has {digest}");
+            await WriteAsync(http, HttpStatusCode.NotFound, $"no loaded image of this repository on this node has {digest}");
             return;
         }
 

@@ -23,6 +23,17 @@ internal sealed class LoadList
     /// <summary>The images that may be pinned here.</summary>
     public IEnumerable<LoadedImage> Stored => Images.Where(image => image.Entry.Keep || image.Entry.TokenDigest.Length > 0);
 
+    /// <summary>
+    /// Returns the kept images that a download token opens; none for an unknown token. It opens its whole repository, because a load
+    /// may move the content of a tag to a former image while a client reads it.
+    /// </summary>
+    public IReadOnlyList<LoadedImage> ListReadable(string tokenDigest)
+    {
+        var kept = Images.Where(image => image.Entry.Keep);
+        var repository = kept.FirstOrDefault(image => image.Entry.DownloadTokenDigest == tokenDigest)?.Reference.QualifiedRepository;
+        return [.. kept.Where(image => image.Reference.QualifiedRepository == repository)];
+    }
+
     /// <summary>Returns an entry for each of containerd's names that the list decides about.</summary>
     public IEnumerable<LoadEntry> ListRecords() => Images.Where(image => image.Entry.Resolves).SelectMany(image => image.ListRecords());
 }

@@ -41,6 +41,7 @@ internal static class LoadStatusReport
             Copies = holders.Count,
             Nodes = [.. holders.Select(node => node.Name).Order(StringComparer.Ordinal)],
             UploadNode = planned.UploadNode?.Name ?? "",
+            DownloadToken = planned.DownloadToken,
         };
 
         Condition Dated(Condition condition) => (condition with { ObservedGeneration = image.Metadata.Generation })
@@ -52,7 +53,7 @@ internal static class LoadStatusReport
         && stored.ObservedGeneration == wanted.ObservedGeneration && stored.Copies == wanted.Copies
         && stored.UploadNode == wanted.UploadNode && stored.Nodes.SequenceEqual(wanted.Nodes, StringComparer.Ordinal)
         && stored.HoldersDeleted == wanted.HoldersDeleted && stored.AbsentNodes.SequenceEqual(wanted.AbsentNodes, StringComparer.Ordinal)
-        && stored.Conditions.SequenceEqual(wanted.Conditions);
+        && stored.DownloadToken == wanted.DownloadToken && stored.Conditions.SequenceEqual(wanted.Conditions);
 
     /// <summary>Returns true if a status calls this generation of an image lost.</summary>
     public static bool SaysLost(LoadedImageStatus? status, long? generation) =>

@@ -7,10 +7,14 @@ namespace Peili.Operator.Features.LoadedImages;
 /// <summary>Everything that follows from the valid spec of one LoadedImage alone. Plans share it until that spec changes.</summary>
 internal sealed class ParsedImage
 {
+    private readonly string _downloadTokenDigest;
+
     /// <param name="spec">A spec whose name and content are valid.</param>
     /// <param name="hasValidUpload">False to ignore its upload.</param>
-    public ParsedImage(LoadedImageSpec spec, bool hasValidUpload)
+    /// <param name="downloadToken">The object's token, which never changes.</param>
+    public ParsedImage(LoadedImageSpec spec, bool hasValidUpload, string downloadToken)
     {
+        _downloadTokenDigest = DownloadTokens.DigestOf(downloadToken);
         Reference = LoadedImageNames.Parse(spec.Image);
         Repository = Reference.QualifiedRepository;
         RepositoryInPod = (ImageReference.ParseOrNull(spec.Image) ?? Reference).QualifiedRepository;
@@ -71,5 +75,6 @@ internal sealed class ParsedImage
         Resolves = resolves,
         Keep = keep,
         TokenDigest = tokenDigest,
+        DownloadTokenDigest = keep ? _downloadTokenDigest : "",
     });
 }

@@ -15,6 +15,7 @@ internal sealed class PlannedImage
     public PlannedImage(LoadedImage image, PlannedImage? last)
     {
         Image = image;
+        DownloadToken = DownloadTokens.Choose(image, last);
         if (last?.HasSpecOf(image) == true)
         {
             Invalidity = last.Invalidity;
@@ -31,12 +32,14 @@ internal sealed class PlannedImage
             Invalidity = new LoadRefusal(LoadedImageReasons.InvalidImage, (ofContent ?? first).ToString());
         }
 
-        Parsed = ofContent is null ? new ParsedImage(image.Spec, hasValidUpload: errors.Count == 0) : null;
+        Parsed = ofContent is null ? new ParsedImage(image.Spec, hasValidUpload: errors.Count == 0, DownloadToken) : null;
     }
 
     public LoadedImage Image { get; }
 
     public string Name => Image.Spec.Image;
+
+    public string DownloadToken { get; }
 
     /// <summary>Null if its name or content is invalid.</summary>
     public ParsedImage? Parsed { get; }

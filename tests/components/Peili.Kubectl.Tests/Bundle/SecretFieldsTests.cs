@@ -1,10 +1,22 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Peili.Crds;
 using Peili.Kubectl.Status.Bundle;
 
 namespace Peili.Kubectl.Tests.Bundle;
 
 public sealed class SecretFieldsTests
 {
+    [Fact]
+    public void Download_token_of_a_loaded_image_is_removed()
+    {
+        var image = new LoadedImage { Status = new LoadedImageStatus { DownloadToken = "MARKER" } };
+        var json = JsonSerializer.SerializeToNode(image, CrdJson.Default.LoadedImage)!;
+        json.ToJsonString().ShouldContain("MARKER");
+
+        SecretFields.Remove(json)!.ToJsonString().ShouldNotContain("MARKER");
+    }
+
     [Fact]
     public void Values_of_variables_and_fields_named_like_secrets_go_and_names_stay()
     {

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Peili.LocalCluster;
 using Peili.LocalCluster.Images;
 using Peili.LocalCluster.Kubernetes;
+using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Security;
 
 namespace Peili.Operator.Tests.RealNodes;
@@ -107,6 +108,32 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
         cluster.ReadHosts().ShouldBe(before);
     }
 
+    /// <summary>The old agents get the token's digest from the new operator, and their successors find it in the stored list.</summary>
+    [Fact]
+    public async Task Image_that_the_last_release_has_loaded_is_saved_after_the_upgrade()
+    {
+        Assert.SkipWhen(PreviousRelease.WhyNoImages is not null, PreviousRelease.WhyNoImages ?? "");
+        const string Name = "local.peili.invalid/upgraded:dev";
+        var cluster = await shared.GetAsync();
+        await ImportAsync(cluster);
+        await cluster.InstallAsync(PreviousRelease.Manifests);
+        await cluster.ApplyMirrorAsync("default", []);
+        await VersionsAreAsync(cluster, PreviousRelease.Version);
+        var archive = Path.Combine(cluster.Machines.Directory, "upgraded.tar");
+        var image = await cluster.Machines.BuildAsync(ImageRecipe.OneLayer(seed: 101, 1000), Cancellation);
+        await image.WriteOciArchiveAsync(archive, Name, Cancellation);
+        string[] load = [$"KUBECONFIG={cluster.Kubernetes.KubeConfig}", PreviousRelease.Plugin, "load", archive];
+        (await Command.RunAsync("env", load, "", Cancellation)).OutputOrThrow("load");
+
+        await cluster.InstallAsync();
+        await VersionsAreAsync(cluster, ThisVersion);
+
+        await RealCluster.IsTrueAsync(() => ServesAsync(cluster, image.Root), "the new agents have verified their copies");
+        (await cluster.PluginAsync("save", "--file", archive)).OutputOrThrow("save");
+        await cluster.KubectlAsync("delete", "loadedimages", "--all");
+        await cluster.KubectlAsync("delete", "registrymirrors", "--all", "--timeout=300s");
+    }
+
     private static string ThisVersion { get; } = Common.OperatorVersion.Current.Split('+')[0];
 
     private static string NewAgentImage => $"placeholder.peili.invalid/peili-agent:{ThisVersion}";
@@ -147,6 +174,25 @@ public sealed class UpgradeTests(EmptyRealCluster shared, ITestOutputHelper outp
           "startupTaint": "Remove"
         }
         """)!.AsObject();
+
+    /// <summary>Returns true if the only loaded image has copies, and each of their nodes serves a blob for its token.</summary>
+    private static async Task<bool> ServesAsync(RealCluster cluster, BlobDescriptor blob)
+    {
+        var status = JsonNode.Parse(await cluster.KubectlAsync("get", "loadedimages", "-o", "jsonpath={.items[0].status}"))!;
+        var holders = status["nodes"]?.AsArray().Select(name => (string)name!).ToList() ?? [];
+        foreach (var node in cluster.Nodes.Where(node => holders.Contains(node.Name)))
+        {
+            using var http = node.Machine.CreateHttpClient();
+            http.DefaultRequestHeaders.Authorization = new("Bearer", (string?)status["downloadToken"]);
+            using var response = await http.GetAsync(new Uri($"http://127.0.0.1:29952/loaded/blobs/{blob.Digest}"), Cancellation);
+            if (!response.IsSuccessStatusCode)
+            {
+                return false;
+            }
+        }
+
+        return holders.Count > 0;
+    }
 
     private static async Task ImportAsync(RealCluster cluster)
     {
