@@ -9,6 +9,7 @@ using Peili.TestSupport.Kubernetes;
 namespace Peili.Chart.Tests;
 
 /// <summary>The default names of Peili's images. The owner of their host could run code as root on every node.</summary>
+[Tier(Tier.E2E)]
 public sealed partial class PlaceholderTests
 {
     private const string Placeholder = "placeholder.peili.invalid";
