@@ -25,12 +25,14 @@ internal sealed class K3sImages : IAsyncDisposable
 
     private K3sImages(DockerEngine engine, string? standIn) => (_engine, _standIn) = (engine, standIn);
 
-    /// <summary>Identifies this run, so that the calling script can clean up after a crash.</summary>
-    internal static string Run { get; } = Environment.GetEnvironmentVariable("PEILI_DEMO_RUN") ?? "";
+    /// <summary>Identifies this run, so that the calling script or test can clean up after a crash.</summary>
+    internal static string Run { get; } = Environment.GetEnvironmentVariable("PEILI_DEMO_RUN") ?? Guid.NewGuid().ToString("N");
 
     /// <summary>The images of agent and operator, as the manifests name them.</summary>
     internal static IReadOnlyList<string> Programs { get; } =
-        [.. new[] { "agent", "operator" }.Select(program => $"peili.dev/peili-{program}:{typeof(K3sImages).Assembly.GetName().Version!.ToString(3)}")];
+        [.. new[] { "agent", "operator" }.Select(program => $"placeholder.peili.invalid/peili-{program}:{Version}")];
+
+    private static string Version => typeof(K3sImages).Assembly.GetName().Version!.ToString(3);
 
     /// <summary>True if the nodes run the stand-in.</summary>
     internal bool IsStandIn => _standIn is not null;
