@@ -123,7 +123,7 @@ public sealed class SystemdHost : IAsyncDisposable
     /// <summary>Boots: starts systemd, and with it what <c>boot.target</c> wants. Ends when systemd's own socket takes connections, and the system bus' is there.</summary>
     public async Task BootAsync(CancellationToken cancellationToken)
     {
-        var keeper = Command.Start("sh", ["-c", Keeper, "peili-keeper", Root, $"{SystemdPrerequisites.OwnGroup()}/peili-{_directory.Id}", Boot]);
+        var keeper = Command.Start("sh", ["-c", Keeper, "peili-keeper", Root, $"{UnifiedCgroups.OwnGroup()}/peili-{_directory.Id}", Boot]);
         _keeper = keeper;
         await new Poll(Patience, TimeSpan.FromMilliseconds(20)).UntilReadyAsync(
             () => Task.FromResult(Accepts(PrivateSocket) && (!_hasBus || File.Exists(BusSocket))),

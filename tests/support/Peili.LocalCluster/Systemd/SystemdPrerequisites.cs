@@ -19,19 +19,10 @@ internal static class SystemdPrerequisites
     /// <summary>What is missing, in one line, or null. It is looked for once.</summary>
     internal static string? WhyNot => Reason.Value;
 
-    /// <summary>The folder of this process' cgroup in the unified hierarchy; null without one.</summary>
-    internal static string? OwnGroup()
-    {
-        // "36 25 0:31 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw", and "0::/user.slice"
-        var mount = File.ReadLines("/proc/self/mountinfo").FirstOrDefault(line => line.Contains(" - cgroup2 ", StringComparison.Ordinal))?.Split(' ')[4];
-        var path = File.ReadLines("/proc/self/cgroup").FirstOrDefault(line => line.StartsWith("0::", StringComparison.Ordinal))?[3..];
-        return mount is null || path is null ? null : mount + path.TrimEnd('/');
-    }
-
     private static string? Find() =>
         Prerequisites.WhyNot
         ?? (!File.Exists(Program) || Tools.TryFind("dbus-daemon") is null ? "systemd or dbus-daemon is not installed (scripts/setup/install-packages)"
-            : OwnGroup() is not { } group ? "no cgroup2 is mounted here"
+            : UnifiedCgroups.OwnGroup() is not { } group ? "no cgroup2 is mounted here"
             : Try(Path.Combine(group, $"peili-trial-{Environment.ProcessId}")));
 
     private static string? Try(string group)

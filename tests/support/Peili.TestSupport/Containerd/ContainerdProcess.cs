@@ -16,12 +16,14 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     // The guard's standard input closes when the test process dies, whichever way. "keep" spares the directory for a restart.
     private const string Guard =
         """
-        dir=$1; shift
+        dir=$1 cgroup=$2; shift 2
+        [ -z "$cgroup" ] || mkdir "$cgroup"
         "$@" </dev/null >>"$dir/log" 2>&1 &
         echo $!
         read -r answer
         kill -KILL $! 2>/dev/null
         wait
+        [ -z "$cgroup" ] || rmdir "$cgroup"
         [ "$answer" = keep ] || rm -rf "$dir"
         """;
 
@@ -51,6 +53,7 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     private readonly string? _release;
     private Process? _guard;
     private string[]? _command;
+    private string? _cgroup;
 
     private readonly bool _isAlone;
 
@@ -106,11 +109,24 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     public static Task<ContainerdProcess> StartAloneAsync(string release) => StartWithCriAsync(release, isAlone: true);
 
     /// <summary>Starts one with a CRI that reads <see cref="HostsDirectory"/>. Unless it is alone, it shares the test's loopback.</summary>
-    public static async Task<ContainerdProcess> StartWithCriAsync(string release, bool isAlone = false)
+    public static Task<ContainerdProcess> StartWithCriAsync(string release, bool isAlone = false) =>
+        StartWithCriAsync(release, isAlone, parentCgroup: null);
+
+    /// <summary>Starts one with a CRI. As under systemd, each start gets a new cgroup with the same path.</summary>
+    public static Task<ContainerdProcess> StartInOwnCgroupAsync(string release)
+    {
+        var parent = UnifiedCgroups.OwnGroup();
+        Assert.SkipWhen(parent is null, "no cgroup2 is mounted here");
+        Assert.SkipWhen(Cluster.WhyNot() is not null, Cluster.WhyNot() ?? "");
+        return StartWithCriAsync(release, isAlone: false, parent);
+    }
+
+    private static async Task<ContainerdProcess> StartWithCriAsync(string release, bool isAlone, string? parentCgroup)
     {
         SkipUnlessAvailable(release);
         Assert.SkipWhen(isAlone && Cluster.WhyNot() is not null, Cluster.WhyNot() ?? "");
         var containerd = new ContainerdProcess(release, isAlone);
+        containerd._cgroup = parentCgroup is null ? null : Path.Combine(parentCgroup, Path.GetFileName(containerd._directory));
         await File.WriteAllTextAsync(
             Path.Combine(containerd._directory, "config.toml"),
             $"""
@@ -202,8 +218,9 @@ public sealed partial class ContainerdProcess : IAsyncDisposable
     public async Task RunAsync()
     {
         var daemon = _command ?? [FindProgram("containerd", _release)!, "--config", Path.Combine(_directory, "config.toml")];
-        _guard = Command.Start(
-            "/bin/sh", ["-c", Guard, "guard", _directory, .. _isAlone ? s_alone : [], .. daemon], new() { InheritsError = true });
+        string[] inCgroup = _cgroup is null ? [] : ["/bin/sh", "-ec", "echo $$ >\"$0/cgroup.procs\"; exec \"$@\"", _cgroup];
+        string[] arguments = ["-c", Guard, "guard", _directory, _cgroup ?? "", .. inCgroup, .. _isAlone ? s_alone : [], .. daemon];
+        _guard = Command.Start("/bin/sh", arguments, new() { InheritsError = true });
         ProcessId = int.Parse((await _guard.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         await Eventually.NoLongerThrowsAsync<ShouldAssertException>(() => CtrAsync("version"));
     }
