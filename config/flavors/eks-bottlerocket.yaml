@@ -26,7 +26,7 @@ registryAuth: none
 podSecurity: 'Not enforced by default. On hardened clusters, the namespace needs the level privileged.'
 steps:
 - findings: [HostsDirectoryOwned, ConfigPathUnset]
-  text: 'Add this mirror to the user data, or set it with apiclient in a bootstrap container. Requires Bottlerocket 1.56 or later. Run the agent with --registry-auth none.'
+  text: 'Add this mirror to the user data, or set it with apiclient in a bootstrap container. Requires Bottlerocket 1.56 or later.'
   snippet: |
     [[settings.container-registry.mirrors]]
     registry = "*"

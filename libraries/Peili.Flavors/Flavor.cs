@@ -33,7 +33,7 @@ public sealed record Flavor
     /// <summary>The verdict's reason.</summary>
     public required string Why { get; init; }
 
-    /// <summary>Whether the agent's secret can stand in hosts.toml; false where the platform writes these files.</summary>
+    /// <summary>False if the platform's own hosts files may name the agent. Their entries cannot hold the agent's secret.</summary>
     public required bool RegistryAuth { get; init; }
 
     /// <summary>True if the hosts directory is a read-only mount on the host. A pod that mounts just that folder may be able to write.</summary>

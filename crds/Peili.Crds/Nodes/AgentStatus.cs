@@ -23,7 +23,14 @@ public sealed record AgentStatus
     public string Address { get; init => field = Bounded.Text(value, 64); } = "";
 
     /// <summary>
-    /// How containerd authenticates to the agent. With header, it sends a secret that only containerd can read. With none, every process on the node can use the agent.
+    /// How containerd authenticates to the agent. With header, it sends a secret that only containerd can read. With none, it needs
+    /// no secret, because a hosts file of the platform names the agent; see checksCgroup.
     /// </summary>
     public RegistryAuthentication? RegistryAuth { get; init; }
+
+    /// <summary>
+    /// With registryAuth none: true if the agent refuses clients without the secret unless they are in containerd's cgroup. If false,
+    /// every process on the node can use the agent. Unset until the first request without the secret, and for agents of 0.9.0.
+    /// </summary>
+    public bool? ChecksCgroup { get; init; }
 }

@@ -83,6 +83,13 @@ public sealed record NodeMirrorStatusStatus
     [JsonNumberHandling(JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.WriteAsString)]
     public long KeptLayerBytes { get; init; }
 
+    /// <summary>
+    /// Requests that the registry port has refused since the agent started, because their client was not containerd and lacked the
+    /// agent password. Rounded, and as late as bytes. Unset if there were none.
+    /// </summary>
+    [Range(0, int.MaxValue)]
+    public int? RefusedRequests { get; init; }
+
     /// <summary>Time at which containerd last received a layer from another node, to the minute. It is updated with other changes of the status, at least once an hour.</summary>
     [JsonConverter(typeof(TimeConverter))]
     public DateTimeOffset? LastMirroredAt { get; init; }

@@ -9,7 +9,7 @@ public enum RegistryAuthentication
     [JsonStringEnumMemberName("header")]
     Header,
 
-    /// <summary>No authentication, because other users can read the hosts files of this platform.</summary>
+    /// <summary>containerd sends no secret, because the settings of this platform cannot hold one.</summary>
     [JsonStringEnumMemberName("none")]
     None,
 }

@@ -268,12 +268,18 @@ spec:
                     maxLength: 64
                   registryAuth:
                     description: >-
-                      How containerd authenticates to the agent. With header, it sends a secret that only containerd can read. With none, every
-                      process on the node can use the agent.
+                      How containerd authenticates to the agent. With header, it sends a secret that only containerd can read. With none, it needs
+                      no secret, because a hosts file of the platform names the agent; see checksCgroup.
                     type: string
                     enum:
                     - header
                     - none
+                  checksCgroup:
+                    description: >-
+                      With registryAuth none: true if the agent refuses clients without the secret unless they are in containerd's cgroup. If
+                      false, every process on the node can use the agent. Unset until the first request without the secret, and for agents of
+                      0.9.0.
+                    type: boolean
               overlay:
                 description: >-
                   Agents that this agent is connected to, and the content that it announces to them.
@@ -397,6 +403,14 @@ spec:
                 type: string
                 maxLength: 20
                 pattern: "^[0-9]+$"
+              refusedRequests:
+                description: >-
+                  Requests that the registry port has refused since the agent started, because their client was not containerd and lacked the
+                  agent password. Rounded, and as late as bytes. Unset if there were none.
+                type: integer
+                format: int32
+                minimum: 0
+                maximum: 2147483647
               lastMirroredAt:
                 description: >-
                   Time at which containerd last received a layer from another node, to the minute. It is updated with other changes of the status,

@@ -194,6 +194,7 @@ internal static class ServeOptions
         var advertised = parsed.GetValue(AdvertiseAddress);
         var tls = insecure ? null : new TlsFiles(Require(parsed, TlsAuthorities), Require(parsed, TlsCertificate), Require(parsed, TlsKey));
         var metrics = MetricsArguments.Bind(parsed, tls);
+        var flavor = KnownFlavor(parsed.GetValue(NodeOptions.Flavor));
         var options = new AgentOptions
         {
             NodeName = parsed.GetRequiredValue(NodeName),
@@ -201,7 +202,7 @@ internal static class ServeOptions
             ContainerdSocket = parsed.GetRequiredValue(ContainerdSocket),
             ContainerdNamespace = parsed.GetRequiredValue(ContainerdNamespace),
             ContentPath = parsed.GetValue(ContentPath),
-            Flavor = KnownFlavor(parsed.GetValue(NodeOptions.Flavor)),
+            Flavor = flavor,
             ContainerdConfig = parsed.GetValue(NodeOptions.ContainerdConfig),
             RegistryAddress = parsed.GetRequiredValue(CommonOptions.RegistryAddress),
             PeerAddress = peerAddress,
@@ -214,9 +215,7 @@ internal static class ServeOptions
             ResolveTags = parsed.GetRequiredValue(ResolveTags).Value,
             Pool = parsed.GetRequiredValue(Pool),
             PublicImages = parsed.GetValue(PublicImages) ?? [],
-            RegistryAuthentication = insecure && parsed.GetResult(CommonOptions.RegistryAuthentication) is not { Implicit: false }
-                ? RegistryAuthentication.None
-                : parsed.GetRequiredValue(CommonOptions.RegistryAuthentication).Value,
+            RegistryAuthentication = RegistryAuthArguments.Bind(parsed, insecure, flavor, RegistryAuthArguments.IsInPod),
             Tls = tls,
             ClusterKeyFile = insecure ? null : Require(parsed, ClusterKeyFile),
             StatePath = parsed.GetRequiredValue(CommonOptions.StatePath),

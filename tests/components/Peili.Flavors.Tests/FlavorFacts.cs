@@ -13,7 +13,7 @@ internal static class FlavorFacts
             ("root directory", paths.Root), ("state directory", paths.State), ("restart", flavor.Restart),
         };
         return places.Where(place => place.Item2 is not null).Select(place => (place.Item1, $"`{place.Item2}`"))
-            .Append(("registry authentication", flavor.RegistryAuth ? "header" : "none"))
+            .Append(("registry authentication", flavor.RegistryAuth ? "header" : "header, unless a file of the platform names the agent"))
             .Append(("pod security", flavor.PodSecurity))
             .Append(("`peili-agent remediate`", Remediation(flavor.Remediation)));
     }

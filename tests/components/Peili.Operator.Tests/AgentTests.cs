@@ -90,6 +90,20 @@ public sealed class AgentTests(SharedControlPlane shared)
     }
 
     [Fact]
+    public async Task Refused_requests_are_written_without_another_change()
+    {
+        await using var scene = await OperatorScene.StartAsync(shared);
+        var a = await scene.AddNodeAsync("a");
+        await scene.ApplyAsync("default");
+        await scene.NodeIsReadyAsync("a");
+
+        scene.Time.Leap(TimeSpan.FromSeconds(10));
+        a.Change(each => each.Differs = reply => reply.RefusedRequests = 3);
+
+        await Eventually.IsTrueAsync(async () => (await scene.StatusAsync("a"))!.Status!.RefusedRequests == 3, "they are written");
+    }
+
+    [Fact]
     public async Task One_that_hangs_does_not_keep_the_news_of_the_others()
     {
         await using var scene = await OperatorScene.StartAsync(shared);

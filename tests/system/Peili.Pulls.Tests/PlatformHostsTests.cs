@@ -10,7 +10,7 @@ namespace Peili.Pulls.Tests;
 /// hosts.toml as Talos, GKE and Bottlerocket write it from their own settings: the agent comes first, without the secret, and what the platform wrote stays.
 /// The platforms themselves are not run.
 /// </summary>
-/// <param name="nodes">Nodes whose agents want no secret.</param>
+/// <param name="nodes">Nodes of a flavor whose own entries have no secret.</param>
 public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(nodes)
 {
     private static int s_lastPort = 5200;
@@ -51,8 +51,6 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
     public async Task The_first_pull_from_a_registry_fails_with_the_registrys_reason_where_the_agent_writes_the_files()
     {
         await PrepareAsync();
-        await Nodes.First.Agent.StopAsync(Cancelled);
-        await Nodes.First.Agent.StartAsync(Nodes.OptionsOf("--flavor", "talos"), Cancelled);
         var address = Nodes.Cluster.Upstream.Machine.Address;
         var (pem, key) = Nodes.Authority.Issue(identity: null, address: address);
         using var untrusted = X509Certificate2.CreateFromPem(pem, key);
@@ -72,8 +70,6 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
     {
         await PrepareAsync();
         var node = Nodes.First;
-        await node.Agent.StopAsync(Cancelled);
-        await node.Agent.StartAsync(Nodes.OptionsOf("--flavor", "talos"), Cancelled);
         await using var front = await RegistryFront.StartAsync(Nodes.Cluster, Interlocked.Increment(ref s_lastPort), Cancelled);
         var server = $"server = 'http://{front.Host}'\n";
         await WriteHostsAsync(node, front.Host, isPlatformsFile ? $"{server}[host.'http://127.0.0.1:29950']\n" : server);
@@ -105,11 +101,11 @@ public abstract class PlatformHostsTests(MirroredCluster nodes) : ClusterTest(no
 }
 
 #pragma warning disable MA0048 // The same on each release.
-/// <summary>Nodes whose agents want no secret.</summary>
+/// <summary>Nodes of a flavor whose own entries have no secret.</summary>
 public abstract class PlatformNodes(ContainerdRelease release) : MirroredCluster(new ClusterOptions { Node = new NodeOptions { Containerd = release } })
 {
     /// <inheritdoc/>
-    protected override IReadOnlyList<string> Arguments { get; } = ["--registry-auth", "none"];
+    protected override IReadOnlyList<string> Arguments { get; } = ["--flavor", "talos"];
 }
 
 /// <inheritdoc/>

@@ -44,7 +44,12 @@ internal static class NodesTable
     private static Cell[] Headings(bool isWide) =>
     [
         "NODE", "FLAVOR", "VERDICT", "READY", "REASON", "PEERS", "FROM PEERS",
-        .. isWide ? new Cell[] { "MIRROR", "DIGESTS", "LAST", "CONTAINERD", "AGENT", "ADDRESS", "TO PEERS", "IMAGES", "SINCE", "MESSAGE" } : [],
+        .. isWide
+            ? new Cell[]
+            {
+                "MIRROR", "DIGESTS", "LAST", "CONTAINERD", "AGENT", "ADDRESS", "TO PEERS", "IMAGES", "REFUSED", "SINCE", "MESSAGE",
+            }
+            : [],
     ];
 
     private static Cell[] Row(NodeMirrorStatus node, IReadOnlyList<RegistryMirror> mirrors, bool isWide, DateTimeOffset now)
@@ -73,6 +78,7 @@ internal static class NodesTable
                     NodeRow.OrDash(status.Agent?.Address ?? ""),
                     status.Bytes is { } given ? ByteCount.Format(given.ToPeers) : "-",
                     status.Overlay is { } store ? Number(store.Images) : "-",
+                    status.RefusedRequests is { } refused ? Number(refused) : "-",
                     Age.Of(ready?.LastTransitionTime, now),
                     message.Split('\n')[0],
                 }

@@ -9,19 +9,18 @@ namespace Peili.NodeAgent.Common.Protocol;
 /// and containerd sends in a header. Other clients send it as the password of HTTP basic authentication.
 /// </summary>
 /// <param name="secret">The secret; null if there is none.</param>
-/// <param name="isRequired">False to let everybody in. The secret then only permits asking a registry that the node does not know.</param>
-internal sealed class RegistryAccess(string? secret, bool isRequired)
+/// <param name="clients">The clients that are served.</param>
+internal sealed class RegistryAccess(string? secret, RegistryClients clients)
 {
     /// <summary>The secret, for hosts.toml.</summary>
     public string? Secret => secret;
 
-    /// <summary>True if requests without the secret are refused.</summary>
-    public bool IsRequired => isRequired;
+    public RegistryClients Clients => clients;
+
+    /// <summary>True if every hosts entry that names the agent must have the secret.</summary>
+    public bool IsRequired => clients == RegistryClients.WithSecret;
 
     private readonly byte[]? _secret = secret is null ? null : Encoding.ASCII.GetBytes(secret);
-
-    /// <summary>True if the request is served.</summary>
-    public bool Allows(HttpRequest request) => !isRequired || HasSecret(request);
 
     /// <summary>True when the request carries the secret. Takes the same time whatever it carries.</summary>
     public bool HasSecret(HttpRequest request) =>
@@ -36,11 +35,11 @@ internal sealed class RegistryAccess(string? secret, bool isRequired)
 
     /// <summary>
     /// Whether containerd takes this listener for an image's registry. Only then it leaves <c>?ns=</c> out. It proves to be containerd by
-    /// the header, or where no secret is required by its user agent; a client with the password was given it.
+    /// the header, or without the secret by its user agent; a client with the password was given it.
     /// </summary>
     public bool IsPodsOwnName(HttpRequest request) =>
         string.IsNullOrEmpty(request.Query["ns"])
-        && (request.Headers.ContainsKey(RegistrySecretFile.HeaderName) || (!isRequired && IsContainerd(request)));
+        && (request.Headers.ContainsKey(RegistrySecretFile.HeaderName) || (IsContainerd(request) && !HasSecret(request)));
 
     /// <summary>
     /// Whether a request for <c>/v2/</c> is a login to another registry, which hosts.toml sent here. Such a request has the secret's

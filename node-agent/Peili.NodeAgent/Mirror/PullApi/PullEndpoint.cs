@@ -16,7 +16,8 @@ internal abstract partial class PullEndpoint(
     public async Task HandleAsync(HttpContext http)
     {
         http.Response.Headers["Docker-Distribution-Api-Version"] = "registry/2.0";
-        var error = Read(http, out var request);
+        MirrorRequest? request = null;
+        var error = CheckMethod(http) ?? await AuthorizeAsync(http) ?? Read(http, out request);
         if (error is null && request is null)
         {
             error = await AnswerOtherAsync(http);
@@ -65,7 +66,7 @@ internal abstract partial class PullEndpoint(
     protected abstract Task<Answer> AnswerAsync(MirrorRequest request);
 
     /// <summary>Returns the refusal of a client that may not use this listener; null if it may.</summary>
-    protected virtual RegistryError? Authorize(HttpContext http) => null;
+    protected virtual ValueTask<RegistryError?> AuthorizeAsync(HttpContext http) => default;
 
     /// <summary>Returns the content that a path names.</summary>
     /// <param name="request">The request.</param>
@@ -83,21 +84,21 @@ internal abstract partial class PullEndpoint(
     /// <summary>Sets another response in place of an answer's error. Returns false to have the error written.</summary>
     protected virtual bool TryReplaceError(MirrorRequest request, Answer answer) => false;
 
+    private static RegistryError? CheckMethod(HttpContext http)
+    {
+        if (HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method))
+        {
+            return null;
+        }
+
+        http.Response.Headers.Allow = "GET, HEAD";
+        return RegistryError.Unsupported(http.Request.Method);
+    }
+
     /// <summary>What a request is for; null for the API's base and for lists.</summary>
     private RegistryError? Read(HttpContext http, out MirrorRequest? request)
     {
         request = null;
-        if (!HttpMethods.IsGet(http.Request.Method) && !HttpMethods.IsHead(http.Request.Method))
-        {
-            http.Response.Headers.Allow = "GET, HEAD";
-            return RegistryError.Unsupported(http.Request.Method);
-        }
-
-        if (Authorize(http) is { } refusal)
-        {
-            return refusal;
-        }
-
         var path = http.Request.Path.Value ?? string.Empty;
         if (path is "/v2/" or "/v2" || ListRequest.TryParse(path, out _, out _, out _))
         {

@@ -2,7 +2,7 @@ using Peili.Containerd.Hosts;
 using Peili.Flavors;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Node.Hosts;
+using Peili.NodeAgent.Mirror.PullApi.Clients;
 
 namespace Peili.NodeAgent.Mirror.PullApi;
 
@@ -11,28 +11,30 @@ internal static partial class RegistryAccessServices
 {
     public static void AddRegistryAccess(this IServiceCollection services, AgentOptions options)
     {
-        if (options.RegistryAuthentication == RegistryAuthentication.Header)
+        services.AddSingleton<PlatformEntries>();
+        services.AddSingleton<CgroupProbe>();
+        services.AddSingleton<ContainerdCgroup>();
+        services.AddSingleton<RegistryGate>();
+        if (options.RegistryAuthentication == RegistryAuthentication.None)
         {
-            var secret = RegistrySecretFile.ReadOrCreate(options.StatePath, replacesInvalid: options.HostsDirectory is not null);
-            services.AddSingleton(new RegistryAccess(secret, isRequired: true));
+            services.AddSingleton(new RegistryAccess(secret: null, RegistryClients.All));
             return;
         }
 
+        if (options.Flavor is null || FlavorCatalog.BuiltIn.Get(options.Flavor).RegistryAuth)
+        {
+            var secret = RegistrySecretFile.ReadOrCreate(options.StatePath, replacesInvalid: options.HostsDirectory is not null);
+            services.AddSingleton(new RegistryAccess(secret, RegistryClients.WithSecret));
+            return;
+        }
+
+        services.AddRoute<CgroupProbe>(Listener.Registry, CgroupProbe.Owns, probe => probe.HandleAsync);
         services.AddSingleton(provider =>
         {
             var logger = provider.GetRequiredService<ILogger<RegistryAccess>>();
-            return new RegistryAccess(WritesBesidePlatform(options) ? TryReadSecret(options.StatePath, logger) : null, isRequired: false);
+            return new RegistryAccess(TryReadSecret(options.StatePath, logger), RegistryClients.WithSecretOrContainerd);
         });
     }
-
-    /// <summary>
-    /// The entries of such a platform have no secret, but the agent's can. Elsewhere a person has chosen to go without one, and users
-    /// other than root could no longer read the hosts files.
-    /// </summary>
-    private static bool WritesBesidePlatform(AgentOptions options) =>
-        options is { Flavor: { } flavor, HostsDirectory: { } directory }
-        && !FlavorCatalog.BuiltIn.Get(flavor).RegistryAuth
-        && !WriteAccess.IsDenied(directory);
 
     /// <summary>The agent mirrors without it, so a full disk does not prevent its start.</summary>
     private static string? TryReadSecret(string statePath, ILogger logger)
@@ -51,6 +53,6 @@ internal static partial class RegistryAccessServices
     [LoggerMessage(
         EventId = 131,
         Level = LogLevel.Warning,
-        Message = "Cannot store the registry secret. Until the next start, errors of pulls may lack their cause: {Reason}")]
+        Message = "Cannot store the registry secret. Until the next start, only containerd can pull, and by plain HTTP: {Reason}")]
     private static partial void LogNoSecret(ILogger logger, string reason);
 }

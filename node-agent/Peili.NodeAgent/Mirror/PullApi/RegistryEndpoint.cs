@@ -4,6 +4,7 @@ using Peili.NodeAgent.Mirror.Blobs.Serving;
 using Peili.NodeAgent.Mirror.Blobs.Transfers;
 using Peili.NodeAgent.Mirror.Node.Hosts;
 using Peili.NodeAgent.Mirror.Node.Layers;
+using Peili.NodeAgent.Mirror.PullApi.Clients;
 using Peili.NodeAgent.Mirror.PullApi.Lists;
 using Peili.NodeAgent.Mirror.Upstream;
 
@@ -15,6 +16,7 @@ internal sealed class RegistryEndpoint(
     ListEndpoint lists,
     RequestCounters requests,
     RegistryAccess access,
+    RegistryGate gate,
     KnownRegistries known,
     ProbeLog probes,
     NameResolution names,
@@ -31,22 +33,11 @@ internal sealed class RegistryEndpoint(
     TimeProvider time,
     ILogger<RegistryEndpoint> logger) : PullEndpoint(Listener.Registry, policy, lists, requests, time, logger)
 {
-    protected override RegistryError? Authorize(HttpContext http)
+    protected override async ValueTask<RegistryError?> AuthorizeAsync(HttpContext http)
     {
-        var isAllowed = access.Allows(http.Request);
+        var isAllowed = await gate.AdmitsAsync(http);
         probes.See(http.Request.Path.Value ?? string.Empty, isAllowed);
-        if (isAllowed)
-        {
-            return null;
-        }
-
-        if (RegistryAccess.MayAskForPassword(http.Request))
-        {
-            http.Response.Headers.WWWAuthenticate = "Basic realm=\"peili-agent\"";
-            return RegistryError.Unauthorized();
-        }
-
-        return RegistryError.NotFound("this mirror serves only the containerd of this node (--registry-auth)");
+        return isAllowed ? null : gate.Refuse(http);
     }
 
     /// <summary>containerd names the registry in the query, and other clients name it in the path.</summary>

@@ -15,6 +15,7 @@ using Peili.NodeAgent.Mirror.Node.Layers;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Peers.Security;
 using Peili.NodeAgent.Mirror.PullApi;
+using Peili.NodeAgent.Mirror.PullApi.Clients;
 using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Mirror.Upstream.Health;
 using Peili.NodeAgent.Status.Operations;
@@ -42,6 +43,7 @@ internal sealed class NodeStatus(
     HostStates hostStates,
     GrantStatistics grants,
     RefusedPulls refused,
+    RegistryGate gate,
     TimeProvider time,
     CredentialsSource? credentials = null,
     HostsKeeper? hosts = null)
@@ -82,6 +84,7 @@ internal sealed class NodeStatus(
 
         status.ColdStart.AddRange(roles.Shared().OrderByDescending(role => role.Total).Take(MostFetched).Select(BlobOf));
         status.KeptLayerBytes = layers.Bytes;
+        status.RefusedRequests = gate.Refusals;
         foreach (var feature in features)
         {
             feature.AddDetails(request, status);
@@ -112,7 +115,7 @@ internal sealed class NodeStatus(
             NodeName = options.NodeName,
             NotReady = notReady ?? string.Empty,
             Since = SinceWhen(notReady is null).ToUnixTimeMilliseconds(),
-            RegistryAuth = options.RegistryAuthentication == RegistryAuthentication.Header ? "header" : "none",
+            RegistryAuth = gate.RequiresSecret ? "header" : "none",
             Released = hosts?.State.Step == HostsStep.Released,
             HandsOver = hosts?.HandsOver == true,
             Loaded = new Loaded(),
@@ -126,6 +129,11 @@ internal sealed class NodeStatus(
         foreach (var feature in features)
         {
             feature.AddEssentials(status);
+        }
+
+        if (gate.ChecksCgroup is { } checksCgroup)
+        {
+            status.ChecksCgroup = checksCgroup;
         }
 
         if (overlay.Node is not null)

@@ -46,14 +46,23 @@ internal static class NodeStatusReport
                     FromUpstream = Rounded(bytes.FromUpstream),
                 }
                 : before?.Bytes,
+            RefusedRequests = reply is null ? before?.RefusedRequests : RefusalsOf(reply),
             LastMirroredAt = reply is { LastMirrored: > 0 } ? ToMinute(reply.LastMirrored) : before?.LastMirroredAt,
             Conditions = NodeConditions.Of(seen, verdict, findings, before?.Conditions, now),
         };
     }
 
     /// <summary>The same without counters and upstream registries, which are written less often.</summary>
-    public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) =>
-        status with { Bytes = null, KeptLayerBytes = 0, LastMirroredAt = null, Overlay = null, Grants = null, Upstreams = [] };
+    public static NodeMirrorStatusStatus WithoutCounters(NodeMirrorStatusStatus status) => status with
+    {
+        Bytes = null,
+        KeptLayerBytes = 0,
+        RefusedRequests = null,
+        LastMirroredAt = null,
+        Overlay = null,
+        Grants = null,
+        Upstreams = [],
+    };
 
     /// <summary>A registry as the status has it.</summary>
     public static UpstreamStatus UpstreamOf(UpstreamRegistry registry) => new()
@@ -125,7 +134,12 @@ internal static class NodeStatusReport
         Since = DateTimeOffset.FromUnixTimeSeconds(reply.Since / 1000),
         Address = reply.Address,
         RegistryAuth = Enum.TryParse<RegistryAuthentication>(reply.RegistryAuth, ignoreCase: true, out var authentication) ? authentication : null,
+        ChecksCgroup = reply.HasChecksCgroup ? reply.ChecksCgroup : null,
     };
+
+    /// <summary>Rounded, so that a client that keeps trying causes ever fewer writes.</summary>
+    private static int? RefusalsOf(StatusReply reply) =>
+        reply.RefusedRequests > 0 ? (int)Math.Min(Rounded(reply.RefusedRequests), int.MaxValue) : null;
 
     private static OverlayStatus OverlayOf(OverlayCounts overlay) => new()
     {

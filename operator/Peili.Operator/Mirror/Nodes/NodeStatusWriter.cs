@@ -122,6 +122,7 @@ internal sealed class NodeStatusWriter(
             || (isSmall && age >= s_overlayPeriod && (before.Overlay != status.Overlay || before.KeptLayerBytes != status.KeptLayerBytes))
             || (isSmall && age >= s_overlayPeriod && !Same(before, before with { Grants = status.Grants }))
             || (age >= BytePeriod && (before.Bytes != status.Bytes || (!isSmall && HasOtherContent(before, status))))
+            || (age >= BytePeriod && before.RefusedRequests != status.RefusedRequests)
             || age >= s_counterPeriod;
     }
 

@@ -61,6 +61,7 @@ internal static class AgentArguments
             }
         }
 
+        // spec.agent.image may name 0.9.0, which needs none to serve a platform's entries. Later agents take it as header there.
         yield return $"--registry-auth={(flavor.RegistryAuth ? "header" : "none")}";
         yield return $"--log-level={spec.Agent.LogLevel}";
         foreach (var registry in spec.Registries)

@@ -66,7 +66,9 @@ public sealed class PluginTests : IClassFixture<Scene>
         nodes.ExitCode.ShouldBe(1, nodes.Error);
         nodes.Output.ShouldMatch(@"node-a +kubeadm +Compatible +True +Mirroring +1 +5 GiB");
         nodes.Output.ShouldNotContain("10.0.0.1:29951");
-        (await RunAsync("peili", "nodes", "-o", "wide")).Output.ShouldContain("10.0.0.1:29951");
+        var wide = (await RunAsync("peili", "nodes", "-o", "wide")).Output;
+        wide.ShouldContain("10.0.0.1:29951");
+        wide.ShouldContain(" 4711 ");
         var wrong = (await RunAsync("peili", "nodes", "--wrong", "-o", "json")).Output;
         JsonNode.Parse(wrong)!.AsArray().Select(node => (string?)node!["metadata"]!["name"]).ShouldBe(["node-b", "node-c"]);
         (await RunAsync("peili", "nodes", "--mirror", "other")).Output.ShouldContain("none of the 3 nodes");

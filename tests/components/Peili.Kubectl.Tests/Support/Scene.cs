@@ -47,6 +47,7 @@ public sealed class Scene : IAsyncLifetime
         await ApplyMirrorAsync();
         await ApplyNodeAsync("node-a", "True", "Mirroring", "The node mirrors.", """
             "verdict": "Compatible", "flavor": "kubeadm", "containerdVersion": "1.7.24", "overlay": {"members": 2, "alive": 2, "digests": 12, "images": 3},
+            "refusedRequests": 4711,
             "bytes": {"fromPeers": "5368709120", "fromRelay": "0", "toPeers": "0", "fromLocal": "1048576"}, "agent": {"version": "1.2.3", "ready": true, "address": "10.0.0.1:29951"}
             """);
         await ApplyNodeAsync("node-b", "False", "LayersDiscarded", "discard_unpacked_layers is on Set it to false.", """

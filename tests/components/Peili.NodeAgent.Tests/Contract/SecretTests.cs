@@ -1,12 +1,9 @@
 using System.Net;
 using System.Text;
-using Microsoft.Extensions.DependencyInjection;
 using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Common.Protocol;
-using Peili.NodeAgent.Mirror.Upstream;
 using Peili.NodeAgent.Tests.Support;
-using Peili.TestSupport.Files;
 
 namespace Peili.NodeAgent.Tests.Contract;
 
@@ -107,39 +104,6 @@ public sealed class SecretTests(Nodes nodes)
         granted.Headers.TryAddWithoutValidation(RegistrySecretFile.HeaderName, secret ?? "");
         using var answer = await agent.Client.SendAsync(granted, TestContext.Current.CancellationToken);
         answer.StatusCode.ShouldBe(HttpStatusCode.OK);
-    }
-
-    /// <summary>The platform's own entries have no secret, and no other client may choose whom the agent connects to.</summary>
-    [Theory]
-    [InlineData("talos")]
-    [InlineData("gke")]
-    public async Task Beside_a_platform_everybody_is_served_but_only_the_secret_introduces_a_registry(string flavor)
-    {
-        using var directory = new TestDirectory();
-        await using var agent = await TestAgent.StartAsync(
-            await nodes.HoldingAsync(), [], options => options with { Flavor = flavor, HostsDirectory = directory.PathOf("hosts") });
-        var secret = RegistrySecretFile.ReadOrCreate(agent.StatePath);
-
-        foreach (var sent in new[] { null, "wrong", secret })
-        {
-            using var answer = await SendAsync(agent, agent.Registry, $"/v2/team/app/blobs/{nodes.Layer}?ns=unknown.test", sent);
-
-            answer.StatusCode.ShouldBe(HttpStatusCode.OK);
-            agent.Services.GetRequiredService<KnownRegistries>().Contains("unknown.test").ShouldBe(sent == secret);
-        }
-    }
-
-    /// <summary>A file with a secret is for root alone. Not even root may write to /proc/sys/fs.</summary>
-    [Theory]
-    [InlineData("kubeadm", null)]
-    [InlineData("eks-bottlerocket", "/proc/sys/fs")]
-    public async Task There_is_no_secret_where_a_person_has_turned_it_off_or_no_file_can_have_it(string flavor, string? hosts)
-    {
-        using var directory = new TestDirectory();
-        await using var agent = await TestAgent.StartAsync(
-            await nodes.HoldingAsync(), [], options => options with { Flavor = flavor, HostsDirectory = hosts ?? directory.PathOf("d") });
-
-        agent.Services.GetRequiredService<RegistryAccess>().Secret.ShouldBeNull();
     }
 
     private async Task<TestAgent> StartAsync() => await TestAgent.StartAsync(

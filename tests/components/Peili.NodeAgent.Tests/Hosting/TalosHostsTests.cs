@@ -175,6 +175,7 @@ public sealed class TalosHostsTests : IAsyncLifetime
             HostsDirectory = _directory.PathOf("hosts"),
             StatePath = _directory.PathOf("state"),
             RegistryAddress = new(IPAddress.Loopback, 29950),
+            RegistryAuthentication = RegistryAuthentication.Header,
         };
         var services = AgentHost.Build(change?.Invoke(options) ?? options).Services;
         var watcher = services.GetRequiredService<ImageStoreWatcher>();

@@ -34,6 +34,26 @@ public sealed class NodeConditionsTests
         NodeStatusReport.Of(Seen(report), null, s_now).Grants!.WithoutGrant.ShouldBe(["reg.test/app"]);
     }
 
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(7, 7)]
+    [InlineData(12_345, 12_300)]
+    [InlineData(long.MaxValue, int.MaxValue)]
+    public void Refused_requests_are_a_rounded_counter(long refused, int? expected)
+    {
+        var status = NodeStatusReport.Of(Seen(Report(reply => reply.RefusedRequests = refused)), null, s_now);
+
+        status.RefusedRequests.ShouldBe(expected);
+        NodeStatusReport.WithoutCounters(status).RefusedRequests.ShouldBeNull();
+    }
+
+    [Fact]
+    public void The_check_of_cgroups_is_unset_unless_the_agent_reports_it()
+    {
+        NodeStatusReport.Of(Seen(Report(_ => { })), null, s_now).Agent!.ChecksCgroup.ShouldBeNull();
+        NodeStatusReport.Of(Seen(Report(reply => reply.ChecksCgroup = false)), null, s_now).Agent!.ChecksCgroup.ShouldBe(false);
+    }
+
     [Fact]
     public void A_node_alone_is_ready() =>
         Reasons(Seen(Report(reply => reply.Overlay.Alive = 1)) with { IsOnlyAgent = true }).ShouldContain("Ready=True/Mirroring");

@@ -41,7 +41,15 @@ internal static class FullStatus
             Host = "docker.io", State = UpstreamState.Down, Since = s_time, Reason = "RateLimited", Message = "m",
         }],
         PodSecurity = new NodePodSecurityStatus { Enforce = "privileged", Satisfied = true },
-        Agent = new AgentStatus { Version = "0.1.0", Ready = true, Since = s_time, Address = "10.0.0.5:29951", RegistryAuth = RegistryAuthentication.Header },
+        Agent = new AgentStatus
+        {
+            Version = "0.1.0",
+            Ready = true,
+            Since = s_time,
+            Address = "10.0.0.5:29951",
+            RegistryAuth = RegistryAuthentication.Header,
+            ChecksCgroup = true,
+        },
         Overlay = new OverlayStatus { Members = 3, Alive = 3, Suspect = 0, Digests = 812, Images = 96 },
         Bytes = new ByteCounters { FromPeers = 1234567, FromRelay = 0, ToPeers = 999, FromLocal = 1L << 60, FromUpstream = 5 },
         Grants = new GrantsStatus
@@ -57,6 +65,7 @@ internal static class FullStatus
         PendingChanges = ["a"],
         PendingSummary = "a",
         KeptLayerBytes = 1L << 40,
+        RefusedRequests = 7,
         LastMirroredAt = s_time,
         Conditions = [ConditionOf("Ready"), ConditionOf("AgentReachable"), ConditionOf("PeersReachable"), ConditionOf("ContainerdCompatible")],
     };

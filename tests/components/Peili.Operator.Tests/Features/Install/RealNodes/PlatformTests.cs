@@ -4,6 +4,7 @@ using Peili.LocalCluster.Kubernetes;
 using Peili.LocalCluster.Processes;
 using Peili.LocalCluster.Upstream;
 using Peili.Operator.Tests.RealNodes;
+using Peili.TestSupport;
 
 namespace Peili.Operator.Tests.Features.Install.RealNodes;
 
@@ -42,6 +43,10 @@ public sealed class PlatformTests
         }
 
         await ShouldShareInAnOutageAsync(cluster, seed: 1);
+        (await AgentsAsync(cluster, "registryAuth")).ShouldBe(["header", "header", "header", "header", "none"]);
+        await Eventually.IsTrueAsync(
+            async () => await AgentsAsync(cluster, "checksCgroup") is ["true"] || UnifiedCgroups.OwnGroup() is null,
+            "the agent's pod on Bottlerocket has learned containerd's cgroup");
 
         // From here on, Talos and GKE have the settings that 0.5.0 asked for. Their nodes get them before any agent runs.
         foreach (var node in cluster.Nodes.Skip(2).ToList())

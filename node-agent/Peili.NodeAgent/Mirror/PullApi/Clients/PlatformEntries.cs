@@ -1,0 +1,59 @@
+using Peili.Containerd.Configuration;
+using Peili.Containerd.Hosts;
+using Peili.NodeAgent.Common.Configuration;
+using Peili.NodeAgent.Mirror.Node.Hosts;
+
+namespace Peili.NodeAgent.Mirror.PullApi.Clients;
+
+/// <summary>Finds the hosts entries that send containerd to the agent without the secret. Thread-safe.</summary>
+internal sealed class PlatformEntries(AgentOptions options, TimeProvider time)
+{
+    /// <summary>A file can change and keep its time and length.</summary>
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(5);
+
+    private readonly Uri _agent = new($"http://{HostsTarget.AgentUrl(options.RegistryAddress).Authority}");
+    private readonly PlatformHosts? _platform = options.HostsDirectory is null ? null : new PlatformHosts(options);
+    private volatile Reading? _last;
+
+    /// <summary>True if there is such an entry now, or if the agent writes no entries of its own.</summary>
+    public bool Exist()
+    {
+        if (_platform is null || _platform.IsOnlyWriter)
+        {
+            return true;
+        }
+
+        var reading = _last;
+        if (reading is null || time.GetElapsedTime(reading.Time) > s_maxAge || reading.Files.HasChanged())
+        {
+            reading = Read();
+            _last = reading;
+        }
+
+        return reading.HasEntry;
+    }
+
+    private Reading Read()
+    {
+        var started = time.GetTimestamp();
+        var files = new ObservedHost();
+        return new Reading(files, started, HasEntry(files));
+    }
+
+    /// <summary>containerd may read a file that the agent cannot, so such a file counts as an entry.</summary>
+    private bool HasEntry(ObservedHost files)
+    {
+        try
+        {
+            return RegistryHosts.ReadAll(files, [options.HostsDirectory!], ReleaseNumber.Newest)
+                .SelectMany(registry => registry.InForce.Hosts)
+                .Any(host => host.IsAt(_agent) && !host.Headers.ContainsKey(RegistrySecretFile.HeaderName));
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return true;
+        }
+    }
+
+    private sealed record Reading(ObservedHost Files, long Time, bool HasEntry);
+}
