@@ -77,6 +77,17 @@ public sealed class PlatformEntryTests(Nodes nodes) : IDisposable
     }
 
     [Fact]
+    public async Task The_status_shows_that_an_unknown_cgroup_leaves_the_port_open()
+    {
+        await using var agent = await StartAsync("eks-bottlerocket", ReadOnlyFolder);
+
+        (await RawClient.GetAsync(agent.Registry, Layer)).Status.ShouldBe(200);
+
+        var status = agent.Services.GetRequiredService<NodeStatus>().ReadEssentials();
+        (status.HasChecksCgroup, status.ChecksCgroup).ShouldBe((true, false));
+    }
+
+    [Fact]
     public async Task A_pod_that_names_the_agent_as_its_registry_gets_nothing_by_digest()
     {
         await using var agent = await StartAsync("eks-bottlerocket", ReadOnlyFolder);

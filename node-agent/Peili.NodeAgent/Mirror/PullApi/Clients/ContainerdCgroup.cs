@@ -12,22 +12,28 @@ internal sealed class ContainerdCgroup(AgentOptions options, CgroupProbe probe, 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(30);
 
     private Attempt? _attempt;
+    private volatile CgroupRule? _last;
 
-    /// <summary>The last result; null before the first.</summary>
-    public CgroupRule? Last => Volatile.Read(ref _attempt)?.Result;
+    /// <summary>The last rule that was applied while containerd ran; null before the first.</summary>
+    public CgroupRule? Last => _last;
 
     /// <summary>Returns the rule for a connection that was accepted before this call.</summary>
     public async Task<CgroupRule> FindAsync(CancellationToken cancellationToken)
     {
         var attempt = GetOrStart();
         var rule = await WaitAsync(attempt, cancellationToken);
-        if (attempt is null || rule.Cgroup is not null)
+        if (attempt is not null && rule.Cgroup is null)
         {
-            return rule;
+            // A shared probe may have ended with containerd, or have seen it starting before this connection was made.
+            rule = await WaitAsync(GetOrStart(), cancellationToken);
         }
 
-        // A shared probe may have ended with containerd, or have seen it starting before this connection was made.
-        return await WaitAsync(GetOrStart(), cancellationToken);
+        if (rule.IsPulling)
+        {
+            _last = rule;
+        }
+
+        return rule;
     }
 
     /// <summary>Returns null while containerd is down.</summary>
