@@ -112,7 +112,8 @@ public sealed class PlatformEntryTests(Nodes nodes) : IDisposable
     private static string SecretOf(TestAgent agent) =>
         $"{RegistrySecretFile.HeaderName}: {agent.Services.GetRequiredService<RegistryAccess>().Secret.ShouldNotBeNull()}";
 
-    private static string AuthenticationOf(TestAgent agent) => agent.Services.GetRequiredService<NodeStatus>().ReadEssentials().RegistryAuth;
+    private static string AuthenticationOf(TestAgent agent) =>
+        agent.Services.GetRequiredService<NodeStatus>().ReadEssentials().RegistryAuth;
 
     private async Task<TestAgent> StartAsync(
         string flavor, string hosts, RegistryAuthentication authentication = RegistryAuthentication.Header) =>

@@ -11,7 +11,7 @@ using Peili.TestSupport.Containerd;
 
 namespace Peili.NodeAgent.Tests.Clients;
 
-/// <summary>A Talos node whose containerd has a cgroup of its own, and a peer with images. The test is another process of the node.</summary>
+/// <summary>A Talos node whose containerd has a cgroup of its own, and a peer with images. The test is a local process.</summary>
 internal sealed class PlatformNode(ContainerdProcess containerd, TestAgent peer, TestAgent agent) : IAsyncDisposable
 {
     public ContainerdProcess Containerd => containerd;

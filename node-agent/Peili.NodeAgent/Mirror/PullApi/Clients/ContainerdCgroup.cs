@@ -3,7 +3,7 @@ using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Mirror.PullApi.Clients;
 
-/// <summary>Keeps the result of one <see cref="CgroupProbe"/> for each run of containerd, so clients cannot cause more. Thread-safe.</summary>
+/// <summary>Runs one <see cref="CgroupProbe"/> for each run of containerd, so clients cannot cause more. Thread-safe.</summary>
 internal sealed class ContainerdCgroup(AgentOptions options, CgroupProbe probe, TimeProvider time)
 {
     /// <summary>Counts from the probe's start. After it, the cgroup is unknown until the probe ends.</summary>

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Peili.NodeAgent.Mirror.PullApi.Clients;
 
-/// <summary>Reads the cgroup v2 in which a TCP socket was created, as <c>ss --cgroup</c> does. Needs Linux 5.8, and no capability.</summary>
+/// <summary>Reads the cgroup v2 of a TCP socket, as <c>ss --cgroup</c> does. Needs Linux 5.8, and no capability.</summary>
 /// <remarks>The layouts are those of linux/netlink.h and linux/inet_diag.h.</remarks>
 internal static partial class SocketCgroups
 {
@@ -28,7 +28,7 @@ internal static partial class SocketCgroups
     private const int AttributeHeaderLength = 4;
     private const int MaxReplyLength = 1024;
 
-    /// <summary>Returns the cgroup ID of a connection's client; null unless a process of this network namespace holds that socket.</summary>
+    /// <summary>Returns the cgroup ID of a connection's client; null unless a process of this network namespace holds it.</summary>
     public static ulong? OfClient(ConnectionInfo connection) => connection is { RemoteIpAddress: { } client, LocalIpAddress: { } server }
         ? Find(new IPEndPoint(client, connection.RemotePort), new IPEndPoint(server, connection.LocalPort))
         : null;
