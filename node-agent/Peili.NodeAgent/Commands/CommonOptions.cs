@@ -58,7 +58,7 @@ internal static class CommonOptions
 
     public static Option<Word<RegistryAuthentication>> RegistryAuthentication { get; } = WordOption.Create(
         "--registry-auth",
-        "Authentication of registry clients: header (a secret that only this node's containerd has) or none. "
+        "Authentication of registry clients: header (TLS, and a secret that only this node's containerd has) or none. "
         + "In a pod on Talos, GKE or Bottlerocket, serve takes none as header.",
         Common.Configuration.RegistryAuthentication.Header,
         ("header", Common.Configuration.RegistryAuthentication.Header), ("none", Common.Configuration.RegistryAuthentication.None));

@@ -11,7 +11,7 @@ internal sealed class PlatformEntries(AgentOptions options, TimeProvider time)
     /// <summary>A file can change and keep its time and length.</summary>
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(5);
 
-    private readonly Uri _agent = new($"http://{HostsTarget.AgentUrl(options.RegistryAddress).Authority}");
+    private readonly Uri _agent = HostsTarget.AgentUrl(options.RegistryAddress);
     private readonly PlatformHosts? _platform = options.HostsDirectory is null ? null : new PlatformHosts(options);
     private volatile Reading? _last;
 
@@ -45,8 +45,10 @@ internal sealed class PlatformEntries(AgentOptions options, TimeProvider time)
     {
         try
         {
+            // Without a fallback to the registry, the agent's own last entry has the certificate, but no secret.
             return RegistryHosts.ReadAll(files, [options.HostsDirectory!], ReleaseNumber.Newest)
                 .SelectMany(registry => registry.InForce.Hosts)
+                .Where(host => host.InlineCertificate is null)
                 .Any(host => host.IsAt(_agent) && !host.Headers.ContainsKey(RegistrySecretFile.HeaderName));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
