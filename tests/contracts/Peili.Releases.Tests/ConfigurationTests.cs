@@ -53,7 +53,7 @@ public sealed class ConfigurationTests
         status.GetProperty("overlay").GetProperty("address").GetString().ShouldBe($"{addresses.Peer}");
         Directory.GetDirectories(folder.PathOf("certs.d")).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal).ShouldBe(["docker.io", "ghcr.io", "quay.io"]);
         var hosts = await File.ReadAllTextAsync(folder.PathOf("certs.d/quay.io/hosts.toml"), TestContext.Current.CancellationToken);
-        hosts.ShouldContain($"http://{addresses.Registry}");
+        hosts.ShouldContain($"https://{addresses.Registry}");
         hosts.ShouldContain("http://10.0.0.10:5000");
         hosts.ShouldContain("X-Peili-Node");
         (await ScrapeAsync(authority, addresses.Metrics, Token)).ShouldBe(HttpStatusCode.OK);

@@ -151,7 +151,11 @@ public sealed class HostsTests
 
     private static void ShouldBeAsBefore(HostFolder host, string release, string name)
     {
-        File.Delete(host.PathOf(State));
+        foreach (var kept in new[] { State, "var/lib/peili/registry.pem", "var/lib/peili/registry.crt" })
+        {
+            File.Delete(host.PathOf(kept));
+        }
+
         HostFolder.Read(host.Path).ShouldBe(HostFolder.Read(RecordedRelease.PathOf(release, "hosts", name, "before")), ignoreOrder: true);
     }
 

@@ -53,6 +53,20 @@ public sealed class PlatformEntryTests(Nodes nodes) : IDisposable
         AuthenticationOf(agent).ShouldBe("header");
     }
 
+    /// <summary>Without a fallback to the registry, the agent names itself as the last host, and leaves the secret out there.</summary>
+    [Fact]
+    public async Task An_entry_with_the_agents_certificate_is_not_the_platforms()
+    {
+        await using var agent = await StartAsync("talos", Hosts);
+        using var certificate = RegistryCertificate.Create(agent.Registry);
+        var server = new RegistryHost($"https://{agent.Registry}") { InlineCertificate = certificate.ExportCertificatePem() };
+        using var written = ProbeFolder.Create(Hosts, server);
+
+        Directory.Move(Path.Combine(Hosts, written.Registry), Path.Combine(Hosts, "registry.test"));
+
+        (await RawClient.GetAsync(agent.Registry, Layer)).Status.ShouldBe(404);
+    }
+
     [Fact]
     public async Task On_other_flavors_an_entry_without_the_secret_opens_nothing()
     {

@@ -189,6 +189,7 @@ public sealed class ConfigureHostTests : IDisposable
 
         var first = await RunAsync("configure", [.. options, "--dry-run"]);
         File.Exists(_host.PathOf("var/lib/peili/registry.secret")).ShouldBeFalse();
+        File.Exists(_host.PathOf("var/lib/peili/registry.pem")).ShouldBeFalse();
         await RunAsync("configure", options);
         var secret = Read("/var/lib/peili/registry.secret").Trim();
         Write("/certs.d/quay.io/hosts.toml", "[host]\n");
@@ -196,7 +197,7 @@ public sealed class ConfigureHostTests : IDisposable
 
         first.Output.ShouldContain("X-Peili-Node = \"***\"");
         first.Output.ShouldContain("authorization = \"***\"");
-        second.Output.ShouldContain("-[host.\"http://127.0.0.1:29950\"]");
+        second.Output.ShouldContain("-[host.\"https://127.0.0.1:29950\"]");
         foreach (var output in new[] { first.Output, second.Output })
         {
             output.ShouldNotContain("aGlkZGVu");

@@ -9,6 +9,7 @@ namespace Peili.Operator.Tests.Features.Install.RealNodes;
 public sealed class TalosTests
 {
     private const string Agent = "http://127.0.0.1:29950";
+    private const string OwnEntry = "https://127.0.0.1:29950";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -33,8 +34,8 @@ public sealed class TalosTests
         var removed = await release.RunAsync(cluster, "uninstall");
         Unwrap(removed.OutputOrThrow("uninstall") + removed.Error).ShouldContain("asks only 127.0.0.1:29950, so these pulls fail");
         var hosts = cluster.Nodes[1].Containerd.HostsDirectory;
-        Directory.GetFiles(hosts, "*", SearchOption.AllDirectories).Select(File.ReadAllText).Where(text => text.Contains(Agent))
-            .ShouldBe([Mirrors("http://cache.test", Agent)]);
+        Directory.GetFiles(hosts, "*", SearchOption.AllDirectories).Select(File.ReadAllText)
+            .Where(text => text.Contains(Agent) || text.Contains(OwnEntry)).ShouldBe([Mirrors("http://cache.test", Agent)]);
     }
 
     private static async Task ShouldMirrorBesideThePlatformsEntryAsync(RealCluster cluster)
@@ -43,7 +44,7 @@ public sealed class TalosTests
         Array.ForEach(Directory.GetDirectories(node.Containerd.HostsDirectory), folder => Directory.Delete(folder, recursive: true));
         await WriteHostsAsync(node, "docker.io", Mirrors("http://cache.test", Agent));
         var owners = await WriteHostsAsync(node, UpstreamRegistry.Host, Mirrors($"http://{UpstreamRegistry.Host}"));
-        await RealCluster.IsTrueAsync(async () => (await File.ReadAllTextAsync(owners, Cancellation)).Contains(Agent), "it is written");
+        await RealCluster.IsTrueAsync(async () => (await File.ReadAllTextAsync(owners, Cancellation)).Contains(OwnEntry), "it is written");
 
         await WaitForStatusAsync(cluster, "docker.io/hosts.toml has http://cache.test before the agent");
         await cluster.WaitUntilReadyAsync();
