@@ -152,11 +152,13 @@ public sealed class TagTests(Nodes nodes)
     {
         using var hosts = Hosts(await FakePeer.RefusingAsync());
         var unreachable = new UnreachableHolder();
+
+        // The repository is public. The grant of the imported image alone would not open the tag's newest version.
         await using var agent = await TestAgent.StartInOverlayAsync(
             await nodes.HoldingAsync(),
             "tracker",
             [],
-            options => WithHosts(options, TagResolution.WhenUpstreamDown, hosts),
+            options => WithHosts(options, TagResolution.WhenUpstreamDown, hosts) with { PublicImages = ["registry.test/team"] },
             services => (isLargeCluster ? services.AddMadeUpMembers() : services)
                 .AddSingleton(provider => ActivatorUtilities.CreateInstance<TagArbiter>(provider, unreachable)));
         var overlay = agent.Services.GetRequiredService<ClusterOverlay>();
