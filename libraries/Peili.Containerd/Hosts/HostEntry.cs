@@ -3,7 +3,9 @@ using System.Text.Json.Serialization;
 namespace Peili.Containerd.Hosts;
 
 /// <summary>A host that we put into a registry's hosts.toml: the agent's registry listener on this node, or another mirror.</summary>
-/// <param name="Url">As it stands in the file, <c>https://127.0.0.1:29950</c>; containerd appends <c>/v2</c> to its path unless told otherwise.</param>
+/// <param name="Url">
+/// As it stands in the file, <c>https://127.0.0.1:29950</c>; containerd appends <c>/v2</c> to its path unless told otherwise.
+/// </param>
 public sealed record HostEntry(string Url)
 {
     /// <summary>The agent listens on this node, so it accepts at once, or is not there.</summary>

@@ -150,7 +150,8 @@ internal sealed class HostsPlanner(HostsSettings settings, Func<string, ReleaseN
     private static RegistryHost AsNamedIn(HostsInForce[] found, RegistryHost host)
     {
         var plain = host.Url.Replace("https://", "http://", StringComparison.Ordinal);
-        var isNamed = host.InlineCertificate is not null && found.SelectMany(list => list.Declared.SkipLast(1)).Any(other => other.Url == plain);
+        var owners = found.SelectMany(list => list.Declared.SkipLast(1));
+        var isNamed = host.InlineCertificate is not null && owners.Any(other => other.Url == plain);
         return isNamed ? host with { Url = plain, InlineCertificate = null } : host;
     }
 

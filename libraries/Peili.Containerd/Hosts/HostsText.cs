@@ -17,7 +17,7 @@ internal static class HostsText
     /// <summary>The start of a file that we made from what another folder has.</summary>
     public const string Copied = "# peili: copied from ";
 
-    /// <summary>The key of <see cref="RegistryHost.InlineCertificate"/>. containerd ignores it, and finds the PEM block by <c>ca</c>.</summary>
+    /// <summary>The key of <see cref="RegistryHost.InlineCertificate"/>. containerd reads it only as a PEM block.</summary>
     public const string CertificateKey = "peili_certificate";
 
     /// <summary>A line that containerd does not read until cleanup enables it again. A comment stays: k3s and RKE2 know the files that they may delete by it.</summary>

@@ -88,7 +88,8 @@ internal sealed partial class HostsWithdrawal(Uri agent, FileOperations files)
         {
             if (existing.IsOurs)
             {
-                existing.Backup.SaveWritten(existing.Current!.Bytes, content, existing.Backup.Notes.Union([$"http{ClosedUrl}", $"https{ClosedUrl}"]));
+                var notes = existing.Backup.Notes.Union([$"http{ClosedUrl}", $"https{ClosedUrl}"]);
+                existing.Backup.SaveWritten(existing.Current!.Bytes, content, notes);
             }
 
             return null;

@@ -138,8 +138,9 @@ public sealed class OtherClientTests(Cluster1_6 nodes) : ClusterTest(nodes)
     {
         SkipWithout(Helm.Four.WhyNot ?? Client.Crane.WhyNot ?? Client.Oras.WhyNot);
         var folder = await FolderAsync("verified");
-        (await Helm.Four.RunAsync(["create", Path.Combine(folder, "web")], Cancelled)).OutputOrThrow("helm create");
-        (await Helm.Four.RunAsync(["package", Path.Combine(folder, "web"), "--destination", folder], Cancelled)).OutputOrThrow("helm package");
+        var source = Path.Combine(folder, "web");
+        (await Helm.Four.RunAsync(["create", source], Cancelled)).OutputOrThrow("helm create");
+        (await Helm.Four.RunAsync(["package", source, "--destination", folder], Cancelled)).OutputOrThrow("helm package");
         var archive = Path.Combine(folder, "web-0.1.0.tgz");
         await PublishAsync("charts/web:0.1.0", Helm.Four.Program, "push", archive, "oci://127.0.0.1:5001/charts", "--plain-http");
         var (state, secret, chart) = (Nodes.Second.Agent.StatePath, SecretOf(Nodes.Second), Mirrored("charts/web:0.1.0"));

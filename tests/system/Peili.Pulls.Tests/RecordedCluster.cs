@@ -56,7 +56,8 @@ public abstract class RecordedCluster(ContainerdRelease release) : IAsyncLifetim
         {
             _cluster = await Cluster.StartAsync(new ClusterOptions { Nodes = 1, Node = new NodeOptions { Containerd = release } });
             var image = await _cluster.BuildAsync(new ImageRecipe { Seed = MirroredCluster.NextSeed() });
-            _agent = await RecordingMirror.StartAsync(Node.Machine, AgentProcess.RegistryEndpoint.Port, image, PresentAgent, CancellationToken.None);
+            _agent = await RecordingMirror.StartAsync(
+                Node.Machine, AgentProcess.RegistryEndpoint.Port, image, PresentAgent, CancellationToken.None);
             _other = await RecordingMirror.StartAsync(Node.Machine, OtherPort, image, null, CancellationToken.None);
             var (certificate, key) = _authority.Issue(identity: null, address: IPAddress.Loopback, host: SecuredHost);
             await File.WriteAllTextAsync(AuthorityFile, _authority.Pem);

@@ -5,7 +5,7 @@ using Peili.NodeAgent.Common.Protocol;
 
 namespace Peili.NodeAgent.Common.Configuration;
 
-/// <summary>TLS on the registry listener. It hides pull secrets from the node's other processes, and none of them can pose as the agent.</summary>
+/// <summary>TLS on the registry listener. The node's other processes can neither read pull secrets nor pose as the agent.</summary>
 internal sealed partial class RegistryPortTls
 {
     public RegistryPortTls(AgentOptions options, RegistryAccess access, ILogger<RegistryPortTls> logger)
@@ -35,7 +35,7 @@ internal sealed partial class RegistryPortTls
     /// <summary>The options of a handshake; null if there is no certificate.</summary>
     public SslServerAuthenticationOptions? ServerOptions { get; }
 
-    /// <summary>An agent that wants no TLS still presents a stored certificate, because <c>configure</c> may have written it for containerd.</summary>
+    /// <summary>An agent that wants no TLS still presents a stored certificate, because <c>configure</c> may have used it.</summary>
     private static X509Certificate2? Load(AgentOptions options, bool isWanted, ILogger logger)
     {
         X509Certificate2? stored = null;

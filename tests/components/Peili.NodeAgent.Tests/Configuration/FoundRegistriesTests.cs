@@ -45,7 +45,9 @@ public sealed class FoundRegistriesTests : IDisposable
         var certs = _directory.PathOf("certs.d");
         var hosts = new HostsDirectory(certs, _directory.PathOf("state"));
 
-        hosts.Configure(HostsTarget.Settings(new HostsWishes { Registries = registries }, [], HostsTarget.Agent(new IPEndPoint(IPAddress.Loopback, 29950), null, null), new HostsReading(HostsSettings.AllReleases, [], [])));
+        var agent = HostsTarget.Agent(new IPEndPoint(IPAddress.Loopback, 29950), secret: null, certificate: null);
+        hosts.Configure(HostsTarget.Settings(
+            new HostsWishes { Registries = registries }, [], agent, new HostsReading(HostsSettings.AllReleases, [], [])));
 
         foreach (var release in s_releases)
         {

@@ -92,7 +92,7 @@ public sealed class RegistryPortTests(OutageCluster nodes) : OutageTest(nodes)
         });
     }
 
-    /// <summary>Only containerd finds these registries, so its probes decide. Their entry has to trust the agent and the registry.</summary>
+    /// <summary>Only containerd finds these registries, so its probes decide. They must trust the agent and the registry.</summary>
     [Theory]
     [InlineData("ca = \"{ca}\"", false)]
     [InlineData("ca = \"{ca}\"\nclient = \"{client}\"", true)]

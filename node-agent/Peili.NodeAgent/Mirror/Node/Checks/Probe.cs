@@ -27,7 +27,8 @@ internal static class Probe
     {
         if (Registry(node, report) is not { } registry)
         {
-            return Failed($"no hosts.toml contains {node.Agent.Authority}: run peili-agent configure, or serve with --hosts-dir", node.HostsDirectory);
+            var message = $"no hosts.toml contains {node.Agent.Authority}: run peili-agent configure, or serve with --hosts-dir";
+            return Failed(message, node.HostsDirectory);
         }
 
         var id = Guid.NewGuid().ToString("N");

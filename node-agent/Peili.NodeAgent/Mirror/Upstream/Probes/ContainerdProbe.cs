@@ -196,7 +196,8 @@ internal sealed partial class ContainerdProbe(
         try
         {
             // containerd uses the entry's settings on both sides of the redirect, so it has to trust the agent and the registry.
-            var agent = new RegistryHost(HostsTarget.EntryUrl(options.RegistryAddress, tls.Certificate)) { InlineCertificate = tls.Certificate };
+            var url = HostsTarget.EntryUrl(options.RegistryAddress, tls.Certificate);
+            var agent = new RegistryHost(url) { InlineCertificate = tls.Certificate };
             return ProbeFolder.Create(directory, agent.WithSettingsOf(host.Settings) with { Headers = host.ForwardedHeaders });
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
