@@ -3,7 +3,7 @@
 #   docker build --target operator --tag registry.example/team/peili-operator .
 # `make images` packs the same without Docker, and only those images are released.
 # The base is made on Debian or Ubuntu. Elsewhere, name one with glibc and OpenSSL:
-#   --build-arg BASE_IMAGE=mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+#   --build-arg BASE_IMAGE=mcr.microsoft.com/dotnet/runtime-deps:11.0
 ARG BASE_IMAGE=debian-packages
 
 FROM scratch AS debian-packages

@@ -31,7 +31,7 @@ endif
 IN_CONTAINER = $(shell CONTAINER=$(CONTAINER) scripts/setup/in-container --needed $@ && echo yes)
 
 REQUIRE_SDK := [[ $$(uname) == Linux ]] && dotnet --version >/dev/null 2>&1 || \
-	{ echo "this needs Linux with the .NET 10 SDK (https://dot.net); make demo, lint, test, test-e2e and package also run with Docker alone" >&2; exit 69; }
+	{ echo "this needs Linux with the .NET 11 SDK (https://dot.net); make demo, lint, test, test-e2e and package also run with Docker alone" >&2; exit 69; }
 
 BUILD := scripts/build/build-managed
 PROGRAM_PROJECTS := Peili.NodeAgent Peili.Operator Peili.Kubectl

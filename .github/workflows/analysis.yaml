@@ -27,7 +27,7 @@ jobs:
     - if: matrix.language == 'csharp'
       uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - uses: github/codeql-action/init@v4
       with:
         languages: ${{ matrix.language }}

@@ -16,5 +16,5 @@ jobs:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - run: make audit

@@ -137,7 +137,7 @@ jobs:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - uses: mamba-org/setup-micromamba@v3
     - name: Install kind
       if: matrix.cluster == 'kind'
@@ -166,7 +166,7 @@ jobs:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang docker-registry lld zlib1g-dev
     - name: Pull the images of k3s and the registry
       shell: bash

@@ -43,7 +43,7 @@ jobs:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends clang jq lld zlib1g-dev
     - uses: azure/setup-kubectl@v5
     - run: make package
@@ -71,7 +71,7 @@ jobs:
     - uses: actions/checkout@v7
     - uses: actions/setup-dotnet@v6
       with:
-        dotnet-version: 10.0.x
+        dotnet-version: 11.0.x
     - name: Build the kubectl plugin
       run: |
         mkdir dist

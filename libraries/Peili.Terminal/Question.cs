@@ -27,7 +27,7 @@ public static partial class Question
         var text = Console.IsOutputRedirected ? string.Join('\n', context.Append(prompt)) : prompt;
         if (!Console.IsErrorRedirected || !TryWriteToTerminal(text))
         {
-            await Console.Error.WriteAsync(text);
+            await Console.Error.WriteAsync(text, cancellationToken);
         }
 
         // The console's reader ignores cancellation.

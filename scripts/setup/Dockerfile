@@ -1,5 +1,5 @@
 # Runs the targets lint, test, test-e2e and package for machines that cannot. scripts/setup/in-container builds and runs it.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0
 ARG DEBIAN_IMAGE=debian:12
 
 FROM ${SDK_IMAGE} AS sdk

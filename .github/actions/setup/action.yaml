@@ -5,7 +5,7 @@ runs:
   steps:
   - uses: actions/setup-dotnet@v6
     with:
-      dotnet-version: 10.0.x
+      dotnet-version: 11.0.x
   - uses: azure/setup-kubectl@v5
   - uses: mamba-org/setup-micromamba@v3 # setup fetches Kubernetes, Helm and other clients by it
   - uses: actions/cache@v5

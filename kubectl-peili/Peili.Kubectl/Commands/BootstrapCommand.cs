@@ -67,14 +67,18 @@ internal static class BootstrapCommand
         var resolved = BootstrapImages.Resolve(mirror.Spec, mirror.Status!.AgentImage, mirror.Status.Bootstrap);
         if (resolved.Spec.Bootstrap.SandboxImage.Length == 0 && flavor.Bootstrap.Edits != BootstrapKind.Hosts)
         {
-            await Console.Error.WriteLineAsync("kubectl peili: warning: the nodes have no mirrored sandbox image, and "
-                + "spec.bootstrap.sandboxImage is not set, so new nodes must already have their sandbox image");
+            await Console.Error.WriteLineAsync(
+                "kubectl peili: warning: the nodes have no mirrored sandbox image, and "
+                + "spec.bootstrap.sandboxImage is not set, so new nodes must already have their sandbox image",
+                cancellationToken);
         }
 
         if (mirror.Status.Bootstrap is not { Complete: true })
         {
-            await Console.Error.WriteLineAsync("kubectl peili: warning: no agent has confirmed yet that it has all layers of the images "
-                + "for new nodes. Check with kubectl peili coverage");
+            await Console.Error.WriteLineAsync(
+                "kubectl peili: warning: no agent has confirmed yet that it has all layers of the images "
+                + "for new nodes. Check with kubectl peili coverage",
+                cancellationToken);
         }
 
         Console.Write(BootstrapScript.Render(flavor, resolved.Spec, resolved.AgentImage));

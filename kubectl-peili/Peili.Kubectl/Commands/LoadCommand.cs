@@ -140,7 +140,7 @@ internal static class LoadCommand
             progress.Dispose();
             foreach (var problem in report.Problems)
             {
-                await Console.Error.WriteLineAsync($"kubectl peili: {problem}");
+                await Console.Error.WriteLineAsync($"kubectl peili: {problem}", CancellationToken.None);
             }
         }
 

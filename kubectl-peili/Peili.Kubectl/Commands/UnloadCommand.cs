@@ -111,7 +111,8 @@ internal static class UnloadCommand
         if (workloads.Unread.Count > 0)
         {
             await Console.Error.WriteLineAsync(
-                "Warning: you may not list all workloads, so some that use these images may be missing here");
+                "Warning: you may not list all workloads, so some that use these images may be missing here",
+                cancellationToken);
         }
 
         foreach (var image in images)
@@ -126,7 +127,8 @@ internal static class UnloadCommand
             {
                 var effect = isDryRun ? "could not start without it" : "cannot start until it is loaded again";
                 await Console.Error.WriteLineAsync(
-                    $"Warning: {image.Spec.Image} is used by {NameList.Join(users)}. New containers {effect}");
+                    $"Warning: {image.Spec.Image} is used by {NameList.Join(users)}. New containers {effect}",
+                    cancellationToken);
             }
         }
     }

@@ -131,7 +131,7 @@ internal sealed class ExecStream(Stream connection) : Stream
     }
 
     /// <summary>Reads the rest of the command's Status, which must fit into the buffer.</summary>
-    private async Task EndAsync(Memory<byte> start, bool isComplete, CancellationToken cancellationToken)
+    private async Task EndAsync(ReadOnlyMemory<byte> start, bool isComplete, CancellationToken cancellationToken)
     {
         _hasEnded = true;
         start.CopyTo(_receiving);

@@ -53,7 +53,7 @@ internal static class CheckCommand
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            await Console.Error.WriteLineAsync($"peili-agent: {FailureAdvice.Of(exception)}");
+            await Console.Error.WriteLineAsync($"peili-agent: {FailureAdvice.Of(exception)}", CancellationToken.None);
             return CouldNotTell;
         }
     }

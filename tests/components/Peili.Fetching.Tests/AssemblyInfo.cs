@@ -1,3 +1,3 @@
 // A simulation needs the process's only worker thread for itself: see VirtualClock.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
 [assembly: AssemblyFixture(typeof(SingleWorker))]

@@ -1,5 +1,5 @@
 using Peili.TestSupport.Kubernetes;
 
 // Nodes and RegistryMirrors belong to the whole cluster, so one test has it at a time.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
 [assembly: AssemblyFixture(typeof(SharedControlPlane))]

@@ -42,9 +42,9 @@ public sealed class RecordTests
     [InlineData("""{"spec":{"containerd":{"socketPath":"/a/b","remediation":"Restart"},"metrics":{"mode":"Node"},"podSecurity":"Report","startupTaint":"Ignore"},"more":{"kept":1}}""")]
     public void What_is_written_is_read_back(string json)
     {
-        var written = JsonDocument.Parse(Write(Read(json))).RootElement;
+        var written = JsonElement.Parse(Write(Read(json)));
 
-        foreach (var property in JsonDocument.Parse(json).RootElement.EnumerateObject())
+        foreach (var property in JsonElement.Parse(json).EnumerateObject())
         {
             Contains(written.GetProperty(property.Name), property.Value).ShouldBeTrue($"{written} must have {property}");
         }

@@ -46,7 +46,8 @@ public sealed class Screen
             var start = Stopwatch.GetTimestamp();
             await _console.Status().StartAsync("...", async status =>
             {
-                while (await Task.WhenAny(work, Task.Delay(TimeSpan.FromSeconds(1))) != work)
+                using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
+                while (await Task.WhenAny(work, seconds.WaitForNextTickAsync().AsTask()) != work)
                 {
                     status.Status(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(start).TotalSeconds:0} s"));
                 }

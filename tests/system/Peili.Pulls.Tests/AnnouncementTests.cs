@@ -54,7 +54,7 @@ public abstract class AnnouncementTests(MirroredCluster nodes) : ClusterTest(nod
         status.Output.ShouldContain("2 alive");
         status.Output.ShouldContain(Nodes.First.Machine.Address.ToString());
         var json = await RunAgentAsync(Nodes.Second, "status", "--output", "json");
-        JsonDocument.Parse(json.Output).RootElement.GetProperty("overlay").GetProperty("members").GetArrayLength().ShouldBe(2);
+        JsonElement.Parse(json.Output).GetProperty("overlay").GetProperty("members").GetArrayLength().ShouldBe(2);
 
         var found = await RunAgentAsync(Nodes.Second, "locate", image.ByTag);
         found.ExitCode.ShouldBe(0, found.Error);

@@ -1,2 +1,2 @@
 // Real pulls are timed here, and two cores are few: one cluster at a time.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -1,7 +1,7 @@
 # Both parts of the demo, and the images of agent and operator: scripts/demo/demo-docker builds and runs them. They are compiled for .NET;
 # native programs, as releases have them, would take minutes more.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
-ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0
 ARG DEBIAN_IMAGE=debian:12
 
 FROM ${SDK_IMAGE} AS build-agent

@@ -27,7 +27,7 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
         {
             await RemoveFormerFieldsAsync(name, cancellationToken);
             await EditAsync(name, mirror => mirror.PrepareUpgrade(values.Render(name)), cancellationToken);
-            await output.WriteLineAsync($"RegistryMirror {name} is prepared for the upgrade");
+            await output.WriteLineAsync($"RegistryMirror {name} is prepared for the upgrade", cancellationToken);
         }
     }
 
@@ -42,13 +42,14 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
             if (values.Contains(mirror.Name))
             {
                 await EditAsync(mirror.Name, current => Update(current, createsMirrors), cancellationToken);
-                await output.WriteLineAsync($"RegistryMirror {mirror.Name} matches the chart's values");
+                await output.WriteLineAsync($"RegistryMirror {mirror.Name} matches the chart's values", cancellationToken);
             }
             else if (mirror.IsDeletedByJob)
             {
                 await client.DeleteAsync(s_mirrors, new NamespacedName(null, mirror.Name), cancellationToken);
                 await output.WriteLineAsync(
-                    $"deleted RegistryMirror {mirror.Name}, which is not in the values; the operator restores its nodes");
+                    $"deleted RegistryMirror {mirror.Name}, which is not in the values; the operator restores its nodes",
+                    cancellationToken);
             }
         }
 
@@ -82,7 +83,9 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
         catch (ApiException invalid) when (invalid.StatusCode == HttpStatusCode.UnprocessableEntity)
         {
             // The spec may be valid only together with the new values.
-            await output.WriteLineAsync($"RegistryMirror {name} keeps its former fields until after the upgrade: {invalid.Message}");
+            await output.WriteLineAsync(
+                $"RegistryMirror {name} keeps its former fields until after the upgrade: {invalid.Message}",
+                cancellationToken);
         }
     }
 
@@ -93,7 +96,7 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
 
         // Applied under Helm's name, so that Helm 4 finds its own fields in the next upgrade.
         await client.ApplyAsync(s_mirrors, mirror.Json.Deserialize(s_mirrors.TypeInfo)!, "helm", cancellationToken);
-        await output.WriteLineAsync($"created RegistryMirror {name}");
+        await output.WriteLineAsync($"created RegistryMirror {name}", cancellationToken);
     }
 
     /// <summary>Edits in one write, so that agents never get half of a change.</summary>
@@ -114,7 +117,7 @@ internal sealed class HelmMirrors(ApiClient client, HelmValues values, TextWrite
             }
             catch (ApiException changed) when (changed.IsConflict && attempt < MaxAttempts)
             {
-                await output.WriteLineAsync($"RegistryMirror {name} changed meanwhile, retrying");
+                await output.WriteLineAsync($"RegistryMirror {name} changed meanwhile, retrying", cancellationToken);
             }
         }
     }

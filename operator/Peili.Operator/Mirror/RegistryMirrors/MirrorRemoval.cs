@@ -39,7 +39,9 @@ internal sealed class MirrorRemoval(ApiClient client, TimeProvider time, TextWri
             throw new TimeoutException($"timed out after {timeout.TotalSeconds:0} s, waiting for {_waiting} Check that the operator is running, because it restores the nodes ({OperatorPods})");
         }
 
-        await output.WriteLineAsync("all RegistryMirrors are deleted; the events NotReleased and HostsLeft name nodes that could not be restored");
+        await output.WriteLineAsync(
+            "all RegistryMirrors are deleted; the events NotReleased and HostsLeft name nodes that could not be restored",
+            cancellationToken);
     }
 
     /// <summary>Deletes those that are there, and says what they wait for.</summary>
@@ -50,7 +52,7 @@ internal sealed class MirrorRemoval(ApiClient client, TimeProvider time, TextWri
         var waiting = string.Join("; ", mirrors.Select(Describe));
         if (waiting != _waiting && mirrors.Count > 0)
         {
-            await output.WriteLineAsync($"waiting for {_waiting = waiting}");
+            await output.WriteLineAsync($"waiting for {_waiting = waiting}", cancellationToken);
         }
 
         // One that is created while others go as well: nobody would look after it soon.

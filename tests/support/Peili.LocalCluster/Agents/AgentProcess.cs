@@ -132,7 +132,7 @@ public sealed class AgentProcess : IAsyncDisposable
         var status = await process.Exited;
         if (status != 0 && !process.WasKilled)
         {
-            await Task.WhenAny(process.Read, Task.Delay(Options.StartPatience));
+            await process.Read.WaitAsync(Options.StartPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             EndedPrograms.Report($"the agent of {_node.Name} ended with {status}", process.Error.Lines);
         }
     }

@@ -101,7 +101,9 @@ internal sealed class KubernetesControlPlane : IAsyncDisposable
             }
             catch (InvalidOperationException) when (process.Exited.IsCompleted && start < MaxApiServerStarts)
             {
-                await Console.Error.WriteLineAsync($"kube-apiserver ended during its start, and is started again: {Describe(process)}");
+                await Console.Error.WriteLineAsync(
+                    $"kube-apiserver ended during its start, and is started again: {Describe(process)}",
+                    cancellationToken);
                 await StopApiServerAsync();
             }
         }

@@ -27,7 +27,7 @@ public sealed class TieredFramework : XunitTestFramework
     }
 
     protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
-        new Discoverer(new XunitTestAssembly(assembly, configFileName: null, assembly.GetName().Version));
+        new Discoverer(new XunitTestAssembly(assembly, configFilePath: null, assemblyName: null));
 
     private sealed class Discoverer(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
     {

@@ -35,7 +35,7 @@ internal sealed class Salvage(FetchServices services, ILocalContainerd container
             return;
         }
 
-        await Task.WhenAny(refused.Used.Task, Task.Delay(TransferTiming.Retries, time));
+        await refused.Used.Task.WaitAsync(TransferTiming.Retries, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_refused.TryRemove(KeyValuePair.Create(blob.Digest, refused)))
         {
             await refused.Used.Task;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using DnsClient;
-using DnsClient.Protocol;
 using Peili.Containerd.Files;
 using Peili.NodeAgent.Common;
 
@@ -138,7 +137,7 @@ internal sealed class NodeResolver : IDisposable
         {
             var response = await client.QueryAsync(name, type);
             var isAnswer = response.Header.ResponseCode is DnsHeaderResponseCode.NoError or DnsHeaderResponseCode.NotExistentDomain;
-            return isAnswer ? [.. response.Answers.OfType<AddressRecord>().Select(record => record.Address)] : null;
+            return isAnswer ? [.. response.Answers.OfType<DnsClient.Protocol.AddressRecord>().Select(record => record.Address)] : null;
         }
         catch (Exception exception) when (exception is DnsResponseException or ArgumentException)
         {

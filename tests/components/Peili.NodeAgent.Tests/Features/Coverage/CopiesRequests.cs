@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Peili.AgentApi.Reports.Coverage;
 using Peili.NodeAgent.Tests.Support;
 using Peili.TestSupport;

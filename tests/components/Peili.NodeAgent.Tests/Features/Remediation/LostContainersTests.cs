@@ -44,7 +44,7 @@ public sealed class LostContainersTests
     {
         var container = s_running with { State = state, Restarts = (uint)restarts, CreatedAt = s_now.AddSeconds(-age) };
 
-        LostContainers.SelectWatched(Listing([container], podRuns: true), s_now).Any().ShouldBe(isWatched);
+        LostContainers.SelectWatched(Listing([container], podRuns: true), s_now).Count.ShouldBe(isWatched ? 1 : 0);
     }
 
     private static PodListing Listing(string text)
