@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Peili.AgentApi.Security;
+using Peili.Shared;
 
 namespace Peili.AgentApi;
 
@@ -191,7 +192,7 @@ public sealed class AgentClient : IDisposable
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException or IOException or InvalidProtocolBufferException)
         {
-            var cause = (exception.InnerException ?? exception).Message;
+            var cause = RequestFailures.CauseOf(exception).Message;
             throw new AgentUnreachableException($"{agent.Address} does not answer: {cause}", exception);
         }
     }

@@ -113,8 +113,8 @@ internal sealed class ApiConnection : IDisposable
         catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
             // The handler passes on the socket's exception if a connection breaks right after it is made.
-            var cause = exception.InnerException is AuthenticationException or IOException or KubeConfigException
-                ? exception.InnerException
+            var cause = exception.InnerException is AuthenticationException or IOException
+                ? RequestFailures.CauseOf(exception)
                 : exception;
             throw new ApiException($"no answer from {client.BaseUri}: {cause.Message}", exception);
         }

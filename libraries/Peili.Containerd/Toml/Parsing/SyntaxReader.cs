@@ -11,8 +11,12 @@ internal static class SyntaxReader
     /// <summary>Stands in for U+FFFD, which Tomlyn takes for half of a surrogate pair.</summary>
     private const char ReplacementStandIn = '\uFDD0';
 
-    // Depth is checked by Scan, which can report the position.
-    private static readonly TomlSerializerOptions s_options = new() { MaxDepth = int.MaxValue };
+    // Scan checks the depth, because it can report the position. TableBuilder checks duplicates, because containerd 1 allows some.
+    private static readonly TomlSerializerOptions s_options = new()
+    {
+        MaxDepth = int.MaxValue,
+        DuplicateKeyHandling = TomlDuplicateKeyHandling.LastWins,
+    };
 
     /// <summary>Parses a document; offsets in the tree count from <see cref="SourceText.Start"/>.</summary>
     /// <exception cref="TomlException">The document is not TOML, or exceeds a limit.</exception>

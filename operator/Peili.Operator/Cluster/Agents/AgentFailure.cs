@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Peili.AgentApi;
 using Peili.AgentApi.Security;
+using Peili.Shared;
 
 namespace Peili.Operator.Cluster.Agents;
 
@@ -28,7 +29,7 @@ internal static class AgentFailure
                 mayBeFirewall ? $"nothing listens on {agent}, or a firewall rejects the connection" : $"nothing listens on {agent}",
             HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError, InnerException: SocketException } =>
                 $"the operator's pod has no route to {agent}",
-            HttpRequestException { InnerException: CertificateNotYetValidException early } =>
+            HttpRequestException request when RequestFailures.CauseOf(request) is CertificateNotYetValidException early =>
                 $"{early.Message}: set the clocks of the nodes, as by NTP",
             HttpRequestException { InnerException: AuthenticationException } =>
                 $"the TLS handshake with {agent} fails: another program has the port (see spec.ports.peer), "

@@ -6,6 +6,7 @@ using Peili.AgentApi.Security;
 using Peili.NodeAgent.Common;
 using Peili.NodeAgent.Common.Protocol;
 using Peili.NodeAgent.Mirror.Peers.Security;
+using Peili.Shared;
 
 namespace Peili.NodeAgent.Mirror.Peers.Client;
 
@@ -99,7 +100,7 @@ internal sealed class PeerClient : IDisposable
         }
         catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
-            return PeerAnswer.Of(peer, PeerOutcome.Failed, exception.InnerException?.Message ?? exception.Message);
+            return PeerAnswer.Of(peer, PeerOutcome.Failed, RequestFailures.CauseOf(exception).Message);
         }
     }
 
