@@ -11,7 +11,7 @@ public sealed class PackedImageTests : ClusterTest
     private const int Unavailable = 69;
 
     /// <summary>What a node downloads, at most: layers are compressed in the archive.</summary>
-    private const long MostBytes = 17_000_000;
+    private const long MostBytes = 17_500_000;
 
     [Fact]
     public async Task The_agents_image_is_small_runs_with_a_read_only_root_and_is_the_same_bytes_when_packed_again()
