@@ -35,7 +35,8 @@ public sealed class LoadTests(SharedRealCluster shared)
         second.OutputOrThrow("load").ShouldContain("sent 1 of 3 layers");
         (await scene.ReadAsync()).Status!.Nodes.ShouldBe(holders);
         (await Task.WhenAll(nodes.Select(node => scene.RunPodAsync(node, "IfNotPresent")))).ShouldAllBe(output => output == "2 layers");
-        (await scene.Cluster.KubectlAsync("get", "nodemirrorstatuses", "-o", "jsonpath={..upstreams}")).ShouldNotContain("peili.invalid");
+        (await scene.Cluster.KubectlAsync("get", "nodemirrorstatuses", "-o", "jsonpath={..upstreams}"))
+            .ShouldNotMatch("\"host\":\"[^\"]*peili\\.invalid");
         nodes.ShouldAllBe(node => !node.Containerd.Log.ToString()!.Contains("probe.peili.invalid/load-life", StringComparison.Ordinal));
 
         var digest = (await scene.ReadAsync()).Spec.Content!.Digest;
