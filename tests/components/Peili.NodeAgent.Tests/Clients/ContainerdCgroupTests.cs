@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Peili.Containerd.Hosts;
+using Peili.LocalCluster.Network;
 using Peili.LocalCluster.Processes;
 using Peili.NodeAgent.Tests.Support;
 
@@ -57,6 +58,19 @@ public sealed class ContainerdCgroupTests(Nodes nodes)
         node.Status.RefusedRequests.ShouldBe(1);
         await node.WaitForCgroupAsync();
         (await StatusOfAsync(node, Layer)).ShouldBe(401);
+    }
+
+    [Theory]
+    [InlineData("1.7")]
+    [InlineData("2.1")]
+    public async Task Other_processes_are_refused_although_all_further_registries_have_another_server(string release)
+    {
+        await using var node = await PlatformNode.StartAsync(nodes, release, otherServer: FreePort.Find());
+
+        await node.WaitForCgroupAsync();
+
+        (await StatusOfAsync(node, Layer)).ShouldBe(401);
+        await node.DownloadAsync(Image);
     }
 
     /// <summary>With cgroup v1, too, containerd's sockets have the ID of all others.</summary>

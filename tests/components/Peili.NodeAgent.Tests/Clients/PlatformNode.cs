@@ -20,16 +20,26 @@ internal sealed class PlatformNode(ContainerdProcess containerd, TestAgent peer,
 
     public StatusReply Status => agent.Services.GetRequiredService<NodeStatus>().Read(new StatusRequest());
 
-    public static async Task<PlatformNode> StartAsync(Nodes nodes, string release = "2.1")
+    /// <param name="nodes">The source of the peer's images.</param>
+    /// <param name="release">The release of containerd.</param>
+    /// <param name="otherServer">The platform's server for all other registries, which the agent then does not mirror.</param>
+    public static async Task<PlatformNode> StartAsync(Nodes nodes, string release = "2.1", IPEndPoint? otherServer = null)
     {
         var containerd = await ContainerdProcess.StartInOwnCgroupAsync(release);
         var address = FreePort.Find();
         NameAgent(containerd.HostsDirectory, address);
+        if (otherServer is not null)
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(containerd.HostsDirectory, "_default")).FullName;
+            await File.WriteAllTextAsync(Path.Combine(folder, "hosts.toml"), $"server = 'http://{otherServer}'\n");
+        }
+
         var peer = await TestAgent.StartAsync(await nodes.HoldingAsync(), []);
         var agent = await TestAgent.StartAsync(containerd, [peer.Peer], options => options with
         {
             Flavor = "talos",
             HostsDirectory = containerd.HostsDirectory,
+            Registries = otherServer is null ? options.Registries : ["registry.test"],
             RegistryAddress = address,
             RegistryAuthentication = RegistryAuthentication.Header,
         });

@@ -10,7 +10,7 @@ namespace Peili.NodeAgent.Mirror.PullApi.Clients;
 /// Learns containerd's cgroup from one of its sockets: containerd pulls a random digest from the registry listener.
 /// /proc has only the cgroup's path, which the agent's pod cannot open, and a pidfd has the ID only from Linux 6.13 on.
 /// </summary>
-internal sealed partial class CgroupProbe(AgentOptions options, TimeProvider time, ILogger<CgroupProbe> logger)
+internal sealed partial class CgroupProbe(AgentOptions options, PlatformEntries entries, TimeProvider time, ILogger<CgroupProbe> logger)
 {
     private const string Repository = $"{ProbeLog.Prefix}cgroup";
     private const string PathPrefix = $"/v2/{Repository}/";
@@ -48,6 +48,8 @@ internal sealed partial class CgroupProbe(AgentOptions options, TimeProvider tim
         return result.Task;
     }
 
+    private static bool IsStarting(string error) => error.Contains(CriIsStarting, StringComparison.Ordinal);
+
     private CgroupRule ReadRule(ConnectionInfo connection)
     {
         if (SocketCgroups.OfClient(connection) is not { } cgroup)
@@ -71,8 +73,14 @@ internal sealed partial class CgroupProbe(AgentOptions options, TimeProvider tim
         _pulls[marker] = result;
         try
         {
-            var error = await PullWhenStartedAsync(marker);
-            if (error.Contains(CriIsStarting, StringComparison.Ordinal))
+            // With the agent as the image's registry, no real registry is asked. But a server in _default takes the agent's place.
+            var error = await PullWhenStartedAsync(HostsTarget.AgentUrl(options.RegistryAddress).Authority, marker);
+            if (!result.Task.IsCompleted && !IsStarting(error) && entries.FindRegistry() is { } registry)
+            {
+                error = await PullWhenStartedAsync(registry, marker);
+            }
+
+            if (IsStarting(error))
             {
                 result.TrySetResult(CgroupRule.Nobody);
             }
@@ -88,10 +96,10 @@ internal sealed partial class CgroupProbe(AgentOptions options, TimeProvider tim
         }
     }
 
-    /// <summary>Returns the pull's error. The agent is the image's registry, so the pull arrives whichever files name the agent.</summary>
-    private async Task<string> PullWhenStartedAsync(string marker)
+    /// <summary>Returns the pull's error.</summary>
+    private async Task<string> PullWhenStartedAsync(string registry, string marker)
     {
-        var reference = $"{HostsTarget.AgentUrl(options.RegistryAddress).Authority}/{Repository}@{marker}";
+        var reference = $"{registry}/{Repository}@{marker}";
         using var timeout = new CancellationTokenSource(s_timeout, time);
 
         // A new client, because one that has seen containerd down backs off.
@@ -99,7 +107,7 @@ internal sealed partial class CgroupProbe(AgentOptions options, TimeProvider tim
         for (var tries = 1; ; tries++)
         {
             var status = await TestPull.RunAsync(cri, reference, PullCredentials.None, timeout.Token);
-            if (tries == MaxTries || !status.Detail.Contains(CriIsStarting, StringComparison.Ordinal))
+            if (tries == MaxTries || !IsStarting(status.Detail))
             {
                 return status.Detail;
             }

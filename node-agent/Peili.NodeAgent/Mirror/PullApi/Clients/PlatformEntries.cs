@@ -33,6 +33,13 @@ internal sealed class PlatformEntries(AgentOptions options, TimeProvider time)
         return reading.HasEntry;
     }
 
+    /// <summary>Returns a registry whose own folder has such an entry; null if there is none.</summary>
+    /// <remarks>A folder that cannot be read is left out. The node's checks report it.</remarks>
+    public string? FindRegistry() => options.HostsDirectory is { } directory
+        ? RegistryHosts.ReadAll(new ObservedHost(), [directory], ReleaseNumber.Newest, unreadable: _ => { })
+            .FirstOrDefault(registry => registry.Registry != HostsDirectory.Default && HasEntry(registry))?.Registry
+        : null;
+
     private Reading Read()
     {
         var started = time.GetTimestamp();
@@ -45,17 +52,18 @@ internal sealed class PlatformEntries(AgentOptions options, TimeProvider time)
     {
         try
         {
-            // Without a fallback to the registry, the agent's own last entry has the certificate, but no secret.
-            return RegistryHosts.ReadAll(files, [options.HostsDirectory!], ReleaseNumber.Newest)
-                .SelectMany(registry => registry.InForce.Hosts)
-                .Where(host => host.InlineCertificate is null)
-                .Any(host => host.IsAt(_agent) && !host.Headers.ContainsKey(RegistrySecretFile.HeaderName));
+            return RegistryHosts.ReadAll(files, [options.HostsDirectory!], ReleaseNumber.Newest).Any(HasEntry);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return true;
         }
     }
+
+    /// <summary>Without a fallback to the registry, the agent's own last entry has the certificate, but no secret.</summary>
+    private bool HasEntry(RegistryHosts registry) => registry.InForce.Hosts
+        .Where(host => host.InlineCertificate is null)
+        .Any(host => host.IsAt(_agent) && !host.Headers.ContainsKey(RegistrySecretFile.HeaderName));
 
     private sealed record Reading(ObservedHost Files, long Time, bool HasEntry);
 }
