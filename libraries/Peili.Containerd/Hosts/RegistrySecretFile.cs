@@ -33,6 +33,12 @@ public static class RegistrySecretFile
             AtomicFile.Write(path, Encoding.ASCII.GetBytes(made + "\n"), OwnerOnly);
         }
 
+        // A restore of the folder may have opened it to other users. Callers that write no hosts files may have a read-only folder.
+        if (replacesInvalid && File.GetUnixFileMode(path) != OwnerOnly)
+        {
+            File.SetUnixFileMode(path, OwnerOnly);
+        }
+
         var secret = File.ReadAllText(path).Trim();
         return IsValid(secret)
             ? secret

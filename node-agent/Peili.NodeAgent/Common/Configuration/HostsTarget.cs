@@ -71,11 +71,10 @@ internal static class HostsTarget
 
     /// <summary>The URL of that entry.</summary>
     public static string EntryUrl(IPEndPoint registryAddress, string? certificate) =>
-        $"{(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps)}://{AgentUrl(registryAddress).Authority}";
+        $"{(certificate is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps)}://{AgentEndPoint(registryAddress)}";
 
     /// <summary>The registry listener by plain HTTP, as a platform's own settings name it.</summary>
-    public static Uri AgentUrl(IPEndPoint registryAddress) =>
-        new($"http://{new IPEndPoint(AgentAddress(registryAddress), registryAddress.Port)}");
+    public static Uri AgentUrl(IPEndPoint registryAddress) => new($"http://{AgentEndPoint(registryAddress)}");
 
     /// <summary>The address at which this node's containerd reaches the registry listener.</summary>
     /// <remarks>A listener on [::] takes IPv4 too, and containerd 1 cannot read a header with an IPv6 address.</remarks>
@@ -83,6 +82,8 @@ internal static class HostsTarget
         registryAddress.Address.Equals(IPAddress.Any) || registryAddress.Address.Equals(IPAddress.IPv6Any)
             ? IPAddress.Loopback
             : registryAddress.Address;
+
+    private static IPEndPoint AgentEndPoint(IPEndPoint registryAddress) => new(AgentAddress(registryAddress), registryAddress.Port);
 
     private static string MarkOf(string statePath) => Path.Combine(statePath, Released);
 }

@@ -54,6 +54,14 @@ internal static class RegistryCertificate
     public static X509Certificate2 ReadOrCreate(string statePath, IPEndPoint listener)
     {
         var certificate = Read(statePath, listener) ?? Store(statePath, Create(listener));
+
+        // A restore of the folder may have opened the key to other users.
+        var key = Path.Combine(statePath, PrivateFileName);
+        if (File.GetUnixFileMode(key) != OwnerOnly)
+        {
+            File.SetUnixFileMode(key, OwnerOnly);
+        }
+
         var path = Path.Combine(statePath, PublicFileName);
         var pem = $"{certificate.ExportCertificatePem()}\n";
         if (!File.Exists(path) || File.ReadAllText(path) != pem)

@@ -12,7 +12,7 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
 {
     private static readonly ReleaseNumber s_newest = HostsBehavior.RepresentativeReleases[^1];
 
-    private readonly string _agent = HostsTarget.AgentUrl(options.RegistryAddress).Authority;
+    private readonly Uri _agent = HostsTarget.AgentUrl(options.RegistryAddress);
 
     /// <summary>Whether containerd's files have something to say of this registry alone.</summary>
     public bool HasOwn(string registry) =>
@@ -58,7 +58,7 @@ internal sealed class UpstreamRoutes(AgentOptions options, ImageStoreWatcher? co
         Uri.TryCreate(host.Endpoint(registry), UriKind.Absolute, out var url) && IsAgent(url);
 
     /// <summary>A stopped agent leaves port 0 in its entries, which stays until the next agent has written the files.</summary>
-    private bool IsAgent(Uri url) => url.Authority == _agent || url.Port == 0;
+    private bool IsAgent(Uri url) => (url.Host == _agent.Host && url.Port == _agent.Port) || url.Port == 0;
 
     private HostsInForce Read(string registry)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Peili.Containerd.Hosts;
 using Peili.NodeAgent.Common.Configuration;
 
 namespace Peili.NodeAgent.Tests.Configuration;
@@ -26,6 +27,30 @@ public sealed class RegistryCertificateTests : IDisposable
         File.GetUnixFileMode(PrivateFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         File.ReadAllText(PublicFile).ShouldBe($"{first.ExportCertificatePem()}\n");
     }
+
+    [Fact]
+    public void Key_and_password_that_a_restore_has_opened_to_all_users_are_closed_again()
+    {
+        using var first = RegistryCertificate.ReadOrCreate(_state.FullName, s_listener);
+        RegistrySecretFile.ReadOrCreate(_state.FullName);
+        string[] files = [PrivateFile, Path.Combine(_state.FullName, "registry.secret")];
+        foreach (var file in files)
+        {
+            File.SetUnixFileMode(file, File.GetUnixFileMode(file) | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        }
+
+        using var second = RegistryCertificate.ReadOrCreate(_state.FullName, s_listener);
+        RegistrySecretFile.ReadOrCreate(_state.FullName, replacesInvalid: true);
+
+        files.ShouldAllBe(file => File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:80")]
+    [InlineData("127.0.0.1:443")]
+    [InlineData("[::1]:80")]
+    public void The_entry_with_a_certificate_names_the_port_of_the_listener(string listener) =>
+        HostsTarget.EntryUrl(IPEndPoint.Parse(listener), "certificate").ShouldBe($"https://{listener}");
 
     [Theory]
     [InlineData(1970)]
