@@ -11,7 +11,7 @@ using Peili.TestSupport.Containerd;
 namespace Peili.NodeAgent.Tests.PullApi;
 
 /// <summary>What a holder says of a tag while its snapshot lags behind containerd.</summary>
-[Tier(Tier.Integration)]
+[Tier(Tier.E2E)]
 public sealed class LocalTagsTests
 {
     private const string Held = "registry.test/team/app:1";
