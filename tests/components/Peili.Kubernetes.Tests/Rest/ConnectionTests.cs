@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Time.Testing;
@@ -27,11 +28,8 @@ public sealed class ConnectionTests : IDisposable
         // As kubelet mounts what changes: ca.crt -> ..data/ca.crt, ..data -> a folder that is exchanged.
         Mount("1", old.Pem);
         File.CreateSymbolicLink(At("ca.crt"), "..data/ca.crt");
-        using var client = new ApiClient(new ClusterConfiguration
-        {
-            Host = server.Address.OriginalString,
-            CertificateAuthority = At("ca.crt"),
-        });
+        var cluster = new ClusterConfiguration { Host = server.Address.OriginalString, CertificateAuthority = At("ca.crt") };
+        using var client = new ApiClient(cluster, handlers: new Http1Handler());
         await AskAsync(client);
 
         server.Follow(next);
@@ -113,5 +111,15 @@ public sealed class ConnectionTests : IDisposable
         }.ToJsonString());
         using var read = X509Certificate2.CreateFromPem(certificate);
         return read.Thumbprint;
+    }
+
+    /// <summary>A client that falls back from HTTP/2 may open a spare connection, on which a later request needs no handshake.</summary>
+    private sealed class Http1Handler : DelegatingHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Version = HttpVersion.Version11;
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }
