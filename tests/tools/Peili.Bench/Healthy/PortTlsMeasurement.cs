@@ -41,8 +41,10 @@ internal sealed class PortTlsMeasurement(Cluster cluster, TokenRegistry registry
         screen.Step($"pulling {SmallRounds} small and {LargeRounds} large images, by plain HTTP and by TLS in turn");
         var pair = await measurement.AddPairAsync(agent);
         var small = await measurement.CompareAsync(pair, SmallRounds, [s_smallLayer, s_smallLayer], cost => cost.Seconds);
-        var large = await measurement.CompareLargeAsync(pair);
+
+        // Before the large images: a node that finds two holders of one takes a reorder buffer of 16 MiB, with or without TLS.
         var memory = (Plain: PeakMebibytes(pair.Plain), Tls: PeakMebibytes(pair.Tls));
+        var large = await measurement.CompareLargeAsync(pair);
 
         screen.Step("the large images again, without AES instructions");
         await Task.WhenAll(pair.Plain.Agent.StopAsync(cancellationToken), pair.Tls.Agent.StopAsync(cancellationToken));
@@ -52,7 +54,7 @@ internal sealed class PortTlsMeasurement(Cluster cluster, TokenRegistry registry
         table.Add("a small image", Format(small.Plain * 1000, "0 ms"), Format(small.Tls * 1000, "0 ms"));
         table.Add("CPU time for a GiB", PageTable.Seconds(large.Plain), PageTable.Seconds(large.Tls));
         table.Add("the same, without AES instructions", PageTable.Seconds(weak.Plain), PageTable.Seconds(weak.Tls));
-        table.Add("the agent's peak memory", Format(memory.Plain, "0 MiB"), Format(memory.Tls, "0 MiB"));
+        table.Add("the agent's peak memory with the small images", Format(memory.Plain, "0 MiB"), Format(memory.Tls, "0 MiB"));
         PerformancePage.Table = table;
         return
         [
