@@ -12,7 +12,7 @@ public enum DropReason
     /// <summary>Sealed under a key that this node does not have, or not sealed at all.</summary>
     UnknownKey,
 
-    /// <summary>The seal does not fit: forged or damaged.</summary>
+    /// <summary>The seal does not fit: forged, damaged, or sealed under an unknown key that has the hint of a known one.</summary>
     Forged,
 
     /// <summary>A counter that was seen before or is too old to tell; or a cookie or challenge of another time.</summary>

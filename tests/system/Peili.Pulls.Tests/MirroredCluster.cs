@@ -24,7 +24,7 @@ public abstract class MirroredCluster(ClusterOptions options) : IAsyncLifetime
     public CertificateAuthority Authority { get; } = new();
 
     /// <summary>The overlay's key.</summary>
-    public string Key { get; } = SecurityFiles.NewKey();
+    public string Key { get; } = TestKeys.Cluster;
 
     /// <summary>The agents' files, which they watch.</summary>
     public SecurityFiles Security => _security ?? throw new InvalidOperationException("the cluster was not started");

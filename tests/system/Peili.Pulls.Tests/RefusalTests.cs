@@ -14,13 +14,15 @@ public sealed class RefusalTests(Cluster1_6 nodes) : ClusterTest(nodes)
     /// <summary>The limit of the agent's pod.</summary>
     private const long MostMemory = 256L << 20;
 
-    [Fact]
-    public async Task The_datagrams_of_an_agent_with_another_key_are_dropped_and_counted()
+    [Theory]
+    [InlineData(TestKeys.WithOtherHint, "unknownKey")]
+    [InlineData(TestKeys.WithSameHint, "forged")]
+    public async Task The_datagrams_of_an_agent_with_another_key_are_dropped_and_counted(string wrongKey, string reason)
     {
         await PrepareAsync();
-        await ReplaceThirdAsync(files => files.WriteKeys(SecurityFiles.NewKey()));
+        await ReplaceThirdAsync(files => files.WriteKeys(wrongKey));
 
-        await EventuallyAsync(async () => await CountAsync(Nodes.First, "dropped", "unknownKey") > 0);
+        await EventuallyAsync(async () => await CountAsync(Nodes.First, "dropped", reason) > 0);
 
         // Its certificate is good: it takes part over TCP, as one whose datagrams a firewall drops.
         await EventuallyAsync(async () => (await MirroredCluster.ReadStatusAsync(Nodes.First, Cancelled)).GetProperty("overlay").GetProperty("members").EnumerateArray()

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 using Peili.AgentApi.Security;
 using Peili.Hosting;
 using Peili.LocalCluster.Security;
+using Peili.NodeAgent.Commands;
 using Peili.NodeAgent.Common.Configuration;
 using Peili.NodeAgent.Mirror.Peers.Membership;
 using Peili.NodeAgent.Mirror.Peers.Security;
@@ -83,14 +84,22 @@ public sealed class MutualTlsTests : IDisposable
             "both are counted");
     }
 
-    [Fact]
-    public async Task An_agent_without_the_keys_is_not_met_and_counted()
+    [Theory]
+    [InlineData(TestKeys.WithOtherHint, "unknownKey")]
+    [InlineData(TestKeys.WithSameHint, "forged")]
+    public async Task Datagrams_under_a_wrong_key_are_counted_and_status_names_the_key_file(string wrongKey, string reason)
     {
+        _directory.Write("keys", TestKeys.Cluster);
+        var wrongKeyFile = _directory.Write("other", wrongKey);
         await using var agent = await TestAgent.StartInOverlayAsync(await _nodes.EmptyAsync(), "one", [], Secure);
         await using var stranger = await TestAgent.StartInOverlayAsync(
-            await _nodes.EmptyAsync(), "two", [agent.Peer], options => Secure(options) with { ClusterKeyFile = _directory.Write("other", NewKey()) });
+            await _nodes.EmptyAsync(), "two", [agent.Peer], options => Secure(options) with { ClusterKeyFile = wrongKeyFile });
 
-        await Eventually.IsTrueAsync(async () => (await agent.ReadStatusAsync()).Overlay.Dropped.GetValueOrDefault("unknownKey") > 0, "its datagrams are counted");
+        await Eventually.IsTrueAsync(
+            async () => (await agent.ReadStatusAsync()).Overlay.Dropped.GetValueOrDefault(reason) > 0, "its datagrams are counted");
+
+        var advice = StatusAdvice.For(await agent.ReadStatusAsync());
+        advice.ShouldContain(line => line.StartsWith("use the same --cluster-key-file", StringComparison.Ordinal));
     }
 
     /// <summary>A port scanner, a health checker, a broken load balancer: each of these took memory for five seconds.</summary>

@@ -78,19 +78,24 @@ public sealed class NodeMetricsTests(Nodes nodes) : IDisposable
         ShouldBeDocumented(await second.ScrapeAsync());
     }
 
-    [Fact]
-    public async Task Refused_peers_and_dropped_datagrams_are_counted_by_reason()
+    [Theory]
+    [InlineData(TestKeys.WithOtherHint, "unknown_key")]
+    [InlineData(TestKeys.WithSameHint, "forged")]
+    public async Task Refused_peers_and_dropped_datagrams_are_counted_by_reason(string wrongKey, string reason)
     {
         WriteSecrets();
+        _directory.Write("keys", TestKeys.Cluster);
+        var wrongKeyFile = _directory.Write("other", wrongKey);
         await using var agent = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "one", [], Secure);
-        await using var stranger = await TestAgent.StartInOverlayAsync(await nodes.EmptyAsync(), "two", [agent.Peer], options => Secure(options) with { ClusterKeyFile = _directory.Write("other", NewKey()) });
+        await using var stranger = await TestAgent.StartInOverlayAsync(
+            await nodes.EmptyAsync(), "two", [agent.Peer], options => Secure(options) with { ClusterKeyFile = wrongKeyFile });
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null } });
         await Should.ThrowAsync<HttpRequestException>(() => client.GetAsync(new Uri($"https://{agent.Peer}{BulkEndpoint.Path}"), TestContext.Current.CancellationToken));
 
         await Eventually.IsTrueAsync(
             async () => await agent.ScrapeAsync() is var scraped
                 && Value(scraped, "peili_agent_peers_refused_total", ("reason", "no_certificate")) > 0
-                && Value(scraped, "peili_overlay_datagrams_dropped_total", ("reason", "unknown_key")) > 0,
+                && Value(scraped, "peili_overlay_datagrams_dropped_total", ("reason", reason)) > 0,
             "both are counted");
     }
 
