@@ -1,10 +1,7 @@
 using System.Net;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Peili.AgentApi.Arguments;
 using Peili.AgentApi.Reports.Status;
@@ -35,32 +32,26 @@ internal sealed class TestAgent : IAsyncDisposable
 {
     private static readonly TimeSpan s_startBound = TimeSpan.FromSeconds(60);
 
-    private readonly WebApplication _agent;
-    private readonly List<BackgroundService> _jobs = [];
-    private readonly DirectoryInfo _state;
+    private readonly InProcessAgent _agent;
     private readonly StoppableProbe? _probe;
 
-    /// <summary>The program's one line, ready, would stand between those of the test runner, which has its writer already.</summary>
-    static TestAgent() => Console.SetOut(TextWriter.Null);
-
-    private TestAgent(WebApplication agent, DirectoryInfo state)
+    private TestAgent(InProcessAgent agent)
     {
         _agent = agent;
-        _state = state;
         _probe = agent.Services.GetService<StoppableProbe>();
         _agent.Services.GetRequiredService<ILoggerFactory>().AddProvider(Log);
     }
 
     public CapturedLog Log { get; } = new();
 
-    public IPEndPoint Registry => EndPoint(0);
+    public IPEndPoint Registry => _agent.EndPointOf(Listener.Registry);
 
-    public IPEndPoint Peer => EndPoint(1);
+    public IPEndPoint Peer => _agent.EndPointOf(Listener.Peer);
 
-    public IPEndPoint Operations => EndPoint(2);
+    public IPEndPoint Operations => _agent.EndPointOf(Listener.Operations);
 
     /// <summary>Of an agent that was given one.</summary>
-    public IPEndPoint Metrics => EndPoint(3);
+    public IPEndPoint Metrics => _agent.EndPointOf(Listener.Metrics);
 
     public HttpClient Client { get; } = new(new SocketsHttpHandler
     {
@@ -69,7 +60,7 @@ internal sealed class TestAgent : IAsyncDisposable
         UseProxy = false,
     });
 
-    public string StatePath => _state.FullName;
+    public string StatePath => _agent.StatePath;
 
     public IServiceProvider Services => _agent.Services;
 
@@ -153,7 +144,7 @@ internal sealed class TestAgent : IAsyncDisposable
             && (await node.LookupAsync(AnnouncedKeys.Of(blob.Digest), CancellationToken.None)).Outcome == LookupOutcome.NotFound,
         "the trackers are sure");
 
-    public Task StopAsync() => _agent.StopAsync(CancellationToken.None);
+    public Task StopAsync() => _agent.StopAsync();
 
     /// <summary>Waits until nothing is being transferred any more.</summary>
     public Task TransfersEndAsync() => Eventually.IsTrueAsync(() => !Statistics.Active.Any(), "every transfer ends");
@@ -167,10 +158,6 @@ internal sealed class TestAgent : IAsyncDisposable
         }
 
         await _agent.DisposeAsync();
-
-        // Disposing only cancels the jobs, and some save their state as they end.
-        await Eventually.IsTrueAsync(() => _jobs.All(job => job.ExecuteTask?.IsCompleted != false), "every job ends");
-        _state.Delete(recursive: true);
     }
 
     private static Task<TestAgent> StartAsync(
@@ -189,12 +176,10 @@ internal sealed class TestAgent : IAsyncDisposable
 
     private static async Task<TestAgent> StartAsync(Func<string, WebApplication> build)
     {
-        var state = Directory.CreateTempSubdirectory("peili-agent-");
+        var agent = new TestAgent(new InProcessAgent(build));
         try
         {
-            var agent = new TestAgent(build(state.FullName), state);
-            agent._jobs.AddRange(agent.Services.GetServices<IHostedService>().OfType<BackgroundService>());
-            await agent._agent.StartAsync(TestContext.Current.CancellationToken);
+            await agent._agent.StartAsync();
             await agent.Services.GetRequiredService<ReadyAnnouncement>()
                 .WaitUntilReadyAsync(TestContext.Current.CancellationToken).WaitAsync(s_startBound);
             await agent.WaitForImportsAsync();
@@ -202,7 +187,7 @@ internal sealed class TestAgent : IAsyncDisposable
         }
         catch
         {
-            state.Delete(recursive: true);
+            await agent.DisposeAsync();
             throw;
         }
     }
@@ -232,11 +217,4 @@ internal sealed class TestAgent : IAsyncDisposable
     private async Task<T> ReadAsync<T>(string path, JsonTypeInfo<T> type)
         where T : class =>
         (await Client.GetFromJsonAsync(new Uri($"http://{Operations}{path}"), type, TestContext.Current.CancellationToken)).ShouldNotBeNull();
-
-    private IPEndPoint EndPoint(int listener)
-    {
-        var addresses = _agent.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses;
-        var address = new Uri(addresses.ElementAt(listener));
-        return new IPEndPoint(IPAddress.Parse(address.Host), address.Port);
-    }
 }

@@ -1,7 +1,4 @@
 using System.Net;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -24,22 +21,16 @@ namespace Peili.Page.Tests.Support;
 /// <summary>An agent in this process, as <c>serve</c> builds it, on ports of its own.</summary>
 internal sealed class PageNode : IAsyncDisposable
 {
-    private readonly WebApplication _agent;
-    private readonly TestDirectory _state;
+    private readonly InProcessAgent _agent;
+    private readonly TestDirectory _content = new();
     private readonly List<IDisposable> _ingests = [];
     private IngestWatcher? _watcher;
 
-    static PageNode() => Console.SetOut(TextWriter.Null);
+    private PageNode(InProcessAgent agent) => _agent = agent;
 
-    private PageNode(WebApplication agent, TestDirectory state)
-    {
-        _agent = agent;
-        _state = state;
-    }
+    public Uri Page => new($"http://{_agent.EndPointOf(Listener.Operations)}/");
 
-    public Uri Page => new($"http://{EndPoint(2)}/");
-
-    public IPEndPoint Peer => EndPoint(1);
+    public IPEndPoint Peer => _agent.EndPointOf(Listener.Peer);
 
     public IServiceProvider Services => _agent.Services;
 
@@ -47,17 +38,15 @@ internal sealed class PageNode : IAsyncDisposable
     /// <param name="others">In the place of the members it finds; null for those.</param>
     public static async Task<PageNode> StartAsync(Func<AgentOptions, AgentOptions> change, OtherMembers? others = null)
     {
-        var state = new TestDirectory();
-        var options = change(TestOptions.Default with { StatePath = state.Path });
-        var agent = AgentHost.Build(options, services =>
+        var agent = new InProcessAgent(path => AgentHost.Build(change(TestOptions.Default with { StatePath = path }), services =>
         {
             if (others is not null)
             {
                 services.AddSingleton(others);
             }
-        });
-        await agent.StartAsync(TestContext.Current.CancellationToken);
-        return new PageNode(agent, state);
+        }));
+        await agent.StartAsync();
+        return new PageNode(agent);
     }
 
     /// <summary>A transfer as it is after some bytes of it; dispose the result when it ends.</summary>
@@ -80,7 +69,7 @@ internal sealed class PageNode : IAsyncDisposable
     /// <summary>A blob that containerd is receiving: from upstream, or through the nodes of <paramref name="path"/>.</summary>
     public async Task<BlobSession> ReceiveAsync(byte[] content, int received, params string[] path)
     {
-        var store = new ContentStore(_state.PathOf("content"));
+        var store = new ContentStore(_content.PathOf("content"));
         var ingest = new ImitatedIngest(store, content);
         _ingests.Add(ingest);
         ingest.Open();
@@ -101,19 +90,13 @@ internal sealed class PageNode : IAsyncDisposable
         return session;
     }
 
-    public Task StopAsync() => _agent.StopAsync(CancellationToken.None);
+    public Task StopAsync() => _agent.StopAsync();
 
     public async ValueTask DisposeAsync()
     {
         await _agent.DisposeAsync();
         _watcher?.Dispose();
         _ingests.ForEach(ingest => ingest.Dispose());
-        _state.Dispose();
-    }
-
-    private IPEndPoint EndPoint(int listener)
-    {
-        var address = new Uri(_agent.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.ElementAt(listener));
-        return new IPEndPoint(IPAddress.Parse(address.Host), address.Port);
+        _content.Dispose();
     }
 }
