@@ -32,6 +32,10 @@ public static class RegistryName
         return Uri.CheckHostName(host) is UriHostNameType.Dns or UriHostNameType.IPv4;
     }
 
+    /// <summary>Returns true for each name of Docker Hub, such as <c>registry-1.docker.io</c>.</summary>
+    public static bool IsDockerHub(string registry) =>
+        WithoutPort(registry).ToLowerInvariant() is DockerHub or "index.docker.io" or "registry-1.docker.io" or "registry.hub.docker.com";
+
     /// <summary>Returns true if Docker's rule takes the first part of a name for a registry, and not for a part of the repository.</summary>
     public static bool IsRecognized(string firstPart) =>
         firstPart.AsSpan().ContainsAny('.', ':') || firstPart == "localhost" || firstPart.AsSpan().ContainsAnyInRange('A', 'Z');

@@ -57,7 +57,7 @@ public static class ErrorTexts
     /// <seealso href="https://github.com/containerd/containerd/blob/v1.6.20/remotes/errors/errors.go#L36"/>
     /// <seealso href="https://github.com/containerd/containerd/blob/v1.6.20/remotes/docker/resolver.go#L302"/>
     public const string StatusPattern =
-        @"(unexpected status( from \w+ request to \S+)?|status code \[[^\]]*\]): (?<status>[1-5][0-9][0-9])\b";
+        @"(unexpected status( from \w+ request to \S+| code \S+)?|status code \[[^\]]*\]): (?<status>[1-5][0-9][0-9])\b";
 
     /// <summary>The prefixes that gRPC and containerd put before the cause.</summary>
     /// <seealso href="https://github.com/containerd/containerd/blob/v2.3.0/internal/cri/server/images/image_pull.go#L282"/>

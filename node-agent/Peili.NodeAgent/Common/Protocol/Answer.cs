@@ -22,6 +22,7 @@ internal readonly record struct Answer(RequestOutcome Outcome, RegistryError? Er
         TransferOutcome.Complete => RequestOutcome.Hit,
         TransferOutcome.NotFound => RequestOutcome.Miss,
         TransferOutcome.Yielded => RequestOutcome.Redirected,
+        TransferOutcome.Declined => RequestOutcome.LeftToUpstream,
         TransferOutcome.ClientGone => RequestOutcome.Abandoned,
         _ => RequestOutcome.Failure,
     });

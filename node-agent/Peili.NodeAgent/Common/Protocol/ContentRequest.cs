@@ -8,6 +8,9 @@ internal sealed record ContentRequest(RegistryPath Path, string? Registry)
     /// <summary>True for the name of a pull that only this node's settings admit. A holder applies its own settings to it.</summary>
     public bool HasNoGrant { get; init; }
 
+    /// <summary>True if the pull reports this manifest to its registry, unless the holder sends a <see cref="LastPullHeader"/>.</summary>
+    public bool ClaimsReport { get; init; }
+
     public Digest? Digest => Path.Reference.Digest;
 
     /// <summary><c>host/repository:tag</c> or <c>host/repository@digest</c>, as containerd names images.</summary>

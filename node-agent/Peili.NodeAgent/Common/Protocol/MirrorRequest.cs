@@ -11,6 +11,12 @@ internal sealed record MirrorRequest(HttpContext Http, Listener Listener, Conten
     /// <summary>Whether the path names the registry: the client is not containerd, and has no next host.</summary>
     public bool IsNamed { get; init; }
 
+    /// <summary>
+    /// The last step before a manifest is sent; null for none. It gets the holder's <see cref="LastPullHeader"/>, and returns false if it
+    /// has set another response.
+    /// </summary>
+    public Func<TimeSpan?, Task<bool>>? ApproveAsync { get; init; }
+
     public RequestKind Kind => Content switch
     {
         { Digest: null } => RequestKind.Tag,

@@ -18,6 +18,9 @@ internal enum TransferOutcome
     /// <summary>Ended without a byte, so that containerd frees a download slot and asks again.</summary>
     Yielded,
 
+    /// <summary>Nothing was sent, because <see cref="MirrorRequest.ApproveAsync"/> has sent containerd on to the registry.</summary>
+    Declined,
+
     /// <summary>The client left, or stopped reading.</summary>
     ClientGone,
 }

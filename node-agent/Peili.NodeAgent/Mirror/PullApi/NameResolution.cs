@@ -14,6 +14,7 @@ internal sealed class NameResolution(
     CredentialChallenge challenge,
     Resolver resolver,
     ManifestCheck manifests,
+    PullReports reports,
     ContainerdAnswers containerd,
     NamesWithoutRegistry loaded,
     RegistryHealth health,
@@ -40,11 +41,15 @@ internal sealed class NameResolution(
         recent.OnDownload(content);
         var isChecked = policy.IsShared && isManifest && content.Registry is not null
             && RegistryAccess.IsContainerd(request.Http.Request) && !loaded.HasNoRegistry(content);
-        return new NameDecision(request, isChecked ? await CheckDownloadAsync(request) : null);
+        return isChecked ? await CheckDownloadAsync(request) : new NameDecision(request);
     }
 
-    /// <inheritdoc cref="RecentResolutions.OnMiss"/>
-    public void OnMiss(MirrorRequest request) => recent.OnMiss(request.Content);
+    /// <summary>Records that no node has some content, so that containerd goes on to the registry.</summary>
+    public void OnMiss(MirrorRequest request)
+    {
+        recent.OnMiss(request.Content);
+        reports.OnMiss(request);
+    }
 
     /// <summary>Returns true if the nodes resolve this tag in place of a registry that has failed.</summary>
     public bool IsTagInOutage(MirrorRequest request) =>
@@ -131,29 +136,32 @@ internal sealed class NameResolution(
         return new Answer(RequestOutcome.LeftToUpstream);
     }
 
-    private async Task<Answer?> CheckDownloadAsync(MirrorRequest request)
+    private async Task<NameDecision> CheckDownloadAsync(MirrorRequest request)
     {
         var content = request.Content;
         var http = request.Http;
         manifests.OnDownload(content);
         var isReported = manifests.IsReported(content);
         var needsCheck = !isReported && !IsForIndex(http.Request) && await manifests.IsNeededAsync(content, http.RequestAborted);
-        if (needsCheck || manifests.FollowsRefusal(content))
+        var mayReport = !isReported && reports.MayBeDue(content);
+        if (needsCheck || mayReport || manifests.FollowsRefusal(content))
         {
             if (challenge.ReadOrChallenge(http) is not { } credentials)
             {
-                return Answer.Challenge;
+                return new NameDecision(request, Answer.Challenge);
             }
 
             manifests.OnAccepted(content, credentials);
             if (needsCheck && await manifests.FindRefusalAsync(content, credentials, http.RequestAborted) is { } refusal)
             {
                 ContainerdAnswers.Fail(http, StatusCodes.Status403Forbidden, $"{content.Registry} refuses it: {refusal.Message}");
-                return new Answer(RequestOutcome.LeftToUpstream);
+                return new NameDecision(request, new Answer(RequestOutcome.LeftToUpstream));
             }
+
+            request = mayReport ? reports.Attach(request, credentials) : request;
         }
 
-        return isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null;
+        return new NameDecision(request, isReported ? Left(content, $"{content.Registry} is to see each pull (--report-pulls)") : null);
     }
 
     private static bool IsSecondQuestion(MirrorRequest request) => request.IsHead

@@ -22,6 +22,7 @@ internal sealed class PeerEndpoint(
     KeptLayers kept,
     BlobSessions sessions,
     PullTable pulls,
+    LastPulls lastPulls,
     TimeProvider time,
     ILogger<PeerEndpoint> logger) : PullEndpoint(Listener.Peer, policy, lists, requests, time, logger)
 {
@@ -32,6 +33,11 @@ internal sealed class PeerEndpoint(
             kept.Touch(digest);
             sessions.OnPeerRequest(digest);
             RelayHeaders.WriteZoneDelay(request.Response, pulls.OtherZones.Delay);
+            if (request.Http.Request.Headers.ContainsKey(LastPullHeader.Name))
+            {
+                request.Response.OnStarting(() => WriteLastPullAsync(request));
+            }
+
             if (RelayQuestion.Read(request.Http.Request.Headers) is { } question)
             {
                 return await relayServer.AnswerAsync(request, digest, question);
@@ -57,6 +63,17 @@ internal sealed class PeerEndpoint(
         {
             request.Response.Headers[NameHeaders.Withheld] = "true";
         }
+    }
+
+    /// <summary>Runs as late as possible: only a peer that gets the manifest goes on to report it.</summary>
+    private Task WriteLastPullAsync(MirrorRequest request)
+    {
+        if (request.Response.StatusCode == StatusCodes.Status200OK && lastPulls.Claim(request.Content) is { } age)
+        {
+            LastPullHeader.Write(request.Response, age);
+        }
+
+        return Task.CompletedTask;
     }
 
     /// <summary>Sets the headers that tell a peer about a manifest's name. Returns the refusal if that peer may not have it.</summary>

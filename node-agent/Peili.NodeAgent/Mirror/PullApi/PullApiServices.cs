@@ -15,6 +15,8 @@ internal static class PullApiServices
         services.AddSingleton<RequestCounters>();
         services.AddSingleton<ContainerdAnswers>();
         services.AddSingleton<RefusedPulls>();
+        services.AddSingleton<LastPulls>();
+        services.AddSingleton<PullReports>();
         services.AddSingleton<NameResolution>();
         services.AddSingleton<NamedPulls>();
         services.AddSingleton<AdoptedTags>();

@@ -157,7 +157,8 @@ internal sealed class RegistryEndpoint(
     {
         if (found is not null)
         {
-            return Answer.Of(await sender.SendAsync(request, found));
+            var isApproved = request.ApproveAsync is not { } approveAsync || await approveAsync(null);
+            return Answer.Of(isApproved ? await sender.SendAsync(request, found) : TransferOutcome.Declined);
         }
 
         var outcome = await relay.SendAsync(request);

@@ -51,6 +51,11 @@ internal sealed partial class BufferedRelay(FetchServices services, WrongContent
             return TransferOutcome.NotFound;
         }
 
+        if (request.ApproveAsync is { } approveAsync && !await approveAsync(body.Answer.SinceLastPull))
+        {
+            return TransferOutcome.Declined;
+        }
+
         if (RegistryResponses.Begin(request, digest, contentType, bytes.Length) is not { } slice)
         {
             return TransferOutcome.Complete;

@@ -22,6 +22,12 @@ internal sealed class ManifestCheck(
     GrantWriter grants,
     RecentResolutions recent)
 {
+    /// <summary>Returns true if an answer forbids the download of a manifest.</summary>
+    /// <remarks>The pull has been resolved. So a 401 to no credentials only shows that containerd keeps them from the agent.</remarks>
+    public static bool IsRefusal(HostAnswer? answer, PullCredentials credentials) =>
+        answer is { Outcome: HostOutcome.Refused, Status: not (null or 405), IsTentative: false }
+        && (credentials.HasSecret || answer.Status != 401);
+
     /// <summary>Records that containerd downloads a manifest, so that some pull of the repository has been resolved.</summary>
     public void OnDownload(ContentRequest content) => recent.Find(content)?.RecordDownload();
 
@@ -75,9 +81,6 @@ internal sealed class ManifestCheck(
         }
 
         var answer = await health.ProbeAsync(request, ProbeReuse.None, ProbeWait.UntilSilent, cancellationToken);
-        var isRefusal = answer is { Outcome: HostOutcome.Refused, Status: not (null or 405), IsTentative: false };
-
-        // The pull has been resolved. So a 401 to no credentials only shows that containerd keeps them from the agent.
-        return isRefusal && (credentials.HasSecret || answer!.Status != 401) ? answer : null;
+        return IsRefusal(answer, credentials) ? answer : null;
     }
 }

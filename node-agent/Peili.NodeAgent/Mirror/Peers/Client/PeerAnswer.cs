@@ -39,6 +39,9 @@ internal sealed class PeerAnswer : IDisposable
     /// <summary>True if the peer has a manifest from the repository of the request.</summary>
     public bool HasName { get; private init; }
 
+    /// <summary>The value of <see cref="LastPullHeader"/>; null if the peer sent none.</summary>
+    public TimeSpan? SinceLastPull { get; private init; }
+
     /// <inheritdoc cref="NameHeaders.Withheld"/>
     public bool IsWithheld { get; private init; }
 
@@ -129,6 +132,7 @@ internal sealed class PeerAnswer : IDisposable
             Path = RelayHeaders.ReadNames(response, RelayHeaders.Path),
             TagVersion = response.Headers.TryGetValues(Common.Protocol.TagVersion.ResponseHeader, out var versions) ? versions.First() : null,
             HasName = response.Headers.TryGetValues(NameHeaders.HasName, out var named) && named.First() == "true",
+            SinceLastPull = LastPullHeader.Read(response),
             ContentType = response.Content.Headers.ContentType?.ToString() ?? "application/octet-stream",
             Digest = response.Headers.TryGetValues("Docker-Content-Digest", out var values) && Oci.Digest.TryParse(values.First(), out var digest)
                 ? digest

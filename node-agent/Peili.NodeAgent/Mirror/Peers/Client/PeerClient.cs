@@ -73,6 +73,11 @@ internal sealed class PeerClient : IDisposable
             request.Headers.TryAddWithoutValidation(NameHeaders.ChecksGrants, "true");
         }
 
+        if (content.ClaimsReport)
+        {
+            request.Headers.TryAddWithoutValidation(LastPullHeader.Name, "claim");
+        }
+
         if (architecture is not null)
         {
             request.Headers.TryAddWithoutValidation(TagVersion.RequestHeader, architecture);

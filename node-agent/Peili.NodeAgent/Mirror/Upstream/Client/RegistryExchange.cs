@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.WebUtilities;
 using Peili.Containerd;
 using Peili.Containerd.Cri;
+using Peili.NodeAgent.Mirror.Upstream.Probes;
 
 namespace Peili.NodeAgent.Mirror.Upstream.Client;
 
@@ -38,11 +39,14 @@ internal sealed class RegistryExchange(RegistryConnection connection, HostReques
     /// <summary>True if the login was not the one that containerd would make.</summary>
     public bool IsLoginIncomplete { get; private set; }
 
-    /// <summary>Sends the HEAD request. A GET follows only if a pull needs the descriptor, and containerd would send one too.</summary>
+    /// <summary>
+    /// Sends a GET for a report, and otherwise a HEAD. A GET follows that only if a pull needs the descriptor, and containerd would send
+    /// one too.
+    /// </summary>
     /// <exception cref="HttpRequestException">The host does not respond.</exception>
     public async Task<HostAnswer> RunAsync(CancellationToken cancellationToken)
     {
-        var answer = await FollowAsync(HttpMethod.Head, cancellationToken);
+        var answer = await FollowAsync(request.Purpose == ProbePurpose.Report ? HttpMethod.Get : HttpMethod.Head, cancellationToken);
         var isIncomplete = answer is { Outcome: HostOutcome.Found, Descriptor: null, MayBePage: false } or { Status: 405 };
         if (isIncomplete && request.NeedsDescriptor)
         {

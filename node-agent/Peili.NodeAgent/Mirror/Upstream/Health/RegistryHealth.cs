@@ -76,6 +76,10 @@ internal sealed partial class RegistryHealth(
     public Task<HostAnswer?> AskAsync(ProbeRequest request, Action onSilent) =>
         RequestAsync(request, ProbeReuse.None, ProbeWait.UntilSilent, onSilent, CancellationToken.None);
 
+    /// <summary>Sends a request whose failure begins no outage, because no pull depends on it.</summary>
+    /// <param name="request">The request. The caller checks that its registry may be asked.</param>
+    public Task<HostAnswer> AskAsideAsync(ProbeRequest request) => hosts.AskAsync(request, () => { }, _stopping.Token);
+
     /// <summary>Ends all probes. Their pulls are left to the registry.</summary>
     public void Stop() => _stopping.Cancel();
 

@@ -15,7 +15,7 @@ namespace Peili.NodeAgent.Mirror.Upstream.Probes;
 /// <remarks>
 /// The agent pulls a marker digest by the CRI, from a <see cref="ProbeFolder"/> whose only host is the agent. It redirects containerd's
 /// HEAD request to the real URL. If that fails, the pull's error has the cause. If it succeeds, containerd comes back for the content,
-/// and the agent cancels the pull. No content has the marker digest, so nothing can be stored.
+/// and the agent cancels the pull, or redirects that request too for a report. No content has the marker digest, so nothing can be stored.
 /// </remarks>
 internal sealed partial class ContainerdProbe(
     AgentOptions options,
@@ -142,7 +142,7 @@ internal sealed partial class ContainerdProbe(
             LogError(pull.Url, error);
         }
 
-        if (answer is { Outcome: HostOutcome.Found } || pull.Resolved.IsCompleted)
+        if (answer is { Outcome: HostOutcome.Found } || pull.Resolved.IsCompleted || pull.Purpose == ProbePurpose.Report)
         {
             AbortIngestAsync(marker).Detach("registry probes");
         }
@@ -161,7 +161,7 @@ internal sealed partial class ContainerdProbe(
             while (true)
             {
                 await Task.Delay(ProbeTiming.IngestPoll, cancellationToken);
-                if (pull.WasRedirected && FindWatchedIngest(marker) is { } ingest)
+                if (pull is { WasRedirected: true, Purpose: not ProbePurpose.Report } && FindWatchedIngest(marker) is { } ingest)
                 {
                     // containerd names an ingest after the media type of the response. Plain text counts as a manifest too.
                     var kind = ingest.Split('-')[0];

@@ -14,6 +14,7 @@ internal sealed class ProbePull(string url, Action onSent)
     private readonly TaskCompletionSource<HostAnswer> _resolved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _wasRedirected;
     private volatile bool _wasRepeated;
+    private volatile bool _wasDownloaded;
 
     /// <summary>The URL that containerd is redirected to.</summary>
     public string Url => url;
@@ -30,9 +31,11 @@ internal sealed class ProbePull(string url, Action onSent)
     /// <summary>Returns what the pull's error shows about the host.</summary>
     /// <remarks>
     /// containerd repeats a HEAD as a GET after 405, after a response without a length, and from 2.3.3 on also after 403. The agent aborts
-    /// that GET. Only after 403 does containerd then still report the host's status.
+    /// that GET. Only after 403 does containerd then still report the host's status. The download of a report fails even if the host
+    /// sends the manifest, because that does not have the marker's digest.
     /// </remarks>
-    public HostAnswer? Judge(HostAnswer? error) => _wasRepeated && error?.Status != 403 ? Found(isManifest: false) : error;
+    public HostAnswer? Judge(HostAnswer? error) =>
+        (_wasRepeated && error?.Status != 403) || (_wasDownloaded && error is null) ? Found(isManifest: false) : error;
 
     /// <summary>Records that containerd has accepted the host's response, but has not asked for the content yet.</summary>
     public void Accept(bool isManifest) => _resolved.TrySetResult(Found(isManifest));
@@ -45,7 +48,15 @@ internal sealed class ProbePull(string url, Action onSent)
         // Only a grant is worth repeating the resolution by a GET, which registries count.
         var isGet = HttpMethods.IsGet(request.Method) && _wasRedirected;
         var isRepetition = isGet && IsResolution(request);
-        if (isRepetition && Purpose != ProbePurpose.Grant)
+        if (isGet && Purpose == ProbePurpose.Report)
+        {
+            _wasDownloaded = true;
+            if (TryRedirect(http))
+            {
+                return;
+            }
+        }
+        else if (isRepetition && Purpose != ProbePurpose.Grant)
         {
             _wasRepeated = true;
         }
@@ -55,17 +66,8 @@ internal sealed class ProbePull(string url, Action onSent)
             _resolved.TrySetResult(Judge(request));
             await Task.Delay(s_maxHold, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        else if (request.Path.Value!.Contains("/manifests/sha256:", StringComparison.Ordinal)
-            && !request.Headers.ContainsKey(RegistrySecretFile.HeaderName))
+        else if (TryRedirect(http))
         {
-            _wasRedirected = true;
-            onSent();
-            http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
-            http.Response.ContentLength = 0;
-            http.Response.Headers.Location = url;
-
-            // Go repeats a request on a reused connection if the agent aborts it.
-            http.Response.Headers.Connection = "close";
             return;
         }
 
@@ -78,6 +80,25 @@ internal sealed class ProbePull(string url, Action onSent)
         var accept = request.Headers.Accept.ToString();
         return accept.Contains(MediaTypes.OciIndex, StringComparison.Ordinal)
             && accept.Contains(MediaTypes.OciManifest, StringComparison.Ordinal);
+    }
+
+    private bool TryRedirect(HttpContext http)
+    {
+        if (!http.Request.Path.Value!.Contains("/manifests/sha256:", StringComparison.Ordinal)
+            || http.Request.Headers.ContainsKey(RegistrySecretFile.HeaderName))
+        {
+            return false;
+        }
+
+        _wasRedirected = true;
+        onSent();
+        http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
+        http.Response.ContentLength = 0;
+        http.Response.Headers.Location = url;
+
+        // Go repeats a request on a reused connection if the agent aborts it.
+        http.Response.Headers.Connection = "close";
+        return true;
     }
 
     /// <summary>containerd asks for the content with the media type of the host's response.</summary>

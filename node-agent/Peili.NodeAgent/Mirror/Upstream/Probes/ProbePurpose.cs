@@ -9,6 +9,9 @@ internal enum ProbePurpose
     /// <summary>To decide about a download. Its media type does not matter.</summary>
     Download,
 
+    /// <summary>To show the registry that a manifest is in use, which takes a GET.</summary>
+    Report,
+
     /// <summary>To make a grant. No pull waits, so each host gets its full time, and a GET may follow a HEAD that proves nothing.</summary>
     Grant,
 }

@@ -1,0 +1,60 @@
+using Peili.NodeAgent.Common;
+using Peili.NodeAgent.Common.Protocol;
+
+namespace Peili.NodeAgent.Mirror.PullApi;
+
+/// <summary>
+/// When a registry has last seen this cluster download a manifest, as far as this node knows. It is kept in memory only, because a
+/// forgotten time costs one report. Thread-safe.
+/// </summary>
+internal sealed class LastPulls(TimeProvider time) : IDisposable
+{
+    /// <summary>Retention rules count in days, and ECR records a pull about daily.</summary>
+    public static readonly TimeSpan ReportInterval = TimeSpan.FromHours(6);
+
+    private const int MaxManifests = 4096;
+
+    private readonly Lock _lock = new();
+    private readonly ExpiringMap<string, (long RecordedAt, TimeSpan Age)> _pulls = new(MaxManifests, ReportInterval, time);
+
+    /// <summary>Returns the time since the last pull; null if a report is due.</summary>
+    public TimeSpan? FindAge(ContentRequest manifest)
+    {
+        if (!_pulls.TryGet(manifest.QualifiedName, out var pull))
+        {
+            return null;
+        }
+
+        var age = pull.Age + time.GetElapsedTime(pull.RecordedAt);
+        return age < ReportInterval ? age : null;
+    }
+
+    /// <summary>Records a pull that the registry saw this long ago, unless a later one is known.</summary>
+    public void Record(ContentRequest manifest, TimeSpan age)
+    {
+        lock (_lock)
+        {
+            if (age < (FindAge(manifest) ?? ReportInterval))
+            {
+                _pulls.Set(manifest.QualifiedName, (time.GetTimestamp(), age));
+            }
+        }
+    }
+
+    /// <summary>As <see cref="FindAge"/>, but only one caller gets null. That one has to report, so its pull counts already.</summary>
+    public TimeSpan? Claim(ContentRequest manifest)
+    {
+        lock (_lock)
+        {
+            var age = FindAge(manifest);
+            if (age is null)
+            {
+                Record(manifest, TimeSpan.Zero);
+            }
+
+            return age;
+        }
+    }
+
+    public void Dispose() => _pulls.Dispose();
+}
