@@ -31,7 +31,7 @@ internal static class UpstreamArguments
 
     private static readonly Option<string[]> s_reportPulls = CreateGroups(
         "--report-pulls",
-        "Registry or repository that sees a GET of the manifest for each pull, for retention by last pull and audit logs (repeatable).");
+        "Registry or repository that sees a GET of the manifest for each pull, and not only for one in six hours (repeatable).");
 
     public static IReadOnlyList<Option> All { get; } = [s_pullCredentials, s_silenceTimeout, s_nodeCredentials, s_reportPulls];
 
